@@ -89,5 +89,5 @@ package struct DevelopmentSetup: Sendable {
 package struct DevelopmentSetupError: Error, CustomStringConvertible {
     package let description: String
 
-    init(_ description: String) { self.description = description }
+    package init(_ description: String) { self.description = description }
 }

@@ -7,7 +7,7 @@ extension RPCMethod {
     /// The built-in methods, grouped by namespace.
     public static let all: [RPCMethod] =
         web3 + net + ethNode + ethAccounts + ethChain + ethBlocks + ethTransactions + ethState + ethCalls + ethFees
-        + ethSubscriptions + txpool + admin + debugRecords + debug + rpc + personal + testing + starling
+        + ethSubscriptions + txpool + admin + debugRecords + debug + trace + rpc + personal + testing + starling
         + ApplicationMethods.all + page
 
     /// The methods on the port of the Engine API: its own, and those of `eth` that the specification names.
@@ -102,9 +102,9 @@ private let referenceHead: String = """
 
     ### Blocks and history
 
-    - In `eth_call`, `eth_estimateGas`, `eth_createAccessList` and `debug_traceCall`, `pending` is the context of the next block, without
-      the pool's transactions. `starling dev` [includes them](../guides/dev-node.md#the-pending-block). In other methods, and with an
-      external executor, `pending` means `latest`, except that `eth_getTransactionCount` counts pooled transactions.
+    - In `eth_call`, `eth_estimateGas`, `eth_createAccessList` and traced calls, `pending` is the context of the next block, without
+      the pool's transactions. In other methods, and with an external executor, `pending` means `latest`, except that
+      `eth_getTransactionCount` counts pooled transactions. `starling dev` has a [real pending block](../guides/dev-node.md#the-pending-block).
     - `safe` and `finalized` are set by the consensus. Until the consensus has set a tag, a request for that tag returns error -39001
       (`safe block not found`). Clique has no finality, so on a Clique chain these requests always fail.
     - Blocks include `totalDifficulty` only on chains that never switch to proof of stake, because total difficulty determines the fork choice
@@ -175,8 +175,8 @@ private let referenceHead: String = """
 
     ## Traces
 
-    The `debug_trace*` methods re-execute a block, so the [state](#state) of the block's parent must still be available. On a non-loopback
-    address, enable them with `--http.api eth,debug`. The `timeout` option, for example `"10s"`, sets the time limit per transaction.
+    The `debug_trace*` and `trace_*` methods re-execute a block, so they need the [state](#state) of its parent. On a non-loopback
+    address, enable them with `--http.api eth,debug,trace`. The `timeout` option, for example `"10s"`, sets the time limit per transaction.
 
     Without a `tracer`, the result is an opcode trace, configured with `enableMemory`, `disableStack`, `disableStorage`,
     `enableReturnData` and `limit`. These go-ethereum tracers are also supported:
@@ -186,6 +186,11 @@ private let referenceHead: String = """
     | `callTracer` | The call tree | `onlyTopCall`, `withLog` |
     | `prestateTracer` | Accounts and storage before the transaction, or the state diff | `diffMode`, `disableCode`, `disableStorage`, `includeEmpty` |
     | `4byteTracer` | The number of calls per function selector | |
+    | `flatCallTracer` | The calls as a flat list | `convertParityErrors`, `includePrecompiles` |
+    | `muxTracer` | The results of several other tracers | Each tracer's name, with its options |
+
+    The `trace_*` methods use Parity's format, which cryo, ethereum-etl and eth-ape read. `trace_filter` executes every block of its range,
+    by default the whole chain, within the [limits](#limits) of one EVM call.
 
     ## Dashboard, health and metrics
 

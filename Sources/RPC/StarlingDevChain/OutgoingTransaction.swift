@@ -57,7 +57,7 @@ struct OutgoingTransaction {
     func signed() async throws(RPCError) -> Transaction {
         let (config, sender): (ChainConfig, Address) = (context.node.profile.config, request.sender)
         // The pool is read before the state. In the other order, a block between the reads would hide its transactions from both.
-        let pooled: UInt64 = await context.node.nextNonce(of: sender) ?? 0
+        let pooled = request.nonce == nil ? try await context.pooledNonce(of: sender) ?? 0 : 0
         let (mined, head): (UInt64, Header) = try await context.read { (chain) throws(RPCError) in
             (try chain.account(sender, at: .latest).nonce, try chain.head().header)
         }
@@ -84,9 +84,8 @@ struct OutgoingTransaction {
     private func estimateGas(_ request: CallRequest) async throws(RPCError) -> UInt64 {
         let block: CallBlock = try await context.blockForEstimate(nil)
         return try await context.compute(request.to) { (chain, limits) throws(RPCError) in
-            let site: CallSite = try CallSite(in: block, for: request, chain, limits)
-            var estimate: GasEstimate = GasEstimate(request, on: site)
-            return try estimate.gasNeeded()
+            try CallSite(in: block, for: request, chain, limits).estimateGas(
+                of: request, console: context.node.development)
         }
     }
 }

@@ -35,22 +35,7 @@ extension RPCMethod {
                 let (call, selector, request) = try await context.decode { () throws(RPCError) in
                     (try arguments.call(0), try arguments.block(1), try arguments.trace(2, isCall: true))
                 }
-                guard selector != .pending || request.index == nil else {
-                    throw .failed("txIndex is not supported with the pending block")
-                }
-                let block: CallBlock = try await context.blockForCall(selector)
-                let maxBytes = context.options.maxResponseBytes
-                return try await context.compute(call.to) { (chain, limits) throws(RPCError) in
-                    try call.checkChain(chain.config)
-                    var site: CallSite
-                    if case .mined = block {
-                        site = try CallSite(for: request, at: selector, chain, limits, maxBytes: maxBytes)
-                    } else {
-                        site = try CallSite(in: block, for: call, chain, limits)
-                        try site.apply(request.block, request.accounts)
-                    }
-                    return try Replay.trace(call, request, on: &site, maxBytes: maxBytes)
-                }
+                return try await context.trace(call, at: selector, request)
             }),
         traceBlock("debug_traceBlockByNumber", "block") { (arguments) throws(RPCError) in
             try arguments.blockNumber(0)
@@ -109,12 +94,36 @@ extension RPCMethod {
             .write { (context, arguments) async throws(RPCError) in
                 let (selector, request) = (try selector(arguments), try arguments.trace(1))
                 let maxBytes = context.options.maxResponseBytes
-                return try await context.compute { (chain, limits) throws(RPCError) in
+                return try await context.including(selector).compute { (chain, limits) throws(RPCError) in
                     var replay = try Replay(
                         try chain.tracedBlock(selector), chain, limits.renewed(), maxBytes: maxBytes)
                     return try replay.traces(request)
                 }
             })
+    }
+}
+
+extension RPCContext {
+    /// Traces a call that isn't part of a block.
+    func trace(_ call: CallRequest, at selector: BlockSelector, _ request: TraceRequest) async throws(RPCError)
+        -> [UInt8]
+    {
+        guard selector != .pending || request.index == nil else {
+            throw .failed("txIndex is not supported with the pending block")
+        }
+        let block: CallBlock = try await blockForCall(selector)
+        let maxBytes = options.maxResponseBytes
+        return try await compute(call.to) { (chain, limits) throws(RPCError) in
+            try call.checkChain(chain.config)
+            var site: CallSite
+            if case .mined = block {
+                site = try CallSite(for: request, at: selector, chain, limits, maxBytes: maxBytes)
+            } else {
+                site = try CallSite(in: block, for: call, chain, limits)
+                try site.apply(request.block, request.accounts)
+            }
+            return try Replay.trace(call, request, on: &site, maxBytes: maxBytes)
+        }
     }
 }
 
@@ -127,7 +136,7 @@ extension RPCArguments {
 
 extension ChainReader {
     /// - Throws: go-ethereum's words if there is no such block.
-    fileprivate func tracedBlock(_ selector: BlockSelector) throws(RPCError) -> Block {
+    func tracedBlock(_ selector: BlockSelector) throws(RPCError) -> Block {
         if let block = try block(selector) { return block }
         switch selector {
         case .number(let number): throw .failed("block #\(number) not found")

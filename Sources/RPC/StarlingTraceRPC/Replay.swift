@@ -72,8 +72,13 @@ struct Replay {
     }
 
     /// The trace of the next transaction.
-    mutating func trace(_ request: TraceRequest, heldBytes: Int = 0) throws(RPCError) -> [UInt8] {
-        let tracer = request.tracer(at: site.fork, logCount: logCount, budget: Self.budget(maxBytes, heldBytes))
+    mutating func trace(
+        _ request: TraceRequest, heldBytes: Int = 0, selection: TraceSelection? = nil
+    ) throws(RPCError) -> [UInt8] {
+        let scope = TraceScope(
+            fork: site.fork, budget: Self.budget(maxBytes, heldBytes), logCount: logCount,
+            position: (block.id, index, block.transactions[index].hash), selection: selection)
+        let tracer = request.kind.tracer(in: scope)
         site.limits = site.limits.renewed(time: request.time)
         let result = try next(tracer)
         return try Self.text(tracer, result, heldBytes: heldBytes, maxBytes)
@@ -111,7 +116,7 @@ struct Replay {
     static func trace(
         _ call: CallRequest, _ request: TraceRequest, on site: inout CallSite, maxBytes: Int
     ) throws(RPCError) -> [UInt8] {
-        let tracer = request.tracer(at: site.fork, logCount: 0, budget: budget(maxBytes, 0))
+        let tracer = request.kind.tracer(in: TraceScope(fork: site.fork, budget: budget(maxBytes, 0)))
         site.limits = site.limits.renewed(time: request.time)
         let result: TransactionResult
         do throws(CallFailure) {
@@ -136,9 +141,9 @@ struct Replay {
         TraceBudget(bytes: maxBytes - heldBytes, error: tooLarge(maxBytes))
     }
 
-    private static func tooLarge(_ maxBytes: Int) -> RPCError {
+    static func tooLarge(_ maxBytes: Int) -> RPCError {
         .failed(
-            "the trace has more than \(maxBytes) bytes: trace one transaction, "
+            "the trace has more than \(maxBytes) bytes: trace fewer blocks or one transaction, "
                 + "set a limit, disable stack, memory and storage, or use callTracer")
     }
 }

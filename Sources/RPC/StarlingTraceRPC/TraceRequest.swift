@@ -1,4 +1,5 @@
 import Chain
+import Primitives
 import SansIO
 import StarlingEthRPC
 import StarlingJSONRPC
@@ -10,6 +11,9 @@ struct TraceRequest: Sendable {
         case calls(CallTracer.Options)
         case prestate(PrestateTracer.Options)
         case selectors
+        case flatCalls(FlatCallTracer.Options)
+        case mux([(name: String, kind: Kind)])
+        case replay(ReplayOutputs)
     }
 
     var kind = Kind.instructions(.init())
@@ -22,6 +26,8 @@ struct TraceRequest: Sendable {
     var index: Int?
 
     init() {}
+
+    init(_ kind: Kind) { self.kind = kind }
 
     /// - Parameter isCall: whether it belongs to debug_traceCall, which has more members.
     init(_ json: JSON, isCall: Bool = false) throws(ArgumentError) {
@@ -69,21 +75,54 @@ struct TraceRequest: Sendable {
             }
             return .prestate(options)
         case "4byteTracer": return .selectors
+        case "flatCallTracer":
+            return .flatCalls(
+                .init(
+                    convertsErrors: try config.flag("convertParityErrors"),
+                    showsPrecompiles: try config.flag("includePrecompiles")))
+        case "noopTracer": return .mux([])
+        case "muxTracer":
+            var parts: [(name: String, kind: Kind)] = []
+            for name in config.names.sorted() {
+                // Nesting would multiply the work for each instruction.
+                guard !name.isEmpty, name != "muxTracer" else {
+                    throw ArgumentError("muxTracer can't contain itself or the opcode tracer")
+                }
+                parts.append(
+                    (name, try kind(name, object, try ObjectReader(config[name] ?? .null, orEmpty: "an object"))))
+            }
+            return .mux(parts)
         default:
             let shown = name.utf8.count <= 32 ? "'\(name)'" : "given as JavaScript"
             throw ArgumentError(
-                "the tracer \(shown) isn't supported: use callTracer, prestateTracer or 4byteTracer, or omit it for an opcode trace"
-            )
+                "the tracer \(shown) isn't supported: use callTracer, flatCallTracer, prestateTracer, 4byteTracer or muxTracer, "
+                    + "or omit it for an opcode trace")
         }
     }
+}
 
-    /// - Parameter logCount: the number of logs that the block has before the transaction.
-    func tracer(at fork: Fork, logCount: Int, budget: TraceBudget) -> any ResultTracer {
-        switch kind {
-        case .instructions(let options): StructLogger(options, budget: budget)
-        case .calls(let options): CallTracer(options, logCount: logCount, budget: budget)
-        case .prestate(let options): PrestateTracer(options, fork, budget: budget)
-        case .selectors: SelectorTracer(fork, budget: budget)
+extension TraceRequest.Kind {
+    func tracer(in scope: TraceScope) -> any ResultTracer {
+        switch self {
+        case .instructions(let options): StructLogger(options, budget: scope.budget)
+        case .calls(let options): CallTracer(options, logCount: scope.logCount, budget: scope.budget)
+        case .prestate(let options): PrestateTracer(options, scope.fork, budget: scope.budget)
+        case .selectors: SelectorTracer(scope.fork, budget: scope.budget)
+        case .flatCalls(let options): FlatCallTracer(options, scope)
+        case .mux(let parts): MuxTracer(parts.map { ($0.name, $0.kind.tracer(in: scope)) }, budget: scope.budget)
+        case .replay(let outputs): outputs.tracer(in: scope)
         }
     }
+}
+
+/// The context in which a tracer runs.
+struct TraceScope {
+    let fork: Fork
+    let budget: TraceBudget
+    /// The number of logs that the block has before the transaction.
+    var logCount: Int = 0
+    /// The transaction; nil for a call outside a block.
+    var position: (block: BlockID, index: Int, hash: Hash32)?
+    /// The flat traces to write; nil for all.
+    var selection: TraceSelection?
 }

@@ -200,7 +200,7 @@ struct FieldTests {
         let counts: [(Any, Int)] = [
             (node, 22), (node.slotPolicy, 4), (rules, 5), (AdmissionOptions(policy: rules), 4), (ReachOptions(), 2),
             (node.addresses, 3),
-            (node.peerSources, 2), (chain, 16), (chain.pool, 17),
+            (node.peerSources, 2), (chain, 16), (chain.pool, 18),
             (chain.pool.unchecked, 5), (DHTOptions(), 4),
             (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 13),
         ]

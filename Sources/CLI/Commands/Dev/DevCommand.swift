@@ -19,7 +19,7 @@ struct DevCommand: AsyncParsableCommand {
             With --mnemonic or --accounts, eth_accounts returns only the mnemonic's accounts, as in anvil.
             """)
 
-    @Option("port", "http.port", value: "port", help: "Port for JSON-RPC; 0 for any free one.")
+    @Option("port", "p", "http.port", value: "port", help: "Port for JSON-RPC; 0 for any free one.")
     var port: UInt16 = 8545
 
     @Option(
@@ -28,9 +28,20 @@ struct DevCommand: AsyncParsableCommand {
     var host = "127.0.0.1"
 
     @Option(
-        "block-time", value: "seconds",
+        "block-time", "b", value: "seconds",
         help: "Time between blocks. With 0, a block is mined for each transaction (automine).")
     var blockTime: UInt32 = 0
+
+    @Flag("no-mining", help: "Mine blocks only on request, such as with evm_mine.")
+    var noMining: Bool = false
+
+    @Option(
+        "timestamp", value: "seconds",
+        help: "Unix time of the genesis block. The chain's clock continues from there. Default: the system time.")
+    var timestamp: UInt64?
+
+    @Flag("silent", help: "Print nothing but warnings and errors.")
+    var isSilent: Bool = false
 
     @OptionGroup(section: nil) var chain: GenesisOptions
 
@@ -87,6 +98,10 @@ struct DevCommand: AsyncParsableCommand {
             throw ValidationError(error.description)
         }
         try chain.validate(fork: fork)
+        guard !noMining || blockTime == 0 else {
+            throw ValidationError("--no-mining can't be used with --block-time; remove one of them")
+        }
+        guard timestamp ?? 0 < 1 << 48 else { throw ValidationError("--timestamp: use seconds since 1970, below 2^48") }
     }
 
     func run() async throws {

@@ -1,6 +1,5 @@
 import Chain
 import EthCrypto
-import Foundation
 import Networks
 import Primitives
 
@@ -13,11 +12,12 @@ struct DevIntroduction {
     let setup: DevelopmentSetup
     let genesis: Genesis
 
-    func text(url: String) -> String {
-        let now = UInt64(max(0, Date().timeIntervalSince1970))
+    /// - Parameter now: the chain's time, in seconds since the Unix epoch.
+    func text(url: String, now: UInt64) -> String {
         var facts: [String] = ["chain id \(genesis.config.chainID)", genesis.forkSummary(at: now)]
         if let limit = setup.settings.codeSizeLimit { facts.append("code size limit \(limit) bytes") }
-        facts.append(command.blockTime == 0 ? "a block for each transaction" : "a block every \(command.blockTime) s")
+        let schedule = command.blockTime == 0 ? "a block for each transaction" : "a block every \(command.blockTime) s"
+        facts.append(command.noMining ? "blocks on request" : schedule)
         facts.append(command.datadir.map { "kept in \($0)" } ?? "in memory")
         var lines: [String] = ["JSON-RPC \(url)", facts.joined(separator: ", ")]
         let warning: String = "THESE KEYS ARE PUBLIC: never send anything of value to them."

@@ -33,8 +33,7 @@ struct DevRun {
             } else {
                 try DevelopmentSetup(creating: command.setupOptions, in: directory)
             }
-        let start =
-            first?.timestamp ?? max(UInt64(max(0, Date().timeIntervalSince1970)), recipe.template?.timestamp ?? 0)
+        let start = try genesisTime(stored: first?.timestamp, template: recipe.template?.timestamp)
         recipe.template?.timestamp = start
         let base = Genesis.development(
             chainID: Genesis.devnetChainID, timestamp: start, fork: command.fork ?? recipe.baseFork,
@@ -49,20 +48,25 @@ struct DevRun {
         do {
             try await service.register(configuration)
             try await service.start()
-            let chain = try await DevelopmentChain(service) { OutputDescriptor.standardOutput.writeLine($0) }
+            let chain = try await DevelopmentChain(service, startsAtHead: command.timestamp != nil) {
+                OutputDescriptor.standardOutput.writeLine($0)
+            }
+            await chain.setLogging(!command.isSilent)
             var node: RunningNode = try await RunningNode(service, developing: chain)
             node.profile.enableDevelopment(of: genesis, accounts: setup.listedKeys)
             if let version = command.clientVersion { node.profile.clientID = version }
-            let server = RPCServer(access: node, host: command.host, port: Int(command.port), options: options)
+            let server = RPCServer(
+                access: node, host: command.host, port: Int(command.port), options: options(for: genesis))
             let port = try await server.start()
-            let blockTime = command.blockTime
-            await chain.setMining { mining in
-                mining =
-                    blockTime == 0
-                    ? .init(isInstant: true, interval: nil) : .init(isInstant: false, interval: .seconds(blockTime))
+            let mining = DevelopmentChain.Mining(
+                isInstant: command.blockTime == 0 && !command.noMining,
+                interval: command.blockTime == 0 ? nil : .seconds(command.blockTime))
+            await chain.setMining { $0 = mining }
+            if !command.isSilent {
+                let introduction = DevIntroduction(command: command, setup: setup, genesis: genesis)
+                OutputDescriptor.standardOutput.writeLine(
+                    introduction.text(url: server.url(port: port), now: await chain.time))
             }
-            let introduction = DevIntroduction(command: command, setup: setup, genesis: genesis)
-            OutputDescriptor.standardOutput.writeLine(introduction.text(url: server.url(port: port)))
             await signals.wait()
             await server.stop()
         } catch {
@@ -70,6 +74,15 @@ struct DevRun {
             throw error
         }
         await service.stop()
+    }
+
+    private func genesisTime(stored: UInt64?, template: UInt64?) throws -> UInt64 {
+        if let stored, let chosen = command.timestamp, chosen != stored {
+            throw DevelopmentSetupError(
+                "--timestamp \(chosen): the stored chain was created with \(stored); pass that, or use another --datadir"
+            )
+        }
+        return stored ?? command.timestamp ?? max(UInt64(max(0, Date().timeIntervalSince1970)), template ?? 0)
     }
 
     /// - Returns: nil if a signal has come while the chain of an earlier version was taken over.
@@ -94,8 +107,10 @@ struct DevRun {
         return configuration
     }
 
-    private var options: RPCOptions {
+    private func options(for genesis: Genesis) -> RPCOptions {
         var options = RPCOptions()
+        // Calls and estimates may use as much gas as a transaction.
+        options.gasCap = max(options.gasCap, genesis.gasLimit)
         // Who reaches the chain may do everything, so that tests can.
         options.namespaces = RPCMethod.namespaces + RPCMethod.developmentNamespaces
         options.allowedOrigins = command.cors.origins

@@ -1,4 +1,4 @@
-import Chain
+package import Chain
 package import Primitives
 
 /// An ommer whose author gets a part of the reward.
@@ -12,16 +12,22 @@ package struct Ommer: Hashable, Sendable {
 extension WorldState {
     /// Pays the authors of a block and its ommers (Yellow Paper, section 11.3). Only Ethereum's proof of work does so.
     mutating func payRewards(in context: BlockContext, config: ChainConfig) throws(ExecutionError) {
-        guard let ommers = context.ommers else { return }
-        let reward = BlockReward.wei(at: config.fork(number: context.number, time: context.timestamp))
-        var rest = reward
+        for reward in context.rewards(config) { try add(reward.wei, to: reward.author) }
+    }
+}
+
+extension BlockContext {
+    /// The reward of the block's author, and then that of each ommer; empty unless the block has Ethereum's proof of work.
+    package func rewards(_ config: ChainConfig) -> [(author: Address, wei: UInt256)] {
+        guard let ommers else { return [] }
+        let reward = BlockReward.wei(at: config.fork(number: number, time: timestamp))
+        var rewards = [(author: author, wei: reward &+ part(UInt64(ommers.count), of: 32, reward))]
         for ommer in ommers {
             // The rules allow at most six blocks between them.
-            let age = context.number - min(context.number, ommer.number)
-            try add(part(8 - min(age, 8), of: 8, reward), to: ommer.author)
-            rest = rest &+ part(1, of: 32, reward)
+            let age = number - min(number, ommer.number)
+            rewards.append((ommer.author, part(8 - min(age, 8), of: 8, reward)))
         }
-        try add(rest, to: context.author)
+        return rewards
     }
 
     private func part(_ count: UInt64, of parts: UInt64, _ reward: UInt256) -> UInt256 {

@@ -10,6 +10,8 @@ extension ChainJob {
         do throws(ExecutionError) {
             switch change {
             case .mine(let plan): return result.change = .success(try mine(plan, &result.update))
+            case .preview(let plan):
+                return result.change = .success(DevelopmentResult(head: head, preview: try preview(plan)))
             case .mineEmpty(let count, let interval):
                 try EmptyBlockRun(on: head, importer: importer).mine(count, interval: interval)
             case .amend(let accounts): try amend(accounts)

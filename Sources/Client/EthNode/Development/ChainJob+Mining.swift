@@ -1,6 +1,7 @@
 import Chain
 import Consensus
 import Execution
+import KeyValue
 import Primitives
 import Storage
 
@@ -14,17 +15,38 @@ extension ChainJob {
         guard plan.allowsEmptyBlock || !block.transactions.isEmpty else {
             return DevelopmentResult(head: head, skipped: built.skipped)
         }
-        var known = ImportKnowledge.checkedBodies
-        known.executions = [built.execution]
-        for candidate in plan.transactions { known.senders[candidate.transaction.hash] = candidate.sender }
-        // The header check would reject a gas limit or base fee that doesn't follow from the parent.
-        if plan.limits != ChosenLimits() { known.headers[block.hash] = VerifiedHeader(author: plan.coinbase) }
+        let known = Self.knowledge(of: built, plan)
         var mined = Self.transactions(of: built, senders: known.senders)
-        if plan.explainsFailures { try explainFailures(in: built, &mined, executor) }
+        if plan.isLogged { try replayForLog(built, &mined, executor) }
         update = updater.importBlocks([block], known: known, durable: true)
         if let failure = update.outcome.failure { throw .refused("\(failure.error)") }
         guard let newHead = update.outcome.newHead else { throw .refused("the block didn't become the head") }
         return DevelopmentResult(head: newHead, mined: mined, skipped: built.skipped)
+    }
+
+    /// Returns a view of the chain in which the planned block has been mined.
+    func preview(_ plan: MiningPlan) throws(ExecutionError) -> ChainStore {
+        guard let executor = importer.executor else { throw .notExecuting }
+        let built = try build(plan, executor)
+        var view: ChainStore
+        do throws(StorageError) { view = ChainStore(OverlayStore(try store.store.snapshot())) } catch {
+            throw .storage(error)
+        }
+        view.statesKept = store.statesKept
+        let outcome = ChainImporter(chain: view, config: importer.config, rules: importer.rules, executor: executor)
+            .importBlocks([built.block], known: Self.knowledge(of: built, plan), now: now)
+        if let failure = outcome.failure { throw .refused("\(failure.error)") }
+        guard outcome.newHead != nil else { throw .refused("the block didn't become the head") }
+        return view
+    }
+
+    private static func knowledge(of built: BuiltBlock, _ plan: MiningPlan) -> ImportKnowledge {
+        var known = ImportKnowledge.checkedBodies
+        known.executions = [built.execution]
+        for candidate in plan.transactions { known.senders[candidate.transaction.hash] = candidate.sender }
+        // The header check would reject a gas limit or base fee that doesn't follow from the parent.
+        if plan.limits != ChosenLimits() { known.headers[built.block.hash] = VerifiedHeader(author: plan.coinbase) }
+        return known
     }
 
     private func build(_ plan: MiningPlan, _ executor: any BlockExecutor) throws(ExecutionError) -> BuiltBlock {
@@ -59,27 +81,35 @@ extension ChainJob {
         }
     }
 
-    /// Replays a block up to its last failed transaction. Before Byzantium, receipts have no status, so any may have failed.
-    private func explainFailures(
-        in built: BuiltBlock, _ mined: inout [IncludedTransaction], _ executor: any BlockExecutor
+    /// Replays a block for what receipts lack: failure reasons and `console.log` calls. Plain transfers have neither.
+    private func replayForLog(
+        _ built: BuiltBlock, _ mined: inout [IncludedTransaction], _ executor: any BlockExecutor
     ) throws(ExecutionError) {
         let (receipts, config) = (built.receipts, importer.config)
-        guard let last = receipts.lastIndex(where: { $0.status != .succeeded }),
+        guard
+            let last = mined.indices.last(where: { receipts[$0].status != .succeeded || mined[$0].gasUsed != 21_000 }),
             let contracts = executor as? any ContractExecutor
         else { return }
         let context = BlockContext(built.block.header, author: built.block.header.beneficiary)
         var state = try WorldState(after: head.hash, in: store)
         try executor.begin(on: &state, in: context, config: config)
         for index in 0...last {
-            let transaction = mined[index].transaction
-            let gasUsed = index == 0 ? 0 : receipts[index - 1].cumulativeGasUsed
-            if receipts[index].status != .succeeded {
-                let ending =
-                    try contracts.execute(transaction, on: &state, in: context, gasUsed: gasUsed, config: config).ending
-                if case .returned = ending {} else { mined[index].failure = ending }
+            let (transaction, console) = (mined[index].transaction, ConsoleTracer())
+            let result: TransactionResult
+            if let evm = executor as? EVMExecutor {
+                result = try evm.perform(transaction, on: &state, in: context, config: config, options: console.options)
+            } else {
+                // An executor with applications takes no tracer. On the EVM, their transactions reach no code.
+                _ = try? EVMExecutor().execute(
+                    transaction, on: &state, in: context, config: config, options: console.options)
+                let gasUsed = index == 0 ? 0 : receipts[index - 1].cumulativeGasUsed
+                result = try contracts.execute(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
+                if index < last {
+                    _ = try executor.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
+                }
             }
-            guard index < last else { break }
-            _ = try executor.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
+            mined[index].console = console.calls
+            if case .returned = result.ending {} else { mined[index].failure = result.ending }
         }
     }
 }

@@ -19,6 +19,8 @@ package indirect enum DevelopmentCommand: Sendable {
 package enum DevelopmentChange: Sendable {
     /// Mines one block on the head.
     case mine(MiningPlan)
+    /// Mines one block on a private view of the chain, and leaves the chain itself unchanged.
+    case preview(MiningPlan)
     /// Mines a run of empty blocks, `interval` seconds apart. The head must be an empty block, whose fields they inherit.
     case mineEmpty(count: UInt64, interval: UInt64)
     /// Replaces the accounts of a dump in the state after the head.
@@ -41,4 +43,6 @@ package struct DevelopmentResult: Sendable {
     package var mined: [IncludedTransaction] = []
     /// The candidates that couldn't be executed in that block.
     package var skipped: [SkippedTransaction] = []
+    /// For `preview`: the view, whose head is the new block.
+    package var preview: ChainStore?
 }

@@ -78,7 +78,7 @@ struct EmptyBlockRun {
         (header.parentHash, header.mixHash) = (parent.hash, parent.hash)
         (header.number, header.timestamp) = (parent.number + 1, parent.timestamp + interval)
         let fork = config.fork(number: header.number, time: header.timestamp)
-        // Another fork may have other header fields. Development chains don't schedule any.
+        // Another fork may have other header fields. The caller mines the blocks around a fork one by one.
         guard fork == config.fork(number: start.number, time: start.timestamp) else { throw .unsupportedFork(fork) }
         header.baseFeePerGas = ChosenLimits().baseFee(after: parent.header, config: config)
         if header.excessBlobGas != nil {

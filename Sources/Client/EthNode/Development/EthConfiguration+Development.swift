@@ -1,6 +1,7 @@
 package import Chain
 import Consensus
 import Execution
+import Gossip
 
 extension EthConfiguration {
     /// A development chain, which mines blocks on demand and accepts unsigned transactions.
@@ -17,6 +18,7 @@ extension EthConfiguration {
         chain.stateHistory = .max
         chain.accounts = WorldState.accountsAndContracts
         chain.buildsWithBlobs = true
+        chain.pool = .development
         return chain
     }
 }

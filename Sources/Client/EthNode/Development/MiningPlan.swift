@@ -32,8 +32,8 @@ package struct MiningPlan: Sendable {
     package var transactions: [RecoveredTransaction] = []
     /// If false, no block is mined unless a transaction can be executed.
     package var allowsEmptyBlock: Bool = true
-    /// Whether failed transactions are executed a second time to find the reason, which receipts don't contain.
-    package var explainsFailures: Bool = false
+    /// Whether transactions are executed a second time, to find their failure reasons and `console.log` calls.
+    package var isLogged: Bool = false
 
     package init(timestamp: UInt64, coinbase: Address, randomness: Hash32, limits: ChosenLimits) {
         (self.timestamp, self.coinbase, self.randomness, self.limits) = (timestamp, coinbase, randomness, limits)
@@ -44,6 +44,7 @@ package struct MiningPlan: Sendable {
 package struct IncludedTransaction: Sendable {
     package let transaction: RecoveredTransaction
     package let gasUsed: UInt64
-    /// How it failed; nil if it succeeded, or if `MiningPlan.explainsFailures` is false.
+    /// How it failed; nil if it succeeded, or if `MiningPlan.isLogged` is false.
     package var failure: TransactionResult.Ending?
+    package var console: ConsoleCalls = .init()
 }

@@ -1,4 +1,5 @@
 import Chain
+import EthWire
 public import Primitives
 
 /// The size limits of the pool, and its requirements for a transaction.
@@ -43,7 +44,30 @@ public struct PoolLimits: Hashable, Sendable {
     /// The limits for transactions whose senders' accounts aren't known.
     public var unchecked = UncheckedLimits()
 
+    /// Whether strangers can reach the pool. If not, the rules for delegated accounts and the wire's size limit don't apply.
+    package private(set) var isPublic: Bool = true
+
     public init() {}
+
+    /// The limits of a development chain, which only bound its memory.
+    package static var development: PoolLimits {
+        let count = 1_000_000
+        var limits = PoolLimits(accountSlots: count, globalSlots: count, accountQueue: count, globalQueue: count)
+        limits.isPublic = false
+        limits.maxBytes = 1 << 30
+        limits.maxBytesPerSender = limits.maxBytes
+        limits.maxBlobBytes = limits.maxBytes
+        limits.maxBlobTransactionsPerSender = count
+        limits.minTip = .zero
+        limits.priceBump = 0
+        limits.blobPriceBump = 0
+        limits.queuedLifetime = .seconds(10 * 365 * 86_400)
+        limits.blockedLifetime = limits.queuedLifetime
+        return limits
+    }
+
+    /// The maximum size of a transaction without its blobs, in bytes. Either limit fits into a block.
+    var maxTransactionBytes: Int { isPublic ? EthLimits.maxPooledTransactionBytes : 4 << 20 }
 
     /// The minimum tip at a base fee, in wei.
     func minTip(baseFee: UInt256?) -> UInt256 { baseFee == .zero && minTip == Self.defaultMinTip ? .zero : minTip }
@@ -72,6 +96,13 @@ public struct PoolLimits: Hashable, Sendable {
 extension PoolLimits {
     /// Checks that a transaction raises the fees of the one with the same nonce by the price bump.
     func checkReplacement(of old: Transaction, by new: Transaction) throws(PoolError) {
+        if !isPublic,
+            (new.maxFeePerGas, new.maxPriorityFeePerGas, new.maxFeePerBlobGas ?? .zero) > (
+                old.maxFeePerGas, old.maxPriorityFeePerGas, old.maxFeePerBlobGas ?? .zero
+            )
+        {
+            return
+        }
         let bump: UInt64 = old.type == .blob || new.type == .blob ? blobPriceBump : priceBump
         let minFee: UInt256 = Self.bumped(old.maxFeePerGas, by: bump)
         let minTip: UInt256 = Self.bumped(old.maxPriorityFeePerGas, by: bump)

@@ -1,5 +1,4 @@
 public import Chain
-import EthWire
 public import Primitives
 public import SansIO
 
@@ -37,7 +36,7 @@ extension TransactionPool {
         try check(candidate.transaction)
         try head.check(candidate.pooled.sidecar)
         let cost = try checkAccount(candidate)
-        try checkDelegation(candidate)
+        if limits.isPublic { try checkDelegation(candidate) }
         let displaces = !wasInBlock && fillsGapOfFullShare(candidate)
         try checkReplacement(candidate, isWithinShare: wasInBlock || displaces)
         var evicted = try makeRoom(for: candidate, cost: cost)
@@ -60,7 +59,7 @@ extension TransactionPool {
 
     /// Checks what can be checked without the state: cheap enough to do before a job recovers the sender.
     public func check(_ transaction: Transaction) throws(PoolError) {
-        let limit = EthLimits.maxPooledTransactionBytes
+        let limit = limits.maxTransactionBytes
         guard transaction.size <= limit else { throw .oversized(limit: limit) }
         guard transaction.gasLimit <= head.gasLimit else { throw .gasLimitAboveBlock(limit: head.gasLimit) }
         do {

@@ -16,8 +16,11 @@ struct BlockSettings: Sendable {
     /// In wei. It can only be set before London.
     var minGasPrice: UInt256 = .zero
 
-    init(after head: ChainHead, coinbase: Address, now: Int64) {
-        (clock, self.coinbase) = (DevelopmentClock(after: head.timestamp, now: now), coinbase)
+    init(after head: ChainHead, coinbase: Address, startsAtHead: Bool, now: Int64) {
+        clock =
+            startsAtHead
+            ? DevelopmentClock(at: head.timestamp, now: now) : DevelopmentClock(after: head.timestamp, now: now)
+        self.coinbase = coinbase
     }
 
     /// The next block, without transactions.

@@ -1,7 +1,7 @@
 import Chain
 import Consensus
 import EthNode
-import Execution
+package import Execution
 import Primitives
 import StarlingJSONRPC
 import Storage
@@ -29,7 +29,11 @@ extension DevelopmentChain {
         }
     }
 
-    func setLogging(_ flag: Bool) { isLogging = flag }
+    package func setLogging(_ flag: Bool) { log?.isEnabled = flag }
+
+    package nonisolated func report(_ console: ConsoleCalls) {
+        if let log, log.isEnabled { log.write(console) }
+    }
 
     private func tick() async {
         do throws(RPCError) {
@@ -80,7 +84,9 @@ extension DevelopmentChain {
         while head.number < last {
             guard !Task.isCancelled else { throw .stopping }
             let length: UInt64 = min(last - head.number, Self.runLengths.upperBound)
-            if head.number >= first, Self.runLengths.contains(length), try await staysEmpty() {
+            if head.number >= first, Self.runLengths.contains(length), staysInFork(for: length, interval: step),
+                try await staysEmpty()
+            {
                 try await apply(.mineEmpty(count: length, interval: step))
                 settings.clock.passed(head.timestamp, isChosen: chosen != nil, now: Self.now)
                 continue
@@ -91,6 +97,11 @@ extension DevelopmentChain {
             try await mineBlock(try await node.candidates(), allowsEmpty: true)
         }
         try await automine()
+    }
+
+    private func staysInFork(for count: UInt64, interval: UInt64) -> Bool {
+        config.fork(number: head.number + count, time: head.timestamp + count * interval)
+            == config.fork(number: head.number, time: head.timestamp)
     }
 
     /// Whether the blocks after the head will be empty. Waiting transactions may become executable as long as prices fall.
@@ -106,11 +117,14 @@ extension DevelopmentChain {
     ) async throws(RPCError) -> DevelopmentResult {
         var plan: MiningPlan = settings.plan(after: head, now: Self.now)
         try DevelopmentClock.check(plan.timestamp)
-        let log: TransactionLog? = isLogging ? log : nil
-        (plan.transactions, plan.allowsEmptyBlock, plan.explainsFailures) = (candidates, allowsEmpty, log != nil)
+        let log: TransactionLog? = log?.isEnabled == true ? log : nil
+        (plan.transactions, plan.allowsEmptyBlock, plan.isLogged) = (candidates, allowsEmpty, log != nil)
         let result: DevelopmentResult = try await apply(.mine(plan))
         guard allowsEmpty || !result.mined.isEmpty else { return result }
-        for mined in result.mined { log?.write(TransactionLog.line(for: mined, inBlock: head.number)) }
+        for mined in result.mined {
+            log?.write(TransactionLog.line(for: mined, inBlock: head.number))
+            log?.write(mined.console)
+        }
         settings.mined(head, now: Self.now)
         try await updatePool()
         return result

@@ -19,7 +19,7 @@ extension DevelopmentChain {
         }
         let snapshot: Snapshot = Snapshot(
             id: lastSnapshot + 1, store: try node.read { (chain) throws(StorageError) in try chain.store.snapshot() },
-            pool: try await node.pooled(), settings: settings, time: Self.now, ancestor: head.id)
+            pool: try await node.pooled(), settings: settings, time: Self.now, head: head.id, ancestor: head.id)
         snapshots.append(snapshot)
         lastSnapshot = snapshot.id
         return snapshot.id
@@ -61,7 +61,8 @@ extension DevelopmentChain {
         try await node.clearPool()
         let genesis: Hash32? = try node.read { (chain) throws(StorageError) in try chain.canonicalHash(0) }
         try await rewind(to: BlockID(number: 0, hash: genesis ?? .zero), by: .restart)
-        settings = BlockSettings(after: head, coinbase: defaultCoinbase, now: Self.now)
+        settings = BlockSettings(after: head, coinbase: defaultCoinbase, startsAtHead: startsAtHead, now: Self.now)
+        instanceID = Self.newInstanceID()
         try await updatePool()
     }
 

@@ -9,7 +9,7 @@ import KeyValue
 package import NodeNIO
 package import Primitives
 package import StarlingJSONRPC
-import Storage
+package import Storage
 
 /// The chain of `starling dev`: it mines on request, and lets its user change the state, the time and the history.
 ///
@@ -32,6 +32,7 @@ package actor DevelopmentChain: DevelopmentControl {
         let settings: BlockSettings
         /// The system time at which it was taken.
         let time: Int64
+        let head: BlockID
         /// A block that is both in the snapshot and in the chain: the snapshot's head, unless the chain was rewound below that.
         var ancestor: BlockID
     }
@@ -44,7 +45,10 @@ package actor DevelopmentChain: DevelopmentControl {
     let config: ChainConfig
     let defaultCoinbase: Address
     let log: TransactionLog?
-    var isLogging: Bool = true
+    /// Whether the clock starts at the head's timestamp even if that is in the past.
+    let startsAtHead: Bool
+    /// Identifies this run of the chain until the next reset, so that tools can discard their caches.
+    var instanceID: Hash32 = newInstanceID()
     var head: ChainHead
     var settings: BlockSettings
     var mining: Mining = Mining(isInstant: false, interval: nil)
@@ -61,20 +65,26 @@ package actor DevelopmentChain: DevelopmentControl {
 
     /// - Parameters:
     ///   - service: runs a node with the `Development` consensus.
+    ///   - startsAtHead: whether the clock starts at the head's timestamp instead of the system time.
     ///   - log: writes a line of output for each mined transaction. It may block.
     /// - Throws: `NodeServiceError.notRunning`; a `StorageError` if the chain can't be read.
-    package init(_ service: NodeService, log: (@Sendable (String) -> Void)? = nil) async throws {
+    package init(_ service: NodeService, startsAtHead: Bool = false, log: (@Sendable (String) -> Void)? = nil)
+        async throws
+    {
         let (store, configuration, head) = try await service.chain { ($0.chainStore, $0.configuration, $0.status.head) }
         node = DevelopmentNode(service: service, store: store)
         (self.head, config, self.log) = (head, configuration.genesis.config, log.map(TransactionLog.init))
         defaultCoinbase = configuration.producer ?? .zero
-        settings = BlockSettings(after: head, coinbase: defaultCoinbase, now: Self.now)
+        self.startsAtHead = startsAtHead
+        settings = BlockSettings(after: head, coinbase: defaultCoinbase, startsAtHead: startsAtHead, now: Self.now)
         // After an earlier release's deep rewind, the node's first job repairs the state. An empty change waits for that job.
         if try store.stateHead()?.block.hash != head.hash { _ = try await node.change(.amend([])) }
     }
 
     /// The system time in seconds since the Unix epoch.
     static var now: Int64 { NodeClock.systemTime() / 1_000_000_000 }
+
+    static func newInstanceID() -> Hash32 { Hash32((0..<32).map { _ in UInt8.random(in: 0...255) }) ?? .zero }
 
     func lock() async {
         if isBusy { await withCheckedContinuation { waiting.append($0) } }
@@ -109,6 +119,8 @@ package actor DevelopmentChain: DevelopmentControl {
     // MARK: The next block
 
     package var nextBlock: BlockOverrides { settings.fields(after: head, config: config, now: Self.now) }
+    /// The chain's time in seconds since the Unix epoch.
+    package var time: UInt64 { settings.clock.time(now: Self.now) }
     package var isAutomining: Bool { mining.isInstant }
     package var minGasPrice: UInt256 { settings.minGasPrice }
 
@@ -116,6 +128,17 @@ package actor DevelopmentChain: DevelopmentControl {
         await lock()
         defer { unlock() }
         return PendingBlock(parent: head.header, fields: nextBlock, transactions: try await node.candidates())
+    }
+
+    package func pendingChain() async throws(RPCError) -> ChainStore {
+        await lock()
+        defer { unlock() }
+        var plan = settings.plan(after: head, now: Self.now)
+        plan.transactions = try await node.candidates()
+        guard let view = try await apply(.preview(plan)).preview else {
+            throw .internalError("no pending block was built")
+        }
+        return view
     }
 
     /// Changes the settings of the next blocks. `change` also gets the head and the system time.

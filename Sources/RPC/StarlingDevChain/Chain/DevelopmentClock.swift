@@ -24,11 +24,16 @@ struct DevelopmentClock: Sendable {
     /// Creates a clock that continues from a stored chain, which may be in the future.
     init(after parent: UInt64, now: Int64) { catchUp(with: parent, now: now) }
 
+    /// Creates a clock that starts at a timestamp, which may be in the past.
+    init(at timestamp: UInt64, now: Int64) { offset = Int64(min(timestamp, Self.latest)) - now }
+
+    func time(now: Int64) -> UInt64 { UInt64(clamping: now + offset) }
+
     /// The timestamp of the next block.
     func timestamp(after parent: UInt64, now: Int64) -> UInt64 {
         if let next { return max(next, parent + 1) }
         if let interval { return parent + interval + increase }
-        return max(UInt64(clamping: now + offset), parent + max(1, increase))
+        return max(time(now: now), parent + max(1, increase))
     }
 
     /// Moves the time forward.

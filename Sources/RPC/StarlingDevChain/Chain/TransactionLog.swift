@@ -7,7 +7,7 @@ import Primitives
 import StarlingEthRPC
 import Synchronization
 
-/// Writes a line for each mined transaction.
+/// Writes a line for each mined transaction and each `console.log` message.
 ///
 /// Lines are written on a queue of their own, and dropped if too many are waiting: test fixtures often connect the node's output to a pipe
 /// that they never read, and that mustn't stall the chain.
@@ -15,12 +15,33 @@ final class TransactionLog: Sendable {
     private static let maxWaiting: Int = 10_000
     /// The most bytes of a revert reason or of revert data in a line.
     private static let maxReasonBytes: Int = 200
+    /// The most bytes of a `console.log` message.
+    private static let maxMessageBytes: Int = 8192
 
+    private let enabled: Atomic<Bool> = Atomic(true)
     private let output: @Sendable (String) -> Void
     private let queue: DispatchQueue = DispatchQueue(label: "starling.dev.log")
     private let counts: Mutex<(waiting: Int, dropped: Int)> = Mutex((0, 0))
 
     init(_ output: @escaping @Sendable (String) -> Void) { self.output = output }
+
+    /// Whether transactions and their messages are logged. Mining errors always are.
+    var isEnabled: Bool {
+        get { enabled.load(ordering: .relaxed) }
+        set { enabled.store(newValue, ordering: .relaxed) }
+    }
+
+    func write(_ console: ConsoleCalls) {
+        for input in console.inputs {
+            let text = Self.shortened(ConsoleMessage.text(of: input), to: Self.maxMessageBytes)
+            for line in text.unicodeScalars.split(separator: "\n", omittingEmptySubsequences: false) {
+                write("console.log: " + Self.printable(String(line)))
+            }
+        }
+        if console.droppedCount > 0 {
+            write("\(console.droppedCount) console.log messages were dropped: the limit is 1 MB for each transaction")
+        }
+    }
 
     func write(_ line: String) {
         let dropped: Int? = counts.withLock { counts in
@@ -54,8 +75,16 @@ final class TransactionLog: Sendable {
             return
                 " with data 0x\(Hex.encode(Array(data.prefix(maxReasonBytes))))\(data.count > maxReasonBytes ? "…" : "")"
         }
-        // Control characters in a contract's text mustn't break the line.
-        let bytes: [UInt8] = text.utf8.prefix(maxReasonBytes).map { max($0, 0x20) }
-        return ": \(String(decoding: bytes, as: UTF8.self))\(text.utf8.count > maxReasonBytes ? "…" : "")"
+        return ": " + printable(shortened(text, to: maxReasonBytes))
+    }
+
+    private static func shortened(_ text: String, to maxBytes: Int) -> String {
+        text.utf8.count <= maxBytes ? text : String(decoding: text.utf8.prefix(maxBytes), as: UTF8.self) + "…"
+    }
+
+    /// Control characters in a contract's text mustn't break the line or reach the terminal.
+    private static func printable(_ text: String) -> String {
+        String(
+            String.UnicodeScalarView(text.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : $0 }))
     }
 }

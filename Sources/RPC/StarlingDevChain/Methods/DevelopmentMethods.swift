@@ -3,7 +3,8 @@ package import StarlingJSONRPC
 
 // The methods that test suites expect of anvil, Hardhat and Ganache. Only a development chain has them; other nodes refuse them by name.
 extension RPCMethod {
-    package static let development: [RPCMethod] = Array([time, mining, nextBlock, pool, history, state].joined())
+    package static let development: [RPCMethod] = Array(
+        [time, mining, nextBlock, pool, history, state, metadata].joined())
 
     /// The namespaces of these methods.
     package static let developmentNamespaces = Set(development.map { String($0.namespace) }).sorted()

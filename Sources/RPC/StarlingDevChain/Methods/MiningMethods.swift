@@ -57,7 +57,7 @@ extension RPCMethod {
         },
         named(
             "hardhat_setLoggingEnabled", "anvil_setLoggingEnabled", parameters: ["flag"],
-            "Enables or disables the line of output for each mined transaction."
+            "Enables or disables the output of mined transactions and `console.log` messages."
         ) { (chain, arguments, _) async throws(RPCError) in
             await chain.setLogging(try arguments.flag(0))
             return true

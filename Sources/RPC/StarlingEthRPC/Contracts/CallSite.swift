@@ -20,6 +20,8 @@ package struct CallSite {
     var isValidating = false
     /// As in `EVMExecutor.Options`.
     var blockHash: ((UInt64) throws(ExecutionError) -> Hash32)?
+    /// Watches the calls that have no other tracer.
+    var console: ConsoleTracer?
     package var limits: CallLimits
 
     /// - Throws: go-ethereum's errors if the block is unknown; which blocks have a state if its own isn't kept.
@@ -135,7 +137,7 @@ package struct CallSite {
         _ body: (inout CallSite, inout EVMExecutor.Options) throws(ExecutionError) -> TransactionResult
     ) throws(CallFailure) -> TransactionResult {
         var options = EVMExecutor.Options()
-        options.tracer = tracer
+        options.tracer = tracer ?? console
         options.movedPrecompiles = precompiles
         options.blobBaseFee = blobBaseFee
         options.blockHash = blockHash

@@ -31,7 +31,7 @@ package enum ApplicationMethods {
             applications.hasApplication(at: address)
         else { throw .failed("this chain has no application \(name.prefix(64))") }
         let gas = context.options.gasCap == 0 ? UInt64.max : context.options.gasCap
-        return try await context.execute(address) { (chain) throws(RPCError) in
+        return try await context.including(selector).execute(address) { (chain) throws(RPCError) in
             let header = try chain.header(selector)
             var state = try chain.state(after: header)
             let block = BlockContext(header, author: chain.author(header))

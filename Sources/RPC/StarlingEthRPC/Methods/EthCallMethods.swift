@@ -24,8 +24,7 @@ extension RPCMethod {
                 }
             }
             return try await CallArguments.estimate(arguments, context) { (site, request) throws(RPCError) in
-                var estimate = GasEstimate(request, on: site)
-                return .quantity(try estimate.gasNeeded())
+                .quantity(try site.estimateGas(of: request, console: context.node.development))
             }
         },
         RPCMethod(
@@ -46,7 +45,7 @@ extension RPCMethod {
                 throw .invalidArgument(
                     0, "blobs: this node doesn't compute KZG proofs; pass blobVersionedHashes instead")
             }
-            let (tips, pooled) = (context.tips, await context.node.nextNonce(of: call.sender))
+            let (tips, pooled) = (context.tips, try await context.pooledNonce(of: call.sender))
             let block: CallBlock = try await context.blockForEstimate(nil)
             let minGasPrice: UInt256 = await context.node.development?.minGasPrice ?? .zero
             return try await context.compute(call.to) { (chain, limits) throws(RPCError) in
@@ -102,12 +101,12 @@ private enum EthCall {
         else { return nil }
         let isShort: Bool = isLatest && arguments[2] == nil && arguments[3] == nil
         return BlockingCall(.contract, contract: arguments.recipient ?? .zero, isShort: isShort) {
-            [options = context.options] (chain, isOver) throws(RPCError) in
+            [options = context.options, development = context.node.development] (chain, isOver) throws(RPCError) in
             var limits: CallLimits = CallLimits(options, isAbandoned: isOver)
             if ServerLoop.isCurrent { limits.maxPrecompileGas = maxInlinePrecompileGas }
             let call: CallArguments = try CallArguments(arguments)
             var site: CallSite = try call.site(in: .mined(call.selector), chain, limits)
-            return JSON.data(try site.output(of: call.request)).encoded
+            return JSON.data(try site.output(of: call.request, console: development)).encoded
         }
     }
 
@@ -127,7 +126,7 @@ private enum EthCall {
         }
         let block: CallBlock = try await context.blockForCall(.pending)
         return try await CallArguments.run(arguments, in: block, context) { (site, request) throws(RPCError) in
-            .data(try site.output(of: request))
+            .data(try site.output(of: request, console: context.node.development))
         }
     }
 

@@ -1,5 +1,5 @@
 import Chain
-import Primitives
+package import Primitives
 package import StarlingJSONRPC
 import Storage
 
@@ -21,15 +21,7 @@ extension RPCMethod {
         RPCMethod(
             "eth_gasPrice", [], "Returns a suggested gas price in wei: the base fee plus a priority fee."
         ) { (context, _) async throws(RPCError) in
-            let tips = context.tips
-            let nextBaseFee: UInt256 = await context.node.development?.nextBlock.baseFee ?? .zero
-            let minimum: UInt256 = await context.node.development?.minGasPrice ?? .zero
-            return .quantity(
-                try await context.read { (chain) throws(RPCError) in
-                    let head = try chain.head()
-                    let baseFee: UInt256 = max(head.header.baseFeePerGas ?? .zero, nextBaseFee)
-                    return max(try tips.suggestion(for: head, chain) &+ baseFee, minimum)
-                })
+            .quantity(try await context.suggestedGasPrice())
         },
         RPCMethod(
             "eth_maxPriorityFeePerGas", [], "Returns a suggested priority fee in wei."
@@ -55,4 +47,18 @@ extension RPCMethod {
             return scan.json
         },
     ]
+}
+
+extension RPCContext {
+    /// The result of `eth_gasPrice`.
+    package func suggestedGasPrice() async throws(RPCError) -> UInt256 {
+        let tips = tips
+        let nextBaseFee = await node.development?.nextBlock.baseFee ?? .zero
+        let minimum = await node.development?.minGasPrice ?? .zero
+        return try await read { (chain) throws(RPCError) in
+            let head = try chain.head()
+            let baseFee = max(head.header.baseFeePerGas ?? .zero, nextBaseFee)
+            return max(try tips.suggestion(for: head, chain) &+ baseFee, minimum)
+        }
+    }
 }

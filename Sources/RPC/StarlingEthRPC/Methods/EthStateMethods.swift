@@ -72,7 +72,7 @@ extension RPCMethod {
         -> JSON
     {
         let address: Address = try arguments.address(0)
-        let pooled: UInt64? = await context.node.nextNonce(of: address)
+        let pooled: UInt64? = try await context.pooledNonce(of: address)
         let mined: UInt64 = try await context.read(.point) { (chain) throws(RPCError) in
             try chain.account(address, at: .pending).nonce
         }

@@ -4,7 +4,7 @@ package import Primitives
 package enum BlockSelector: Hashable, Sendable {
     case earliest
     case latest
-    /// The next block in calls and estimates (`CallBlock`); otherwise the same as `latest`.
+    /// The next block in calls and estimates (`CallBlock`), and on a development chain (`RPCContext.including`); otherwise the same as `latest`.
     case pending
     case safe
     case finalized

@@ -22,7 +22,7 @@ package struct RPCContext: Sendable {
     package var caller = Caller()
     /// What the call belongs to on a connection that stays open; nil for HTTP.
     package var stream: StreamCall?
-    package let chain: ChainReader
+    package internal(set) var chain: ChainReader
     package let syncStart = SyncStart()
     package let shared: ServerState = ServerState()
 

@@ -108,6 +108,7 @@ public struct RPCMethod: Sendable {
     /// Returns the call in the form that a worker thread can run alone; nil if it needs the running node.
     func blockingCall(_ arguments: RPCArguments, _ context: RPCContext) -> BlockingCall? {
         switch body {
+        case .read where context.node.development != nil && isForPendingBlock(arguments): nil
         case .read(let work, let body):
             BlockingCall(self.work(work, for: arguments)) { (chain, _) throws(RPCError) in
                 try body(chain, arguments)
@@ -123,12 +124,22 @@ public struct RPCMethod: Sendable {
         return arguments.isLatest(index) ? .point : .lookup
     }
 
+    private func isForPendingBlock(_ arguments: RPCArguments) -> Bool {
+        guard let index = parameters.firstIndex(where: { $0 == "block" || $0 == "block?" }) else { return false }
+        return (try? arguments.block(index)) == .pending
+    }
+
     /// - Returns: the text of the result.
     package func call(_ parameters: [JSON], _ context: RPCContext) async throws(RPCError) -> [UInt8] {
         let arguments: RPCArguments = try RPCArguments(parameters, of: self)
         if let call = blockingCall(arguments, context) { return try await context.run(call) }
         switch body {
-        case .read: throw .internalError("a read needs a worker thread")
+        case .read(let work, let body):
+            return try await ServerLoop.leave { () async throws(RPCError) in
+                try await context.including(.pending).read(work) { (chain) throws(RPCError) in
+                    try body(chain, arguments)
+                }
+            }
         case .ask(let body), .readOrAsk(_, let body):
             return try await ServerLoop.leave { () async throws(RPCError) in try await body(context, arguments).encoded
             }

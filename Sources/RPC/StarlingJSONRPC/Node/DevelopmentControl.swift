@@ -1,6 +1,7 @@
 package import Chain
 package import Execution
 package import Primitives
+package import Storage
 
 /// What the standard methods need of a development chain, which decides itself when to produce blocks.
 package protocol DevelopmentControl: Sendable {
@@ -18,6 +19,12 @@ package protocol DevelopmentControl: Sendable {
 
     /// The block that would be mined now.
     func pendingBlock() async throws(RPCError) -> PendingBlock
+
+    /// A view of the chain in which that block has been mined. It holds a snapshot of the database.
+    func pendingChain() async throws(RPCError) -> ChainStore
+
+    /// Prints the `console.log` messages of a call.
+    func report(_ console: ConsoleCalls)
 
     /// Adds a transaction to the pool, and mines it if automine is on.
     ///
@@ -37,5 +44,32 @@ package struct PendingBlock: Sendable {
 
     package init(parent: Header, fields: BlockOverrides, transactions: [RecoveredTransaction]) {
         (self.parent, self.fields, self.transactions) = (parent, fields, transactions)
+    }
+}
+
+extension RPCContext {
+    /// Returns a context in which `selector` can be read. For a development chain's `pending`, that is a view whose head is the pending block.
+    package func including(_ selector: BlockSelector) async throws(RPCError) -> RPCContext {
+        guard selector == .pending, let development = node.development else { return self }
+        var context = self
+        context.chain = ChainReader(
+            store: try await development.pendingChain(), config: chain.config, isExecuted: chain.isExecuted,
+            author: chain.author, applications: chain.applications)
+        return context
+    }
+
+    /// An account's nonce after the pool's transactions; nil if the pool doesn't affect it.
+    ///
+    /// A development chain also counts the pending block's contract creations and authorizations (EIP-7702).
+    package func pooledNonce(of address: Address) async throws(RPCError) -> UInt64? {
+        let pooled = await node.nextNonce(of: address)
+        guard let development = node.development, await !development.isAutomining,
+            try await development.pendingBlock().transactions.contains(where: {
+                pooled == nil || $0.transaction.type == .setCode
+            })
+        else { return pooled }
+        return try await including(.pending).read { (chain) throws(RPCError) in
+            max(pooled ?? 0, try chain.account(address, at: .pending).nonce)
+        }
     }
 }

@@ -12,7 +12,7 @@ final class CallTracer: ResultTracer {
         var showsLogs = false
     }
 
-    private struct Call {
+    struct Call {
         /// Its `input` is no longer valid.
         let frame: TracedFrame
         let input: [UInt8]
@@ -20,20 +20,25 @@ final class CallTracer: ResultTracer {
         var outcome: Outcome?
         var logs: [CallLog] = []
         var childCount = 0
+
+        var isCreation: Bool { frame.kind == .create || frame.kind == .create2 }
     }
 
-    private struct CallLog {
+    struct CallLog {
         let log: Log
         /// Its index in the block.
         let index: Int
         /// The number of subcalls before it.
         let position: Int
 
-        var json: JSON {
-            [
-                "address": .data(log.address), "topics": .array(log.topics.map { .data($0) }), "data": .data(log.data),
-                "index": .quantity(index), "position": .quantity(position),
-            ]
+        func write(to json: inout JSONWriter) {
+            json.beginObject()
+            json.data("address", log.address)
+            json.data("topics", log.topics)
+            json.data("data", log.data[...])
+            json.quantity("index", UInt64(index))
+            json.quantity("position", UInt64(position))
+            json.endObject()
         }
     }
 
@@ -46,10 +51,10 @@ final class CallTracer: ResultTracer {
 
     private let options: Options
     /// In the order in which they begin.
-    private var calls: [Call] = []
+    private(set) var calls: [Call] = []
     private var open: [OpenCall] = []
     private var logCount: Int
-    private var gasLimit: UInt64 = 0
+    private(set) var gasLimit: UInt64 = 0
     let budget: TraceBudget
 
     /// - Parameter logCount: the number of logs that the block has before the transaction.
@@ -94,52 +99,56 @@ final class CallTracer: ResultTracer {
 
     /// Without recursion, since calls are up to 1,024 deep.
     func text(of result: TransactionResult) -> [UInt8] {
-        if !calls.isEmpty { calls[0].gasUsed = result.gasUsed }
-        var text: [UInt8] = []
-        // For each open object, whether its call has failed or is part of one that has.
-        var failures: [Bool] = []
-        for (index, call) in calls.enumerated() {
-            let depth = index == 0 ? 0 : call.frame.depth
-            let isFirstChild = failures.count == depth
-            while failures.count > depth {
-                // A call with others has a list to close, too.
-                text += (failures.count > depth + 1 ? "}]" : "}").utf8
-                failures.removeLast()
+        guard !calls.isEmpty else { return JSON.null.encoded }
+        guard !budget.isExhausted else { return [] }
+        calls[0].gasUsed = result.gasUsed
+        return JSONWriter.text { json in
+            // For each open list of subcalls: how many are unwritten, and whether their caller or one of its callers has failed.
+            var lists: [(remaining: Int, hasFailed: Bool)] = []
+            for call in calls {
+                let hasFailed = call.outcome?.ending != .returned || lists.last?.hasFailed ?? false
+                if !lists.isEmpty { lists[lists.count - 1].remaining -= 1 }
+                json.beginObject()
+                writeMembers(of: call, hasFailed: hasFailed, to: &json)
+                guard call.childCount == 0 else {
+                    json.beginArray("calls")
+                    lists.append((call.childCount, hasFailed))
+                    continue
+                }
+                json.endObject()
+                while lists.last?.remaining == 0 {
+                    lists.removeLast()
+                    json.endArray()
+                    json.endObject()
+                }
             }
-            if index > 0 { text += (isFirstChild ? #","calls":["# : ",").utf8 }
-            let hasFailed = call.outcome?.ending != .returned || failures.last ?? false
-            failures.append(hasFailed)
-            // The brace is written when its calls are.
-            text += JSON.object(members(of: call, hasFailed: hasFailed)).encoded.dropLast()
         }
-        for count in stride(from: failures.count, to: 0, by: -1) { text += (count > 1 ? "}]" : "}").utf8 }
-        return text.isEmpty ? Array("null".utf8) : text
     }
 
-    private func members(of call: Call, hasFailed: Bool) -> [JSON.Member] {
+    private func writeMembers(of call: Call, hasFailed: Bool, to json: inout JSONWriter) {
         let (frame, ending) = (call.frame, call.outcome?.ending)
         let output = call.outcome?.output ?? []
-        let isCreation = frame.kind == .create || frame.kind == .create2
-        var members = [
-            JSON.Member("from", .data(frame.from)),
-            JSON.Member("gas", .quantity(frame.depth == 0 ? gasLimit : frame.gas)),
-            JSON.Member("gasUsed", .quantity(call.gasUsed)),
-        ]
-        if ending == .returned || !isCreation { members.append("to", .data(frame.to)) }
-        members.append("input", .data(call.input))
+        json.data("from", frame.from)
+        json.quantity("gas", frame.depth == 0 ? gasLimit : frame.gas)
+        json.quantity("gasUsed", call.gasUsed)
+        if ending == .returned || !call.isCreation { json.data("to", frame.to) }
+        json.data("input", call.input[...])
         switch ending {
         case .returned:
-            if !output.isEmpty { members.append("output", .data(output)) }
+            if !output.isEmpty { json.data("output", output[...]) }
         case .reverted:
-            if !output.isEmpty { members.append("output", .data(output)) }
-            members.append("error", "execution reverted")
-            if let reason = RevertReason.text(in: output) { members.append("revertReason", .string(reason)) }
-        case .halted(let halt): members.append("error", .string("\(halt)"))
+            if !output.isEmpty { json.data("output", output[...]) }
+            json.string("error", "execution reverted")
+            if let reason = RevertReason.text(in: output) { json.string("revertReason", reason) }
+        case .halted(let halt): json.string("error", "\(halt)")
         case nil: break
         }
-        if !hasFailed, !call.logs.isEmpty { members.append("logs", .array(call.logs.map(\.json))) }
-        if frame.kind != .staticCall { members.append("value", .quantity(frame.value)) }
-        members.append("type", .string(frame.kind.rawValue))
-        return members
+        if !hasFailed, !call.logs.isEmpty {
+            json.beginArray("logs")
+            for log in call.logs { log.write(to: &json) }
+            json.endArray()
+        }
+        if frame.kind != .staticCall { json.quantity("value", frame.value) }
+        json.string("type", frame.kind.rawValue)
     }
 }

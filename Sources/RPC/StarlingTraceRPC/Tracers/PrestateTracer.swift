@@ -13,9 +13,11 @@ final class PrestateTracer: ResultTracer {
         var showsCode = true
         var showsStorage = true
         var showsEmptyAccounts = false
+        /// Writes the changes as Parity's `stateDiff`.
+        var isParity: Bool = false
     }
 
-    private struct Entry {
+    struct Entry {
         /// Nil if there is none.
         var stored: Account?
         /// Shared with the EVM, and copied only for the result.
@@ -35,7 +37,7 @@ final class PrestateTracer: ResultTracer {
 
     private let options: Options
     private let fork: Fork
-    private var entries: [Address: Entry] = [:]
+    private(set) var entries: [Address: Entry] = [:]
     private var use = Use()
     /// The contracts that this transaction creates.
     private var created: Set<Address> = []
@@ -138,6 +140,7 @@ final class PrestateTracer: ResultTracer {
     // MARK: The result
 
     func text(of result: TransactionResult) -> [UInt8] {
+        if options.isParity { return stateDiff(of: result).encoded }
         guard options.showsChanges else {
             let shown = entries.filter { options.showsEmptyAccounts || !$0.value.isEmpty }
             return Self.object(shown.mapValues { members($0.account, code: $0.code, slots: $0.slots) }).encoded

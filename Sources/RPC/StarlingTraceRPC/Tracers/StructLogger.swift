@@ -2,6 +2,7 @@ import EVM
 import Execution
 import Primitives
 import StarlingEthRPC
+import StarlingJSONRPC
 
 /// go-ethereum's trace of each instruction, the default of debug_traceTransaction.
 final class StructLogger: ResultTracer {
@@ -17,8 +18,10 @@ final class StructLogger: ResultTracer {
     private let options: Options
     /// The entries, with commas between them.
     private var entries: [UInt8] = []
-    /// The part of the current entry that follows the cost.
-    private var rest: [UInt8] = []
+    /// The current entry.
+    private var entry: JSONWriter = .init(capacity: 2048)
+    /// The position in `entry` where the cost belongs, which is known only after the instruction.
+    private var costOffset: Int = 0
     private var depth = 0
     private var isSkipping = false
     /// The slots that each contract has used until now.
@@ -42,15 +45,16 @@ final class StructLogger: ResultTracer {
         guard !isSkipping else { return }
         reservedEnd = entries.count + size
         if !entries.isEmpty { entries.append(UInt8(ascii: ",")) }
-        entries += #"{"pc":\#(step.counter),"op":"\#(InstructionNames[step.instruction])","gas":\#(step.gas)"#.utf8
-        rest.removeAll(keepingCapacity: true)
-        if options.showsStack { write("stack", step.stack.lazy.map(\.hexQuantity)) }
-        if options.showsReturnData, !step.returnData.isEmpty {
-            rest += #","returnData":"0x\#(Hex.encode(step.returnData))""#.utf8
-        }
+        entry.removeAll()
+        entry.beginInstruction(step)
+        entry.number("gas", step.gas)
+        costOffset = entry.bytes.count
+        if options.showsStack { entry.quantities("stack", step.stack[...]) }
+        if options.showsReturnData, !step.returnData.isEmpty { entry.data("returnData", buffer: step.returnData) }
         if options.showsMemory, !step.memory.isEmpty { write(memory: step.memory) }
         if options.showsStorage, let slot = step.usedSlot { write(slot, of: step) }
-        if step.refund != 0 { rest += #","refund":\#(UInt64(bitPattern: step.refund))"#.utf8 }
+        if step.refund != 0 { entry.number("refund", UInt64(bitPattern: step.refund)) }
+        entry.endObject()
     }
 
     /// An upper bound for the size of an instruction's entry.
@@ -63,10 +67,14 @@ final class StructLogger: ResultTracer {
 
     func stepped(cost: UInt64, halt: Halt?) {
         guard !isSkipping else { return }
-        entries += #","gasCost":\#(cost),"depth":\#(depth)"#.utf8
-        if let halt, halt.isBeforeExecution { entries += #","error":"\#(halt)""#.utf8 }
-        entries += rest
-        entries.append(UInt8(ascii: "}"))
+        let end = entry.bytes.count
+        entry.number("gasCost", cost)
+        entry.number("depth", UInt64(depth))
+        if let halt, halt.isBeforeExecution { entry.string("error", "\(halt)") }
+        let bytes = entry.bytes.assumingMemoryBound(to: UInt8.self)
+        entries += UnsafeBufferPointer(rebasing: bytes[..<costOffset])
+        entries += UnsafeBufferPointer(rebasing: bytes[end...])
+        entries += UnsafeBufferPointer(rebasing: bytes[costOffset..<end])
         budget.release(reservedEnd - entries.count)
     }
 
@@ -87,22 +95,13 @@ final class StructLogger: ResultTracer {
         return entries
     }
 
-    private func write(_ name: String, _ values: some Sequence<String>) {
-        rest += #","\#(name)":["#.utf8
-        var isFirst = true
-        for value in values {
-            rest += (isFirst ? #"""# : #",""#).utf8
-            rest += value.utf8
-            rest.append(UInt8(ascii: #"""#))
-            isFirst = false
-        }
-        rest.append(UInt8(ascii: "]"))
-    }
-
     /// The EVM's memory is a whole number of words.
     private func write(memory: UnsafeRawBufferPointer) {
-        let words: StrideTo<Int> = stride(from: 0, to: memory.count, by: 32)
-        write("memory", words.lazy.map { "0x" + Hex.encode(memory[$0..<$0 + 32]) })
+        entry.beginArray("memory")
+        for offset in stride(from: 0, to: memory.count, by: 32) {
+            entry.data(UnsafeRawBufferPointer(rebasing: memory[offset..<offset + 32]))
+        }
+        entry.endArray()
     }
 
     /// All slots that the contract has used, with the one that the instruction reads or writes.
@@ -112,10 +111,26 @@ final class StructLogger: ResultTracer {
         storage[step.address, default: [:]][slot] =
             isWriting ? step.stack[step.stack.count - 2] : (try? step.journal.slot(slot, of: step.address)) ?? .zero
         let slots = (storage[step.address] ?? [:]).sorted { $0.key < $1.key }
-        rest += #","storage":{"#.utf8
-        for (index, slot) in slots.enumerated() {
-            rest += #"\#(index > 0 ? "," : "")"\#(slot.key.bigEndian)":"\#(slot.value.bigEndian)""#.utf8
-        }
-        rest.append(UInt8(ascii: "}"))
+        entry.beginObject("storage")
+        for slot in slots { entry.member(slot.key.bigEndian, slot.value.bigEndian) }
+        entry.endObject()
+    }
+}
+
+extension JSONWriter {
+    /// The JSON text of each opcode's name.
+    private static let opcodeNames: [[UInt8]] = (0...255).map { JSON.string(InstructionNames[$0]).encoded }
+
+    /// Opens an instruction's object, and writes its program counter and opcode.
+    mutating func beginInstruction(_ step: TracedStep) {
+        beginObject()
+        number("pc", UInt64(step.counter))
+        encoded("op", Self.opcodeNames[Int(step.instruction)])
+    }
+
+    mutating func quantities(_ name: StaticString, _ words: Slice<UnsafeBufferPointer<UInt256>>) {
+        beginArray(name)
+        for word in words { quantity(word) }
+        endArray()
     }
 }

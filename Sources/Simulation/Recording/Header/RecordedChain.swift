@@ -54,6 +54,7 @@ extension RecordedChain: Field {
         if let executor = chain.executor, !(executor is EVMExecutor) {
             throw .unrecordable("the executor \(type(of: executor))")
         }
+        guard chain.pool.isPublic else { throw .unrecordable("the pool of a development chain") }
         if let verifier = chain.blobVerifier, !(verifier is KZGVerifier) {
             throw .unrecordable("the blob verifier \(type(of: verifier))")
         }
