@@ -39,7 +39,18 @@ TOPICS = [keccak(b"topic %d" % index) for index in range(97)]
 # PUSH0 CALLDATALOAD PUSH0 PUSH0 LOG1
 LOGGER_CODE, LOGGER_GAS = bytes.fromhex("5f355f5fa1"), 2 + 3 + 2 + 2 + 750
 
-Transaction = tuple[bytes, int, list[Item]]  # its bytes, the gas that it uses, its logs
+# A block of `BusyBlocks` has five calls of this contract. Each logs a transfer to 100 consecutive holders, from the highest down.
+EMITTER, BATCHES, BATCH_LOGS = keccak(b"emitter")[12:], 5, 100
+TRANSFER_TOPIC = keccak(b"Transfer(address,address,uint256)")
+EMITTER_CODE = bytes.fromhex(f"60{BATCH_LOGS:02x}5b60019003805f3501805f5280197f{TRANSFER_TOPIC.hex()}60205fa380600257")
+EMITTER_GAS = 6 + 1815 * BATCH_LOGS
+# The number of logs of each holder, whatever the length of the chain.
+HOLDER_LOGS = 10
+CONTRACTS = dict.fromkeys(LOGGERS, LOGGER_CODE) | {EMITTER: EMITTER_CODE}
+
+Logs = tuple[bytes, int]  # their RLP, their bloom filter
+NO_LOGS = (b"\xc0", 0)
+Transaction = tuple[bytes, int, Logs]  # its bytes, the gas that it uses, its logs
 
 
 @cache
@@ -62,13 +73,24 @@ def transfers() -> Iterator[bytes]:
         yield signed(number % SENDERS, number // SENDERS, keccak(encode(number))[12:], 1)
 
 
-def bloom(logs: list[Item]) -> bytes:
-    bits = 0
-    for address, topics, _ in logs:
-        for digest in map(keccak, [address, *topics]):
-            for at in (0, 2, 4):
-                bits |= 1 << (int.from_bytes(digest[at : at + 2], "big") & 2047)
-    return bits.to_bytes(256, "big")
+def encoded_logs(logs: list[Item]) -> Logs:
+    bloom = 0
+    for digest in map(keccak, {value for address, topics, _ in logs for value in (address, *topics)}):
+        for at in (0, 2, 4):
+            bloom |= 1 << (int.from_bytes(digest[at : at + 2], "big") & 2047)
+    return encode(logs), bloom
+
+
+def first_holder(group: int) -> int:
+    return int.from_bytes(keccak(b"holders %d" % group)[12:], "big")
+
+
+def batch_logs(group: int) -> Logs:
+    """The emitter's logs. The sender of each transfer is the complement of its recipient, so it is as rare."""
+    first = first_holder(group)
+    holders = reversed(range(first, first + BATCH_LOGS))
+    words = (((~holder).to_bytes(32, "big", signed=True), holder.to_bytes(32, "big")) for holder in holders)
+    return encoded_logs([[EMITTER, [TRANSFER_TOPIC, source, holder], holder] for source, holder in words])
 
 
 class Builder:
@@ -81,8 +103,8 @@ class Builder:
         self.state = Trie()
         for index in range(SENDERS):
             self.pay(sender(index)[1], FUNDS)
-        for address in LOGGERS:
-            self.state.put(keccak(address).hex(), encode([0, 0, EMPTY_ROOT, keccak(LOGGER_CODE)]))
+        for address, code in CONTRACTS.items():
+            self.state.put(keccak(address).hex(), encode([0, 0, EMPTY_ROOT, keccak(code)]))
         self.number, self.withdrawn, self.root = -1, 0, self.state.root()
         self.head = bytes(32)
         self.block()
@@ -102,12 +124,15 @@ class Builder:
     def transfer(self) -> Transaction:
         recipient, value = keccak(encode(self.random.randrange(1000)))[12:], self.random.randrange(1, 10**15)
         self.pay(recipient, value)
-        return self.send(recipient, value, 21_000), 21_000, []
+        return self.send(recipient, value, 21_000), 21_000, NO_LOGS
 
     def log(self) -> Transaction:
         address, topic = self.random.choice(LOGGERS), self.random.choice(TOPICS)
-        gas = 21_000 + LOGGER_GAS + sum(16 if byte else 4 for byte in topic)
-        return self.send(address, 0, gas, topic), gas, [[address, [topic], b""]]
+        return self.call(address, topic, LOGGER_GAS, encoded_logs([[address, [topic], b""]]))
+
+    def call(self, contract: bytes, data: bytes, execution_gas: int, logs: Logs) -> Transaction:
+        gas = 21_000 + execution_gas + sum(16 if byte else 4 for byte in data)
+        return self.send(contract, 0, gas, data), gas, logs
 
     def withdrawal(self) -> bytes:
         """One that makes an account."""
@@ -118,16 +143,17 @@ class Builder:
 
     def block(self, transactions: tuple[Transaction, ...] = (), withdrawals: tuple[bytes, ...] = ()) -> bytes:
         self.number += 1
-        gas, receipts, roots = 0, [], [EMPTY_ROOT] * 3
-        for _, used, logs in transactions:
+        gas, bloom, receipts, roots = 0, 0, [], [EMPTY_ROOT] * 3
+        for _, used, (logs, bits) in transactions:
             gas += used
-            receipts.append(b"\2" + encode([1, gas, bloom(logs), logs]))
+            bloom |= bits
+            receipts.append(b"\2" + joined([encode(1), encode(gas), encode(bits.to_bytes(256, "big")), logs]))
         if transactions or withdrawals:
             roots = [list_root(values) for values in ([one[0] for one in transactions], receipts, list(withdrawals))]
             self.root = self.state.root()
         randao = keccak(self.head) if self.number else bytes(32)
         header = encode([
-            self.head, NO_OMMERS, COINBASE, self.root, *roots[:2], bloom([log for one in transactions for log in one[2]]), 0,
+            self.head, NO_OMMERS, COINBASE, self.root, *roots[:2], bloom.to_bytes(256, "big"), 0,
             self.number, GAS_LIMIT, gas, START + 12 * self.number, b"", randao, bytes(8), BASE_FEE, roots[2],
         ])  # fmt: skip
         self.head = keccak(header)
@@ -139,7 +165,7 @@ def genesis() -> str:
     config = {"chainId": CHAIN_ID, "terminalTotalDifficulty": 0, "shanghaiTime": 0}
     config |= {f"{fork}Block": 0 for fork in forks.split()}
     alloc = {sender(index)[1].hex(): {"balance": hex(FUNDS)} for index in range(SENDERS)}
-    alloc |= {address.hex(): {"balance": "0x0", "code": "0x" + LOGGER_CODE.hex()} for address in LOGGERS}
+    alloc |= {address.hex(): {"balance": "0x0", "code": "0x" + code.hex()} for address, code in CONTRACTS.items()}
     header = {"timestamp": hex(START), "gasLimit": hex(GAS_LIMIT), "difficulty": "0x0", "baseFeePerGas": hex(BASE_FEE)}
     return json.dumps({"config": config, "coinbase": "0x" + COINBASE.hex(), "extraData": "0x", "alloc": alloc} | header)
 
@@ -201,4 +227,28 @@ class FullBlocks:
                 file.write(builder.block(transactions))
 
 
-Chain = History | Accounts | FullBlocks
+@dataclass(frozen=True)
+class BusyBlocks:
+    """A chain with 500 logs and 1,000 distinct topics in each block, which saturate its bloom filter."""
+
+    blocks: int
+
+    @property
+    def name(self) -> str:
+        return f"busy-blocks-{self.blocks}"
+
+    @property
+    def groups(self) -> int:
+        return self.blocks * BATCHES // HOLDER_LOGS
+
+    def write(self, path: Path) -> None:
+        builder = Builder()
+        calls = [(first_holder(group).to_bytes(32, "big"), batch_logs(group)) for group in range(self.groups)] * HOLDER_LOGS
+        builder.random.shuffle(calls)
+        with open(path, "wb") as file:
+            for at in range(0, len(calls), BATCHES):
+                transactions = tuple(builder.call(EMITTER, data, EMITTER_GAS, logs) for data, logs in calls[at : at + BATCHES])
+                file.write(builder.block(transactions))
+
+
+Chain = History | Accounts | FullBlocks | BusyBlocks

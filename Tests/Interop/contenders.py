@@ -62,9 +62,9 @@ class Contender(Network):
         version = hashlib.sha256(Path(__file__).with_name("chains.py").read_bytes()).hexdigest()[:8]
         return cached(self.cache / f"{chain.name}-{version}.rlp", chain.write)
 
-    def load(self, blocks: Path, folder: Path) -> float:
-        """Imports blocks, and returns the CPU time for that."""
-        commands = [["db", "import", "--genesis", self.genesis, "--datadir", folder, blocks]]
+    def load(self, blocks: Path, folder: Path, *options: str) -> float:
+        """Imports blocks, and returns the CPU time for that. The options are Starling's."""
+        commands = [["db", "import", "--genesis", self.genesis, "--datadir", folder, *options, blocks]]
         if self.is_geth:
             commands = [["--datadir", folder, "init", self.genesis], ["--datadir", folder, *GETH_CACHE, "import", blocks]]
         before = os.times()
@@ -74,13 +74,13 @@ class Contender(Network):
         after = os.times()
         return after.children_user + after.children_system - before.children_user - before.children_system
 
-    def database(self, chain: Chain) -> Path:
+    def database(self, chain: Chain, *options: str) -> Path:
         """The folder that this very build has made of the chain."""
         blocks, build = self.blocks(chain), hashlib.sha256(Path(self.program).read_bytes()).hexdigest()[:8]
-        name = f"{blocks.stem}-{'geth' if self.is_geth else 'starling'}-{build}"
+        name = f"{blocks.stem}{''.join(options)}-{'geth' if self.is_geth else 'starling'}-{build}"
 
         def make(folder: Path) -> None:
-            self.load(blocks, folder)
+            self.load(blocks, folder, *options)
             self.complete(folder)
 
         return cached(self.cache / name, make)

@@ -19,10 +19,11 @@ from pathlib import Path
 
 import gossiping
 import importing
+import indexing
 import reading
 import serving
 from calling import FILTERS, pending, read, search, submit
-from chains import Accounts, FullBlocks, History, transfers
+from chains import HOLDER_LOGS, Accounts, BusyBlocks, FullBlocks, History, transfers
 from contenders import Contender, progress, settle
 from devp2p import GET_BODIES, GET_RECEIPTS, Peer
 from figures import ROOT, Figure, Turn, command_line, in_turns, order, table, write
@@ -31,6 +32,7 @@ from nodes import Node, cpu_seconds, wait_for
 RESULTS = ROOT / "Tools/Benchmarks/Results/geth-serving.json"
 OURS, GETH, OLD = "starling", "go-ethereum", "old"
 ROWS = ["headers", "bodies", "receipts", "logs", "accounts", "state", "blocks", "calls", "rpc", "gossip", "import", "cluster"]
+ROWS += ["busy", "growth", "traces"]
 
 
 @dataclass(frozen=True)
@@ -41,10 +43,11 @@ class Sizes:
     share: float
     turns: int
     imported_blocks: int
+    busy_blocks: int
 
 
-FULL = Sizes(History(100_000, 1024), Accounts(200_000), 1, 5, 256)
-QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3, 8)
+FULL = Sizes(History(100_000, 1024), Accounts(200_000), 1, 5, 256, 4_200)
+QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3, 8, 40)
 
 
 class Comparison:
@@ -61,6 +64,7 @@ class Comparison:
     def run(self) -> Iterator[Figure]:
         groups = [(ROWS[:4], self.history), (ROWS[4:6], self.state), (ROWS[6:8], self.reads)]
         groups += [(["rpc"], self.rpc), (["gossip"], self.gossip), (["import"], self.imports), (["cluster"], self.cluster)]
+        groups += [(["busy"], self.busy), (["growth"], self.growth), (["traces"], self.traces)]
         for names, rows in groups:
             if set(names) & set(self.rows):
                 yield from rows()
@@ -132,16 +136,58 @@ class Comparison:
                 workloads = reading.block_reads(node, chain) + workloads
         with ExitStack() as stack:
             nodes = {title: stack.enter_context(one.node(one.database(chain))) for title, one in self.contenders.items()}
-            for node in nodes.values():
-                settle(node)
-            for workload in workloads:
-                parts = [list(itertools.islice(workload.requests, self.count(workload.count))) for _ in self.rounds]
+            yield from self.measured(nodes, workloads)
 
-                def turn(title: str, number: int, parts: list = parts, connections: int = workload.connections) -> Turn:
-                    return read(nodes[title], parts[number], connections)
+    def measured(self, nodes: dict[str, Node], workloads: list[reading.Workload]) -> Iterator[Figure]:
+        for node in nodes.values():
+            settle(node)
+        for workload in workloads:
+            parts = [list(itertools.islice(workload.requests, self.count(workload.count))) for _ in self.rounds]
 
-                figure = Figure("reads", workload.name, least_ratio=workload.goal)
-                yield in_turns(figure, self.titles, self.rounds, turn, operator.eq)
+            def turn(title: str, number: int, parts: list = parts, connections: int = workload.connections) -> Turn:
+                return read(nodes[title], parts[number], connections)
+
+            figure = Figure("reads", workload.name, least_ratio=workload.goal)
+            yield in_turns(figure, list(nodes), self.rounds, turn, operator.eq)
+
+    def searches(self, nodes: dict[str, Node], chain: BusyBlocks) -> Iterator[Figure]:
+        workloads = indexing.log_searches(chain)
+        for node in nodes.values():
+            (answer,) = read(node, [next(workloads[0].requests)]).answers
+            assert len(json.loads(answer)[0]["result"]) == HOLDER_LOGS, f"{node.name} doesn't find a holder's logs"
+            settle(node)
+            indexing.reset_peak_memory(node)
+        yield from self.measured(nodes, workloads)
+        peaks = {title: [node.memory() * 2**20] for title, node in nodes.items()}
+        yield Figure("reads", f"peak memory while searching {chain.blocks:,} busy blocks", is_bytes=True, turns=peaks)
+
+    def busy(self) -> Iterator[Figure]:
+        chain = BusyBlocks(self.sizes.busy_blocks)
+        with ExitStack() as stack:
+            nodes = {title: stack.enter_context(one.node(one.database(chain))) for title, one in self.contenders.items()}
+            yield from self.searches(nodes, chain)
+            yield from self.measured(nodes, indexing.block_hashes())
+
+    def growth(self) -> Iterator[Figure]:
+        """This starling alone, as an archive node of a chain ten times as long."""
+        chain, ours = BusyBlocks(10 * self.sizes.busy_blocks), self.contenders[OURS]
+        database = ours.database(chain, "--state-history=all")
+        with ours.node(database) as node:
+            yield from self.searches({OURS: node}, chain)
+            yield from self.measured({OURS: node}, indexing.old_balances(chain))
+        sizes = indexing.table_bytes(ours, database)
+        for name in ("receipts", "log_index", "state_history", "state_index"):
+            yield Figure("disk", f"table {name} per busy block", is_bytes=True, turns={OURS: [sizes[name] / chain.blocks]})
+
+    def traces(self) -> Iterator[Figure]:
+        count = self.sizes.imported_blocks
+        with ExitStack() as stack, open(importing.payloads(self.contenders[OURS], count, count)) as file:
+            blocks = [json.loads(line) for line in itertools.islice(file, 1 + indexing.FEE_BLOCKS)]
+            nodes = {}
+            for title, one in self.contenders.items():
+                nodes[title] = stack.enter_context(one.node(None, "--http.api", "eth,net,debug", genesis=importing.GENESIS))
+                importing.import_blocks(nodes[title], blocks, is_pooled=False)
+            yield from self.measured(nodes, indexing.traces_and_fees(blocks))
 
     def rpc(self) -> Iterator[Figure]:
         stream, total = transfers(), 0

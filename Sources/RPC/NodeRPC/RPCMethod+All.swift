@@ -115,8 +115,7 @@ private let referenceHead: String = """
 
     - State is available for the last 8,192 blocks; `--state-history` changes this window. Proofs are available for the last 128
       blocks. A request for an older block returns error -32000 with the available range.
-    - For an archive node, use `--state-history all` from the first block. A historical read costs one extra database lookup for
-      every 64 blocks between the requested block and the head.
+    - For an archive node, use `--state-history all` from the first block.
     - `eth_simulateV1` must start from one of the last 8,192 blocks.
     - `latest` never falls back to the state of an older block. This matters on a node that doesn't execute blocks. Such a node downloads its
       state (`--sync snap`), and updates the state from block access lists, which exist from Amsterdam on. The state can briefly lag behind a
@@ -221,8 +220,8 @@ private let referenceHead: String = """
     The calls in a batch run in order. Batches are the fastest way to submit transactions: up to 512 consecutive
     `eth_sendRawTransaction` calls are validated and journaled together, and each gets the same response as it would on its own.
 
-    `eth_getLogs` uses an index of bloom filters. The first query over a block range reads each header once, and builds and stores the index
-    for that range.
+    Logs and state history are indexed, so the cost of a read hardly depends on its block range or age. After a sync or an upgrade, the node
+    builds the indexes in the background, and logs its progress. Meanwhile, answers are the same but slower.
 
     | Resource | Limit |
     |---|---|

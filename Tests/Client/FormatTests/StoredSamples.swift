@@ -7,11 +7,11 @@ import NodeRecord
 import Primitives
 import RLP
 import SansIO
-import Storage
 import Trie
 
 @testable import PeerBook
 @testable import QBFT
+@testable import Storage
 
 /// The records of a node's folder.
 enum StoredSamples {
@@ -20,6 +20,7 @@ enum StoredSamples {
         try addChain(to: store)
         try addStates(to: store)
         try addIncomingState(to: store)
+        try addIndexes(to: store)
         var samples: [(String, [UInt8])] = []
         for column in ChainStore.columns {
             var table: [UInt8] = []
@@ -107,6 +108,21 @@ enum StoredSamples {
         _ = batch.stage(nodes, of: .zero, in: HashRange.all.split(into: 2)[1])
         batch.stage(newer: Account(nonce: 1), at: Samples.hashes[0])
         store.write(batch, durable: false)
+    }
+
+    private static func addIndexes(to store: MemoryStore) throws {
+        let sources: [any IndexSource] = [try LogSource(ChainStore(store), store), try StateHistorySource(store)]
+        for source in sources {
+            var batch = WriteBatch()
+            var manifest = try IndexManifest(of: type(of: source).column, in: store)
+            var segment = manifest.makeSegment(
+                from: 300, through: BlockID(number: 300, hash: Samples.hashes[0]), &batch)
+            segment.append(try source.read(300..<301, limit: .max).postings.sorted(), to: &batch)
+            manifest.insert(segment)
+            manifest.merge = IndexManifest.Merge(output: segment, next: Posting(term: 1, position: 2))
+            manifest.write(to: &batch)
+            store.write(batch, durable: false)
+        }
     }
 
     private static func addIncomingState(to store: MemoryStore) throws {

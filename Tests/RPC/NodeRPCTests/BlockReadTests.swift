@@ -150,6 +150,21 @@ struct BlockReadTests {
         #expect(store.readColumns.isDisjoint(with: ["bodies", "receipts", "senders"]) == isCached)
     }
 
+    @Test func aRepeatedFeeHistoryReadsNoBlock() async throws {
+        let store = WatchedStore()
+        let node = try TestNode(store: store)
+        _ = try await sealTransfers(node)
+        try bury(node, under: 200)
+        try await withServer(node) { client in
+            _ = try await client.result("eth_feeHistory", #""0x1","0x1""#)
+            let first = try await client.result("eth_feeHistory", #""0x1","0x1",[50]"#)
+            #expect(first["reward"]?.array?.first?.array?.first?.string ?? "0x0" != "0x0")
+            store.watch()
+            #expect(try await client.result("eth_feeHistory", #""0x1","0x1",[50]"#) == first)
+        }
+        #expect(store.readColumns.isDisjoint(with: ["bodies", "receipts"]))
+    }
+
     /// The other transactions of the stored body are replaced by items that don't decode.
     @Test func oneReceiptOfAnOldBlockDecodesNoOtherTransaction() async throws {
         let node = try TestNode()
