@@ -21,8 +21,14 @@ public struct Bloom: FixedBytes {
     }
 
     /// Adds an address or topic: sets three bits chosen by its hash.
-    public mutating func insert(_ value: some FixedBytes) {
-        let hash = Keccak256.hash(value)
+    public mutating func insert(_ value: some FixedBytes) { insert(hash: Keccak256.hash(value)) }
+
+    /// Adds several values, hashing them in parallel.
+    mutating func insert(contentsOf values: [Hash32]) {
+        for hash in Keccak256.hashes(of: values) { insert(hash: hash) }
+    }
+
+    private mutating func insert(hash: Hash32) {
         withUnsafeMutableBytes { bytes in
             for (index, mask) in Self.bits(hash) { bytes[index] |= mask }
         }
@@ -43,8 +49,8 @@ public struct Bloom: FixedBytes {
 
     /// The three bits of a value: the low 11 bits of each of the first three byte pairs of its hash, counted from the
     /// least significant bit of the filter's last byte.
-    private static func bits(_ hash: Hash32) -> [(index: Int, mask: UInt8)] {
-        [0, 2, 4].map { at in
+    private static func bits(_ hash: Hash32) -> some Sequence<(index: Int, mask: UInt8)> {
+        stride(from: 0, to: 6, by: 2).lazy.map { (at) -> (index: Int, mask: UInt8) in
             let bit = (Int(hash[at]) << 8 | Int(hash[at + 1])) & 0x7ff
             return (255 - bit / 8, 1 << UInt8(bit % 8))
         }

@@ -35,10 +35,12 @@ public struct Receipt: Hashable, Sendable {
     /// - Complexity: one hash per address and topic.
     public var bloom: Bloom {
         var bloom = Bloom()
-        for log in logs {
+        var previous: Address?
+        for log in logs where log.address != previous {
             bloom.insert(log.address)
-            for topic in log.topics { bloom.insert(topic) }
+            previous = log.address
         }
+        if !logs.isEmpty { bloom.insert(contentsOf: logs.flatMap(\.topics)) }
         return bloom
     }
 
