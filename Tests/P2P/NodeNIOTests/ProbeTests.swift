@@ -58,6 +58,35 @@ struct ProbeTests {
         await service.stop()
     }
 
+    @Test func discv4ReportsAnotherKey() async throws {
+        let service = try TestNode.service(0) { $0.node.discoveryEnabled = true }
+        try await service.start()
+        let contact = try await TestNode.contact(service)
+        let wrong = NodeContact(
+            publicKey: DevAccounts.nodeKey(9).publicKey, ip: contact.ip, udpPort: contact.udpPort,
+            tcpPort: contact.tcpPort)
+        let error = await #expect(throws: ProbeError.self) { try await ProbeClient().discv4(wrong.enode) }
+        #expect(error?.description.hasSuffix("public key mismatch: the node there is \(contact.enode)") == true)
+        await service.stop()
+    }
+
+    /// The pinged endpoint is silent, and the key's owner contacts the probe from another port.
+    @Test func discv4IgnoresOtherEndpoints() async throws {
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        let silent = try await DatagramSocket.bind(host: "127.0.0.1", port: 0, on: loop, logger: Logger(label: "test"))
+        let (sources, continuation) = AsyncStream.makeStream(of: Endpoint.self)
+        loop.execute { silent.open { for datagram in $0 { continuation.yield(datagram.from) } } }
+        let probe = ProbeClient(timeout: .seconds(1))
+        let owner = ProbeClient(timeout: .seconds(1))
+        let named = NodeContact(publicKey: owner.identity.publicKey, ip: .loopback, udpPort: silent.port, tcpPort: 1)
+        async let report = try? probe.discv4(named.enode)
+        let source = try #require(await sources.first { _ in true })
+        let back = NodeContact(publicKey: probe.identity.publicKey, ip: .loopback, udpPort: source.port, tcpPort: 1)
+        await #expect(throws: ProbeError.self) { try await owner.discv4(back.enode) }
+        #expect(await report == nil)
+        try await loop.flatSubmit { silent.close() }.get()
+    }
+
     /// The node speaks both versions on one port.
     @Test(arguments: DiscoveryVersion.allCases)
     func aNodeIsFoundByItsKey(_ version: DiscoveryVersion) async throws {

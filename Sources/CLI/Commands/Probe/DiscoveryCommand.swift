@@ -48,6 +48,11 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
         func run() async throws {
             do {
                 try await target.client.ping(target.enode, by: Tool.version).show()
+            } catch ProbeError.unreachable(_, let reason) {
+                throw CleanExit.failure("\(name) ping: \(reason)")
+            } catch ProbeError.noAnswer(let endpoint) where Tool.version == .v5 {
+                // A node can't decode a discv5 packet that is meant for another key.
+                throw CleanExit.failure("\(name) ping: \(endpoint) doesn't respond, or has another public key")
             } catch {
                 throw CleanExit.failure("\(name) ping: \(error)")
             }

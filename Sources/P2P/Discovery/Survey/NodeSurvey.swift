@@ -184,6 +184,9 @@ package struct NodeSurvey: Sendable {
 
     private mutating func verified(_ contact: NodeContact, seq: UInt64?, now: Instant) {
         guard let progress = current[contact.id], progress.visit.latency == nil else { return }
+        // A node that isn't at the pinged endpoint may have contacted the survey from its real one.
+        current[contact.id]?.visit.contact.ip = contact.ip
+        current[contact.id]?.visit.contact.udpPort = contact.udpPort
         current[contact.id]?.visit.latency = now - progress.pingedAt
         current[contact.id]?.visit.observed = stated
         current[contact.id]?.visit.recordSeq = seq

@@ -3,7 +3,7 @@ package import Primitives
 
 /// What a node has answered to a `NodeSurvey`.
 package struct NodeVisit: Hashable, Sendable {
-    /// The node, at the endpoint that was contacted; with its record, if it has sent it.
+    /// The node, at the endpoint that responded, or else the pinged one; with its record, if it has sent it.
     package internal(set) var contact: NodeContact
     /// The time from the first ping that was answered to its pong; nil if none was.
     package internal(set) var latency: Duration?

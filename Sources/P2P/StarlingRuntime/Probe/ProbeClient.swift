@@ -55,9 +55,7 @@ public struct ProbeClient: Sendable {
         let contact = try await resolve(enode)
         guard contact.udpPort != 0 else { throw .invalidPort(0) }
         let driver = try await SurveyDriver.open(version, identity, reaching: [contact.ip], logger: logger)
-        let steps = driver.steps(within: timeout) { $0.visit(contact, now: $1) }
-        for await step in steps { if let report = step.report { return report } }
-        throw .noAnswer(contact.udpEndpoint)
+        return try await driver.ping(contact, within: timeout)
     }
 
     /// Looks up a node by its key, starting from `bootnodes`, and requests its latest record.

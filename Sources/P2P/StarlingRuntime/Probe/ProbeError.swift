@@ -11,7 +11,7 @@ public enum ProbeError: Error, Sendable, CustomStringConvertible {
     case hostNotFound(HostNotFound)
     /// The URL has port 0.
     case invalidPort(UInt16)
-    /// The TCP connection failed.
+    /// The TCP connection failed, or a node with another key responded to a discv4 ping.
     case unreachable(Endpoint, reason: String)
     /// The connection ended before the peer's Hello.
     case closed(Endpoint, CloseCause)

@@ -3,6 +3,7 @@ import EthCrypto
 import Logging
 import NIOCore
 import NIOPosix
+import NodeRecord
 import Primitives
 import SansIO
 
@@ -19,6 +20,10 @@ final class SurveyDriver: @unchecked Sendable {
     private var steps: AsyncStream<CrawlStep>.Continuation?
     /// The number of nodes left to visit at the timeout.
     private var abandoned = 0
+    /// The node that `ping` visits.
+    private var target: NodeContact?
+    /// The key that has responded at the target's endpoint, if it isn't the target's.
+    private var otherKey: PublicKey?
 
     private init(_ survey: NodeSurvey, _ socket: DatagramSocket, on loop: any EventLoop, _ clock: NodeClock) {
         self.survey = survey
@@ -49,6 +54,34 @@ final class SurveyDriver: @unchecked Sendable {
         }
     }
 
+    /// Visits one node, and ignores other nodes, which may learn of the probe from it.
+    func ping(_ contact: NodeContact, within duration: Duration) async throws(ProbeError) -> DiscoveryReport {
+        loop.execute { self.target = contact }
+        for await step in steps(within: duration, { $0.visit(contact, now: $1) }) {
+            if let report = step.report { return report }
+        }
+        guard let key = try? await loop.submit({ self.otherKey }).get() else { throw .noAnswer(contact.udpEndpoint) }
+        let actual = NodeContact(publicKey: key, ip: contact.ip, udpPort: contact.udpPort, tcpPort: contact.tcpPort)
+        throw .unreachable(contact.udpEndpoint, reason: "public key mismatch: the node there is \(actual.enode)")
+    }
+
+    /// Returns whether the survey gets a datagram. Ends a `ping` whose target signs with another key.
+    private func admit(_ datagram: ArraySlice<UInt8>, from source: Endpoint) -> Bool {
+        guard let target else { return true }
+        let envelope = try? EnvelopeV4(datagram: datagram)
+        guard source == target.udpEndpoint else {
+            // A NAT may change a response's port. The survey matches it to its request by hash.
+            switch envelope?.packet {
+            case .pong?, .enrResponse?: return true
+            case .ping?, .findNode?, .neighbors?, .enrRequest?, nil: return false
+            }
+        }
+        guard let key = envelope?.sender, key != target.publicKey else { return true }
+        otherKey = key
+        close()
+        return false
+    }
+
     /// Begins the survey. The stream has a step for each visit, and ends with the survey, or after `duration`.
     func steps(
         within duration: Duration, _ begin: @escaping @Sendable (inout NodeSurvey, Instant) -> Void
@@ -64,7 +97,7 @@ final class SurveyDriver: @unchecked Sendable {
                 self.close()
             }
             self.socket.open { datagrams in
-                for datagram in datagrams {
+                for datagram in datagrams where self.admit(datagram.bytes[...], from: datagram.from) {
                     self.survey.receive(datagram.bytes[...], from: datagram.from, now: self.clock.now)
                 }
                 self.drainEffects()
