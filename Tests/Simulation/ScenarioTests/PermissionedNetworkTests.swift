@@ -166,6 +166,16 @@ struct PermissionedNetworkTests {
             world.refusal(of: revoked, at: offline).hasSuffix("its key was revoked") && revoked.height <= height + 2)
     }
 
+    @Test func aRevokedMemberLearnsWhy() throws {
+        let members = try addMembers(3)
+        simulation.run(for: .seconds(10))
+        simulation.handle(
+            .revoke(Revocation(of: world.address(2), network: .zero, by: PermissionedNetwork.founder)), at: members[0])
+        simulation.run(for: .seconds(3))
+        let notices = members.map { $0.events.count { "\($0)".contains("credential was revoked") } }
+        #expect(notices == [0, 0, 1] && members[2].peerIDs == [] && members.allSatisfy { $0.offenceCount == 0 })
+    }
+
     @Test func aNewMemberReceivesALongListOfRevocations() throws {
         let member = try addMembers(1)[0]
         for number in 0..<1000 {

@@ -87,13 +87,27 @@ extension AdmissionGate {
         revocations.digest = revocations.list.digest()
         let rest: String = added.count > 1 ? ", and \(added.count - 1) more revocations have arrived" : ""
         node.emit(.notice("\(first.issuer.checksummed) has revoked \(first.subject.checksummed)\(rest)"))
-        reviewAll(&node)
+        let ownKeys: [Address] =
+            switch options.credential {
+            case .invitation(let own)?: revocations.list.revokedKey(in: own, founders: founders).map { [$0] } ?? []
+            case .voucher(let own)?:
+                [own.holder, own.account].filter { revocations.list.isRevoked($0, byAnyOf: founders) }
+            case .custom?, nil: []
+            }
+        if added.contains(where: { ownKeys.contains($0.subject) }) {
+            node.emit(
+                .notice(
+                    "this node's credential was revoked, so peers refuse it: ask the network's operators for a new one, "
+                        + "for a new node key"))
+        }
         var receivers: [Peer] = []
         for (index, other) in applicants.enumerated() where other.wantsRevocations && other.peer != source {
             // A peer that is still pending catches up once it is admitted.
             if other.isAdmitted { receivers.append(other.peer) } else { applicants[index].nextRevocation = 0 }
         }
+        // Sending comes first, so that a revoked peer learns why it is disconnected.
         send(added.map(\.encoded), to: receivers, &node)
+        reviewAll(&node)
         saveRevocations(&node)
         return failure
     }
