@@ -147,7 +147,7 @@ def other_sources(network: Mirror, url: str) -> None:
     exported = Path(network.folder, "exported")
     (exported / "index.html").unlink()
     assert "11 restored" in network.run("copy", "db", "import", f"{url}/exported", "--from", "20", "--to", "30")
-    assert "blocks 20 to 30, which are linked and complete" in network.run("copy", "db", "verify")
+    assert "and so are blocks 20 to 30; the others were pruned" in network.run("copy", "db", "verify")
     assert "no blocks in the range" in network.run("copy", "db", "import", f"{url}/exported", "--from", "10000000", status=2)
     assert "checksums.txt" in network.run("copy", "db", "import", f"{url}/nowhere", status=1)
     archives = sorted(exported.glob("*.ere"))

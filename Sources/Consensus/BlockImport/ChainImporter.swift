@@ -135,9 +135,14 @@ public struct ChainImporter: Sendable {
                 try run.setHead(hash, checksRewind: checksRewind)
             }
         } catch {
-            run.outcome.failure = ImportFailure(index: 0, error: ImportError(number: 0, hash: hash, reason: error))
+            run.outcome.failure = ImportFailure(index: 0, error: importError(error, for: hash))
         }
         return run.finish()
+    }
+
+    /// Returns the error for a request that names a block by its hash. The number is 0 if the block is unknown.
+    func importError(_ reason: ImportError.Reason, for hash: Hash32) -> ImportError {
+        ImportError(number: (try? chain.number(of: hash)) ?? 0, hash: hash, reason: reason)
     }
 
     /// Moves the state along the canonical chain towards its head, by a limited number of blocks: with an executor by executing stored

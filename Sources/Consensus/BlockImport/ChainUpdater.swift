@@ -74,7 +74,7 @@ package struct ChainUpdater: Sendable {
                 update.finality = try? Finalities(reading: store)
                 update.response = .declared(finality, hash, nil)
             } catch {
-                update.response = .declared(finality, hash, ImportError(number: 0, hash: hash, reason: error))
+                update.response = .declared(finality, hash, importer.importError(error, for: hash))
             }
         case .reportFailure: break
         }

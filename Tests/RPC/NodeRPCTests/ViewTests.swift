@@ -80,7 +80,7 @@ struct ViewTests {
     func standingStill() async throws {
         let node = try TestNode()
         let text = try await get(node, "/").text
-        #expect(text.contains(#"<p class="bad">"#) && text.contains(" s old, at most 60 s allowed. "), "\(text)")
+        #expect(text.contains(#"<p class="bad">"#) && text.contains(" h old, at most 60 s allowed. "), "\(text)")
         #expect(!text.contains("Healthy.") && !text.contains("<dt>sync"))
     }
 
@@ -111,7 +111,7 @@ struct ViewTests {
     /// The test chain's head is years old.
     @Test(
         arguments: [
-            ("", 503, ["healthy\":false", "s old, at most 60 s allowed"]),
+            ("", 503, ["healthy\":false", " h old, at most 60 s allowed"]),
             ("?max_head_age=2000000000", 400, ["max_head_age must be"]),
             ("?max_head_age=1000000000", 200, ["\"healthy\":true", "\"reasons\":[]", "\"peers\":1"]),
             ("?max_head_age=1000000000&min_peers=2", 503, ["1 peer, at least 2 required"]),

@@ -32,16 +32,21 @@ extension DatabaseCommand {
                 }
                 let start = try DatabaseCommand.firstBlock(of: chain)
                 let count = try verifyBlocks(of: chain)
-                let since = start > 1 ? " from block \(start) on; older ones were pruned or never downloaded" : ""
-                print("\(counted(count, "block is", plural: "blocks are")) linked and complete\(since)")
+                let since = start > 1 ? " from block \(start) on" : ""
+                var summary = "\(counted(count, "block is", plural: "blocks are")) linked and complete\(since)"
+                var older: [String] = []
                 var next = max(1, try chain.historyStart())
                 for gap in try ChainHistory(chain).gaps()?.ranges ?? [] where gap.lowerBound < start {
                     if next < gap.lowerBound {
                         _ = try verifyBlocks(of: chain, in: next..<gap.lowerBound)
-                        print("except blocks \(next) to \(gap.lowerBound - 1), which are linked and complete too")
+                        older.append("\(next) to \(gap.lowerBound - 1)")
                     }
                     next = max(next, gap.upperBound)
                 }
+                if !older.isEmpty {
+                    summary += ", and so are blocks \(older.joined(separator: ", "))"
+                }
+                print(summary + (start > 1 ? "; the others were pruned or never downloaded" : ""))
                 try verifyState(of: chain)
             }
         }

@@ -73,7 +73,8 @@ package struct HealthCheck: Sendable {
         if headAge > thresholds.maxHeadAge {
             let seconds = thresholds.maxHeadAge.inSeconds
             let limit = Int(exactly: seconds).map { "\($0)" } ?? "\(seconds)"
-            reasons.append("the head is \(Int64(headAge.inSeconds)) s old, at most \(limit) s allowed")
+            let age = headAge < .seconds(3_600) ? "\(Int64(headAge.inSeconds)) s" : SyncPhase.words(headAge)
+            reasons.append("the head is \(age) old, at most \(limit) s allowed")
         }
         if chain.transactions.undeliveredLocals.count > thresholds.maxStalled,
             let warning = chain.transactions.stallWarning

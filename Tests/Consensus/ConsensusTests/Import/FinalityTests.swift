@@ -29,6 +29,7 @@ struct FinalityTests {
         #expect(outcome.newHead == nil && outcome.imported.map(\.hash) == [heavy.hash])
         #expect(try node.head().hash == light.hash)
         #expect(node.importer.setHead(heavy.hash, now: node.now).failure?.error.reason == .finalized)
+        #expect(node.importer.setHead(heavy.hash, now: node.now).failure?.error.number == 1)
         #expect(try node.chain.newest(.finalized)?.hash == light.hash && node.chain.newest(.safe)?.hash == light.hash)
     }
 
