@@ -50,7 +50,11 @@ struct MissedForkTests {
             health.thresholds.maxHeadAge = maxHeadAge
             return health.reasons
         }
-        let remedy = "--override.shanghai \(Self.activation)"
+        let remedy = "--override.shanghai \(Self.activation) at every start"
+        var facts = stage.node.ethNode.snapshot.stallFacts
+        #expect(facts.forkWarning?.contains("rewind") == false)
+        facts.headTimestamp = Self.activation
+        #expect(facts.forkWarning?.contains("db rewind --before \(Self.activation)") == true)
         var watch = Standstill()
         #expect(watch.warnings(stage.node.ethNode.snapshot.stallFacts, now: stage.now).contains { $0.contains(remedy) })
         try stage.join(5, sharing: [Stage.eth68])
@@ -83,6 +87,33 @@ struct MissedForkTests {
         config.blobSchedule["bpo1"] = BlobParameters(target: 6, max: 9, baseFeeUpdateFraction: 5_007_716)
         let stored = try #require(try StoredForks(chain.store))
         let compared = try stored.omittingHarmlessForks(of: config, head: head, chain)
-        #expect((stored.conflict(with: compared, head: head) == nil) == (blobs == 3))
+        #expect(try (stored.conflict(with: compared, head: head, chain) == nil) == (blobs == 3))
+    }
+
+    /// The blocks have the timestamps 10, 20 and 30.
+    @Test(
+        arguments: [
+            (nil, 20, "db rewind --before 20'"), (20, 25, "db rewind --before 20'"), (nil, 10, "use another --datadir"),
+            (20, nil, "block 2: pass --override.prague 20 at every start"),
+        ] as [(UInt64?, UInt64?, String)])
+    func aRefusedScheduleNamesItsRemedy(old: UInt64?, new: UInt64?, remedy: String) throws {
+        let chain = ChainStore(MemoryStore())
+        var batch = WriteBatch()
+        var head = Header()
+        for number in 0...UInt64(2) {
+            head.number = number
+            head.timestamp = 10 + 10 * number
+            batch.put(header: head, hash: head.hash, totalDifficulty: 0)
+            batch.put(canonical: head.hash, number: number, [])
+        }
+        batch.putHead(head.hash)
+        try chain.store.write(batch, durable: false)
+        #expect(try [10, 11, 20, 21, 31].map { try ChainTail(chain).lastBlock(before: $0) } == [nil, 0, 0, 1, 2])
+        var config = ChainConfig(chainID: 7)
+        config.pragueTime = old
+        try StoredForks.write(config, to: chain.store)
+        config.pragueTime = new
+        let message = try #require(try StoredForks(chain.store)?.conflict(with: config, head: head, chain))
+        #expect(message.contains(remedy) && message.contains("rewind") == remedy.contains("rewind"))
     }
 }

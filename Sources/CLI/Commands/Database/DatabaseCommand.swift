@@ -16,7 +16,7 @@ struct DatabaseCommand: AsyncParsableCommand {
         commandName: "db", abstract: "Back up, import, export, verify and prune a node's database.",
         subcommands: [
             Import.self, Export.self, ImportState.self, ExportState.self, Verify.self, Stats.self, Checkpoint.self,
-            Prune.self, Backup.self, Restore.self,
+            Prune.self, Rewind.self, Backup.self, Restore.self,
         ])
 
     /// The chain in a node's folder.

@@ -39,7 +39,7 @@ enum ChainOpening {
         let config = configuration.genesis.config
         let forks = try StoredForks(store.store)
         let compared = try forks?.omittingHarmlessForks(of: config, head: head.header, store) ?? config
-        if let conflict = forks?.conflict(with: compared, head: head.header) { return conflict }
+        if let conflict = try forks?.conflict(with: compared, head: head.header, store) { return conflict }
         let stored = try StoredSettings(store.store)
         let settings = StoredSettings(config, rules: configuration.rules)
         let check = SettingsCheck(store: store, head: head.number, rules: configuration.rules, settings: settings)

@@ -71,21 +71,55 @@ package struct StoredForks {
         return old
     }
 
-    /// Returns an error message for the first changed fork that the chain has already passed; nil if there is none.
-    func conflict(with config: ChainConfig, head: Header) -> String? {
-        for (fields, at, unit) in [
-            (ChainConfig.blockForks, head.number, "block"), (ChainConfig.timeForks, head.timestamp, "time"),
-        ] {
-            for fork in fields {
-                let (old, new) = (forks[fork.key], config[keyPath: fork.path])
-                guard old != new, [old, new].contains(where: { $0.map { $0 <= at } ?? false }) else { continue }
-                let was = old.map { "with \(fork.key) \($0)" } ?? "without it"
-                let wanted = new.map { "has \(fork.key) \($0)" } ?? "has no \(fork.key)"
-                return
-                    "the genesis \(wanted), but the chain in the datadir was built \(was), and is already at "
-                    + "block \(head.number): schedule the fork for a \(unit) after the head, or use another --datadir"
-            }
+    /// A fork whose activation differs from the stored one.
+    private struct Change {
+        let key: String
+        let isTime: Bool
+        let old: UInt64?
+        let new: UInt64?
+
+        /// The block number or time from which the rules differ.
+        var start: UInt64 { min(old ?? .max, new ?? .max) }
+    }
+
+    /// Returns an error message for the earliest changed fork that the chain has already passed; nil if there is none.
+    func conflict(with config: ChainConfig, head: Header, _ chain: ChainStore) throws(StorageError) -> String? {
+        for (fields, isTime) in [(ChainConfig.blockForks, false), (ChainConfig.timeForks, true)] {
+            let changes =
+                fields
+                .map { Change(key: $0.key, isTime: isTime, old: forks[$0.key], new: config[keyPath: $0.path]) }
+                .filter { $0.old != $0.new && $0.start <= (isTime ? head.timestamp : head.number) }
+            guard let change = changes.min(by: { $0.start < $1.start }) else { continue }
+            let was = change.old.map { "with \(change.key) \($0)" } ?? "without it"
+            let wanted = change.new.map { "has \(change.key) \($0)" } ?? "has no \(change.key)"
+            return "the genesis \(wanted), but the chain in the datadir was built \(was), and is already at "
+                + "block \(head.number): \(try remedy(for: change, chain))"
         }
         return nil
+    }
+
+    private func remedy(for change: Change, _ chain: ChainStore) throws(StorageError) -> String {
+        var undo = "schedule the fork for a \(change.isTime ? "time" : "block") after the head"
+        if let old = change.old {
+            undo = "use the genesis file that has \(change.key) \(old)"
+            if change.isTime {
+                undo = "pass --override.\(change.key.dropLast(4)) \(old) at every start, or \(undo)"
+            }
+        }
+        guard change.new != nil else { return undo }
+        guard change.start > 0,
+            let last = change.isTime ? try ChainTail(chain).lastBlock(before: change.start) : change.start - 1
+        else { return "\(undo), or use another --datadir" }
+        var adopt = Self.rewindRemedy(before: change.start, isTime: change.isTime)
+        if case .pruned = try chain.rewindObstacle(to: last) {
+            adopt = "restore a backup or sync into another --datadir, because block \(last) is too old for 'db rewind'"
+        }
+        return "if the rest of the network follows the new schedule, \(adopt); otherwise \(undo)"
+    }
+
+    /// The remedy for blocks that were imported under the wrong rules, from a time or block number on.
+    static func rewindRemedy(before start: UInt64, isTime: Bool) -> String {
+        "delete the blocks since the fork with 'starling db rewind \(isTime ? "--before \(start)" : "\(max(1, start) - 1)")' "
+            + "(add this node's --datadir, and --genesis or --network), so that the node syncs them again"
     }
 }

@@ -5,7 +5,7 @@ import SansIO
 extension Standstill.Facts {
     /// The remedy for any outdated fork schedule.
     package static let forkRemedy: String =
-        "update Starling, or restart with the network's current genesis file as --override.genesis FILE"
+        "update Starling, or from now on always start with the network's current genesis file as --override.genesis FILE"
 
     /// Whether other nodes have already passed a fork that this node lacks.
     var hasMissedFork: Bool { unknownFork?.isActive ?? (unexplainedForkID != nil) }
@@ -21,12 +21,18 @@ extension Standstill.Facts {
         let isTime = fork.activation > UnknownFork.timeThreshold
         let moment = isTime ? UnixDate(fork.activation).description : "block \(fork.activation)"
         let flag = likelyFork.map {
-            ". If the network's operators confirm that the fork is \($0), --override.\($0) \(fork.activation) is enough"
+            ". If the network's operators confirm that the fork is \($0), you can instead pass "
+                + "--override.\($0) \(fork.activation) at every start"
         }
+        let rewind =
+            (isTime ? headTimestamp : headNumber) < fork.activation
+            ? ""
+            : ". The head is already past that point, so if the node then refuses to start, "
+                + StoredForks.rewindRemedy(before: fork.activation, isTime: isTime)
         return
             "this binary or its genesis file \(fork.isActive ? "has been out of date since" : "will be out of date from") "
             + "\(moment): nodes in \(fork.ranges) address \(fork.ranges == 1 ? "range" : "ranges") announce a fork at that point "
-            + "that isn't in this node's configuration; \(Self.forkRemedy)\(flag ?? "")"
+            + "that isn't in this node's configuration; \(Self.forkRemedy)\(flag ?? "")\(rewind)"
     }
 }
 
