@@ -14,7 +14,10 @@ extension GenesisCommand {
     struct New: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "new", abstract: "Write the genesis file of a new network.",
-            usage: "\(StarlingProgram.name) genesis new --validators <address,…> [<options>]",
+            usage: """
+                \(StarlingProgram.name) genesis new --validators <address,…> [<options>]
+                \(StarlingProgram.name) genesis new --consensus pos [<options>]
+                """,
             discussion: """
                 A validator (a signer in Clique) is an account that may produce blocks. Create its key with \
                 'starling key generate <file>', which prints the address, and pass the file to its node with \
