@@ -129,6 +129,7 @@ class Contracts(Network):
         {"tracer": "prestateTracer"},
         {"tracer": "prestateTracer", "tracerConfig": {"diffMode": True}},
         {"tracer": "4byteTracer"},
+        {"tracer": "flatCallTracer", "tracerConfig": {"convertParityErrors": True}},
     ]
 
     def compare_traces(self, geth, node, numbers):

@@ -164,6 +164,7 @@ def long_scripts() -> list[Part]:
     lines = {
         "library": "Tests/Library/run",
         "gossipsub": "Tools/interop gossipsub",
+        "trace tools": "Tools/interop trace-tools",
         "crowd": "Tools/interop transports --only crowd",
         "public transports": "Tools/interop public-transports",
         "bittorrent": "Tools/interop bittorrent",
@@ -181,7 +182,8 @@ def long_scripts() -> list[Part]:
     parts = [replace(RELEASE.script(name, line, ALONE), needs=("build", "pip")) for name, line in lines.items()]
     parts = [replace(part, obstacle=no_quic) if part.name in ("crowd", "public transports") else part for part in parts]
     mixed = interop("proof of stake with geth", "{python} Tests/Interop/proof_of_stake.py {starling} --only mixed", ALONE, no_geth)
-    return [*parts, mixed, mistakes("all mistakes", "--seconds 300 --misses 2", ALONE)]
+    tracers = interop("tracers", "{python} Tests/Interop/traces.py tracers --starling {starling}", ALONE, no_geth)
+    return [*parts, mixed, tracers, mistakes("all mistakes", "--seconds 300 --misses 2", ALONE)]
 
 
 def pip() -> Part:

@@ -60,7 +60,9 @@ struct NodeMethodTests {
             #expect(try await client.result("eth_hashrate").string == "0x0")
             let modules = try #require(try await client.result("rpc_modules").object)
             #expect(
-                Set(modules.keys) == ["admin", "debug", "eth", "net", "personal", "rpc", "starling", "txpool", "web3"])
+                Set(modules.keys) == [
+                    "admin", "debug", "eth", "net", "personal", "rpc", "starling", "trace", "txpool", "web3",
+                ])
         }
     }
 

@@ -64,6 +64,12 @@ struct NullArgumentTests {
                 ("eth_simulateV1", "{'blockStateCalls':[{*}]}", "blockOverrides stateOverrides calls"),
                 ("eth_simulateV1", "{'blockStateCalls':[{}],*}", "traceTransfers validation returnFullTransactions"),
                 ("debug_traceCall", "\(call),'latest',{*}", Self.traceOptions),
+                ("trace_filter", "{*}", "fromBlock toBlock fromAddress toAddress after count mode"),
+                ("trace_call", DevelopmentFixture.request(",*") + ",null,null,null,null", Self.transaction),
+                (
+                    "debug_traceTransaction", "'\(hash)',{'tracer':'flatCallTracer','tracerConfig':{*}}",
+                    "convertParityErrors includePrecompiles"
+                ),
                 ("debug_traceBlockByHash debug_intermediateRoots", "'\(block)',{*}", Self.traceOptions),
                 (
                     "debug_traceTransaction", "'\(hash)',{'tracer':'callTracer','tracerConfig':{*}}",

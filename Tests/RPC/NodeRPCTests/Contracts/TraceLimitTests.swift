@@ -35,6 +35,8 @@ struct TraceLimitTests {
         (#""tracer":"callTracer","tracerConfig":{"withLog":true}"#, "5b 5f5fa0 5f56"),
         (#""tracer":"prestateTracer""#, "5b 5a5450 5f56"),
         (#""tracer":"prestateTracer""#, "5b 5a3150 5f56"),
+        (#""tracer":"flatCallTracer""#, "5b 5f5f5f5f 61dead 5afa50 5f56"),
+        (#""tracer":"muxTracer","tracerConfig":{"callTracer":{},"prestateTracer":{}}"#, "5b 5a5450 5f56"),
         (#""tracer":"4byteTracer""#, "5b 5a5f52 5f5f6004601c 61dead 5afa50 5f56"),
     ]
 
@@ -44,6 +46,16 @@ struct TraceLimitTests {
         try await withServer(node, Self.unlimited) { (client) async throws in
             let config = #"{\#(options),"stateOverrides":\#(Self.overrides(code))}"#
             let error = try await client.error("debug_traceCall", #"{"to":"\#(Self.contract)"},"latest",\#(config)"#)
+            #expect(error.message.hasPrefix("the trace has more than 100000 bytes"))
+        }
+    }
+
+    @Test("Parity's trace types stop the EVM at the size limit", arguments: ["trace", "stateDiff", "vmTrace"])
+    func traceTypes(_ type: String) async throws {
+        let node = try TestNode(executor: EVMExecutor()) { $0.begin(with: .prague) }
+        try await withServer(node, Self.unlimited) { (client) async throws in
+            let code = Self.overrides("5b 5a5a55 5f5f5f5f 61dead 5afa50 5f56")
+            let error = try await client.error("trace_call", #"{"to":"\#(Self.contract)"},["\#(type)"],null,\#(code)"#)
             #expect(error.message.hasPrefix("the trace has more than 100000 bytes"))
         }
     }

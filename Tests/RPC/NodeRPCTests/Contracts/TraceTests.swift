@@ -122,11 +122,18 @@ struct TraceTests {
         try await withServer(try TestContract.node(), options) { (client) async throws in
             let failures: [(method: String, parameters: String, message: String)] = [
                 (
-                    "debug_traceCall", #"\#(loop),{"tracer":"flatCallTracer"}"#,
-                    "the tracer 'flatCallTracer' isn't supported"
+                    "debug_traceCall", #"\#(loop),{"tracer":"erc7562Tracer"}"#,
+                    "the tracer 'erc7562Tracer' isn't supported"
                 ),
                 ("debug_traceCall", #"\#(loop),{"timeout":"5"}"#, #"time: invalid duration "5""#),
                 ("debug_traceCall", #"\#(loop),{"overrides":{}}"#, "overrides: overriding"),
+                (
+                    "debug_traceCall", #"\#(loop),{"tracer":"muxTracer","tracerConfig":{"muxTracer":{}}}"#,
+                    "can't contain itself"
+                ),
+                ("trace_call", #"{},["traces"]"#, "unknown trace type"),
+                ("trace_filter", #"{"toBlock":"0x9"}"#, "block #9 not found"),
+                ("trace_filter", #"{"address":[]}"#, "unknown field 'address'"),
                 ("debug_traceCall", loop, "the trace has more than 50000 bytes"),
                 ("debug_traceBlockByNumber", #""0x0""#, "genesis is not traceable"),
                 ("debug_traceBlockByNumber", #""0x9""#, "block #9 not found"),

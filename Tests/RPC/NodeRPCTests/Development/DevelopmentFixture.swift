@@ -20,6 +20,7 @@ struct DevelopmentFixture {
 
     static func run(
         store: MemoryStore = MemoryStore(), fork: Fork = .newest, log: (@Sendable (String) -> Void)? = nil,
+        startsAtHead: Bool = false, osakaTime: UInt64? = nil,
         _ body: (DevelopmentFixture) async throws -> Void
     ) async throws {
         var node = NodeConfiguration(key: DevAccounts.nodeKey(0), clientID: "starling/test", udpPort: 0, tcpPort: 0)
@@ -27,11 +28,12 @@ struct DevelopmentFixture {
         node.maxPeers = 0
         var configuration = NodeServiceConfiguration(node: node)
         configuration.bindHost = "127.0.0.1"
-        let genesis = Genesis.development(chainID: chainID, timestamp: 1_700_000_000, fork: fork)
+        var genesis = Genesis.development(chainID: chainID, timestamp: 1_700_000_000, fork: fork)
+        if let osakaTime { genesis.config.osakaTime = osakaTime }
         let service = NodeService(
             configuration: configuration, store: store, hosts: [EthConfiguration.development(genesis)])
         try await service.start()
-        let chain = try await DevelopmentChain(service, log: log)
+        let chain = try await DevelopmentChain(service, startsAtHead: startsAtHead, log: log)
         await chain.setMining { $0.isInstant = true }
         var options = RPCOptions()
         options.namespaces = RPCMethod.namespaces + RPCMethod.developmentNamespaces
