@@ -24,6 +24,12 @@ package struct LogFilter: Sendable {
 
     var query: LogQuery { LogQuery(addresses: addresses, topics: topics) }
 
+    /// Whether a block with this bloom filter may have a matching log.
+    func mayMatch(_ bloom: Bloom) -> Bool {
+        bloom != Bloom() && (addresses.isEmpty || addresses.contains { bloom.mayContain($0) })
+            && topics.allSatisfy { $0.isEmpty || $0.contains { bloom.mayContain($0) } }
+    }
+
     init(_ json: JSON) throws(ArgumentError) {
         guard case .object = json else { throw .wrongKind("a filter object") }
         func member(_ name: String) -> JSON? {
