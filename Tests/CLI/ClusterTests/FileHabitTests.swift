@@ -143,7 +143,8 @@ struct FileHabitTests {
         let result = try shell(
             """
             "$0" dev --port 0 --chain-id 77 --datadir d --until-stdin-closes >/dev/null &&
-            "$0" db stats --datadir d && "$0" db verify --datadir d && "$0" db export --format ere --datadir d era
+            "$0" db checkpoint --datadir d copy && "$0" db stats --datadir copy &&
+            "$0" db verify --datadir d && "$0" db export --format ere --datadir d era
             """)
         #expect(result.status == 0 && result.output.contains("dev, network id 77"), "\(result)")
         #expect(result.output.hasSuffix("\n1 block\n"))

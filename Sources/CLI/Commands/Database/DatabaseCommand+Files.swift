@@ -168,6 +168,10 @@ extension DatabaseCommand {
             }
             try target.withStore(.changing) { store, _ in
                 try Folder.make(folder)
+                if target.isDevelopment {
+                    let settings = try InputFile.textBytes(target.network.folder + "/dev.json", .settings)
+                    try AtomicFile.write(settings, to: folder + "/dev.json")
+                }
                 try store.checkpoint(path: folder + "/chain")
                 print("copied to \(path)")
             }

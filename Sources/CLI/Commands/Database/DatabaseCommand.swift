@@ -40,7 +40,7 @@ struct DatabaseCommand: AsyncParsableCommand {
         typealias Label = (name: String, networkID: UInt64)
 
         /// Whether `dev` made the chain. Its genesis depends on the options of `dev`, so only the database identifies it.
-        private var isDevelopment: Bool {
+        var isDevelopment: Bool {
             network.isDevnet && FileManager.default.fileExists(atPath: network.folder + "/dev.json")
         }
 
