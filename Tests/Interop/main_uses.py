@@ -1,4 +1,4 @@
-"""Runs each main use once on real processes: a testnet node, a local cluster and a custom consensus. Needs only Python.
+"""Runs each main use once on real processes: a testnet node, a dev chain, a local cluster and a custom consensus. Needs only Python.
 
     python3 main_uses.py PATH-OF-STARLING
 """
@@ -39,6 +39,23 @@ def testnet_node(network):
     network.ok("a testnet node syncs and restarts")
 
 
+def dev_chain(network):
+    node = network.new_node("dev")
+    dev = [network.starling, "dev", "-p", str(node.http), "--datadir", node.folder, "--gas-limit", "9000000"]
+    node.launch([*dev, "--timestamp", "1000", "--no-mining", "--silent"])
+    account = node.call("eth_accounts")[0]
+    sent = node.call("eth_sendTransaction", {"from": account, "to": account})
+    pending = node.block("pending")
+    assert node.height == 0 and pending["transactions"] == [sent], pending
+    assert 1000 < int(pending["timestamp"], 16) < 100_000 and int(pending["gasLimit"], 16) == 9_000_000, pending
+    node.call("evm_mine")
+    node.stop()
+    assert node.text() == ""
+    assert "created with 1000" in run(network, *dev, "--timestamp", "2000", status=1)
+    assert "remove one" in run(network, *dev, "-b", "1", "--no-mining", status=64)
+    network.ok("a dev chain follows anvil's flags")
+
+
 def cluster(network, program, *options):
     output = run(network, program, "cluster", "--block-time", "1", "--until-block", "3", "--timeout", "300", *options)
     assert "Every node has block 3" in output and DEBUG_WARNING not in output, output
@@ -56,6 +73,7 @@ def main():
     lottery = starling.with_name("lottery")
     with tempfile.TemporaryDirectory() as directory, Network(directory, starling) as network:
         testnet_node(network)
+        dev_chain(network)
         cluster(network, starling)
         cluster(network, lottery, "--consensus", "lottery")
         fuzzer(network, lottery)

@@ -61,12 +61,14 @@ def rows(directory: Path, pattern: str) -> list[dict[str, str]]:
 def check_tools(network: Network, node: Node) -> None:
     url, directory = f"http://127.0.0.1:{node.http}", Path(node.folder)
     compiled = vyper.compile_code((HERE / "Traced.vy").read_text(), output_formats=["abi", "bytecode"])
-    run("ape", directory, str(HERE / "traces_ape.py"), json.dumps({"url": url, **compiled}))
+    # Without -P, geth.py in this directory would shadow a package that ape imports.
+    run("ape", directory, "-P", str(HERE / "traces_ape.py"), json.dumps({"url": url, **compiled}))
     network.ok(f"{node.name}: eth-ape shows call trees and revert reasons, and replays a vmTrace")
 
     head = node.height
     expected = node.call("trace_filter", {"toBlock": hex(head)})
-    etl = ["-m", "ethereumetl"]
+    # One of its pinned dependencies imports a function that Python 3.11 has removed.
+    etl = ["-c", "import inspect; inspect.getargspec = inspect.getfullargspec; import ethereumetl.__main__"]
     run("etl", directory, *etl, "export_traces", "-s", "0", "-e", str(head), "-p", url, "-o", "parity.csv")
     run("etl", directory, *etl, "export_geth_traces", "-s", "1", "-e", str(head), "-p", url, "-o", "geth.json")
     run("etl", directory, *etl, "extract_geth_traces", "-i", "geth.json", "-o", "geth.csv")
