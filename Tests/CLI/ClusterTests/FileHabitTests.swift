@@ -149,6 +149,7 @@ struct FileHabitTests {
         #expect(result.status == 0 && result.output.contains("dev, network id 77"), "\(result)")
         #expect(result.output.hasSuffix("\n1 block\n"))
         #expect(try shell("\"$0\" db export --format ere --datadir d -").status == 64)
+        #expect(try shell("\"$0\" db export-state --datadir d s").output.contains("use anvil_dumpState"))
     }
 
     @Test func torrentCommandsNameFilesAndSmallSizes() throws {

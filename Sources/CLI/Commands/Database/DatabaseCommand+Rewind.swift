@@ -33,6 +33,7 @@ extension DatabaseCommand {
         }
 
         func run() throws {
+            try target.refuseDevelopmentChain(alternative: "debug_setHead")
             try target.withChain(.changing) { chain, _ in
                 guard let head = try chain.head()?.number,
                     let last = try block ?? ChainTail(chain).lastBlock(before: before ?? 0)

@@ -30,6 +30,7 @@ extension DatabaseCommand {
         @OptionGroup var target: Target
 
         func run() throws {
+            try target.refuseDevelopmentChain(alternative: "anvil_dumpState")
             try target.withChain(.reading) { chain, _ in
                 let snapshot: StateSnapshot = try withSnapshotProgress {
                     try StateSnapshot.export(from: chain, block: block, to: path, progress: $0)
@@ -58,6 +59,7 @@ extension DatabaseCommand {
         @OptionGroup var target: Target
 
         func run() throws {
+            try target.refuseDevelopmentChain(alternative: "anvil_loadState")
             try target.withChain(.changing) { chain, _ in
                 let snapshot: StateSnapshot? = try withSnapshotProgress {
                     try StateSnapshot.import(path, into: chain, progress: $0)

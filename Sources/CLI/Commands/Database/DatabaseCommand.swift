@@ -44,6 +44,12 @@ struct DatabaseCommand: AsyncParsableCommand {
             network.isDevnet && FileManager.default.fileExists(atPath: network.folder + "/dev.json")
         }
 
+        /// Refuses a development chain, whose test methods can change the state so that it no longer matches the block's root.
+        func refuseDevelopmentChain(alternative: String) throws {
+            guard isDevelopment else { return }
+            throw CleanExit.failure("db: \(network.folder) holds a chain of 'starling dev'; use \(alternative) instead")
+        }
+
         /// Opens the database, and runs `body` on it.
         func withChain(_ access: Access, _ body: (ChainStore, Label) throws -> Void) throws {
             try withStore(access) { store, network in try body(ChainStore(store), network) }

@@ -6,9 +6,11 @@ enum Spelling {
         func plain(_ text: String) -> [Character] { text.lowercased().map { ".-_".contains($0) ? "-" : $0 } }
         let best = names.sorted().map { (name: $0, distance: distance(plain($0), plain(word))) }
             .min { $0.distance < $1.distance }
-        guard let best else { return nil }
-        let isTransposition = best.distance == 2 && plain(best.name).sorted() == plain(word).sorted()
-        return isTransposition || best.distance <= max(1, word.count / 4) ? best.name : nil
+        if let best, best.distance <= max(1, word.count / 4) { return best.name }
+        // Two swapped letters count as two edits.
+        return names.sorted().first {
+            plain($0).sorted() == plain(word).sorted() && distance(plain($0), plain(word)) == 2
+        }
     }
 
     /// Returns the Levenshtein distance.

@@ -18,7 +18,7 @@ struct FuzzCommand: ParsableCommand {
             Exit codes:
               0    No bug was found in at least \(ConsensusVerdict.minSchedules) schedules.
               1    A bug was found.
-              5    Inconclusive: --duration or --schedules ended the run before that.
+              5    Inconclusive: no bug, but --duration or --schedules allowed fewer.
               130  Interrupted by Ctrl-C. The report covers the schedules that ran.
             """)
 
