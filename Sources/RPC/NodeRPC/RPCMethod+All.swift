@@ -120,6 +120,7 @@ private let referenceHead: String = """
     - `latest` never falls back to the state of an older block. This matters on a node that doesn't execute blocks. Such a node downloads its
       state (`--sync snap`), and updates the state from block access lists, which exist from Amsterdam on. The state can briefly lag behind a
       new head, so a call waits up to 2 seconds for the update.
+    - An estimate at `latest` also accepts a fee that covers only the next block's base fee.
     - Unknown fields in state or block overrides are rejected.
     - With an [external executor](../guides/plugins.md) (`--executor`), `eth_call` and `eth_estimateGas` run in that plugin.
       These calls then can't use overrides, EIP-7702 authorizations or blobs. All other methods that execute code need the built-in EVM.

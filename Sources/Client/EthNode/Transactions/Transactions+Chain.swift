@@ -113,7 +113,9 @@ extension EthConfiguration {
     ///
     /// - Parameter isConfirmed: whether a consensus client has confirmed the head, regardless of its age.
     func poolHead(after head: ChainHead, isConfirmed: Bool, unixTime: UInt64) -> PoolHead {
-        isConfirmed || isCurrent(head, unixTime: unixTime)
+        // A development chain's clock may be far from the system time.
+        let unixTime = consensus is Development ? head.timestamp &+ 1 : unixTime
+        return isConfirmed || isCurrent(head, unixTime: unixTime)
             ? PoolHead(after: head.header, config: genesis.config, nextTime: unixTime)
             : PoolHead(withoutHeadAt: unixTime, config: genesis.config)
     }

@@ -185,7 +185,16 @@ private struct CallArguments {
     static func estimate(
         _ arguments: RPCArguments, _ context: RPCContext, _ body: @escaping Body
     ) async throws(RPCError) -> JSON {
-        try await run(arguments, in: try await context.blockForEstimate(arguments.selector), context, body)
+        let block = try await context.blockForEstimate(arguments.selector)
+        return try await run(arguments, in: block, context) { (site, request) throws(RPCError) in
+            // eth-ape offers exactly the next block's base fee, which go-ethereum refuses while the base fee falls.
+            if case .mined(.latest) = block, arguments[3] == nil, request.feeCap < site.context.baseFee ?? .zero,
+                let next = site.config.baseFee(after: site.header), request.feeCap >= next
+            {
+                site.context.baseFee = next
+            }
+            return try body(&site, request)
+        }
     }
 
     /// Runs a call with an external executor.

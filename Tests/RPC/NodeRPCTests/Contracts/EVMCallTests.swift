@@ -121,6 +121,17 @@ struct EVMCallTests {
         }
     }
 
+    @Test("an estimate accepts the next block's base fee, even if that of the head is higher")
+    func fallingBaseFee() async throws {
+        try await withServer(try TestContract.node()) { (client) async throws in
+            let next = try #require(try await client.result("eth_baseFee").uint64)
+            for fee in [next, next - 1] {
+                let call = #"{"from":"\#(DevAccounts.address(0))","maxFeePerGas":"\#(UInt256(fee).hexQuantity)"}"#
+                #expect((try await client.answer("eth_estimateGas", call)["result"] != nil) == (fee == next))
+            }
+        }
+    }
+
     @Test func accessListsHaveWhatIsUsed() async throws {
         let counter = TestContract.counter.address
         try await withServer(try TestContract.node()) { (client) async throws in

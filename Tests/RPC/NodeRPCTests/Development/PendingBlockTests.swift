@@ -103,7 +103,10 @@ struct PendingBlockTests {
         try await Dev.run(startsAtHead: true, osakaTime: 1_700_020_000) { dev in
             let first = try await dev.call("hardhat_metadata")
             #expect(try await dev.call("anvil_nodeInfo")["hardFork"]?.string == "Prague")
-            try await dev.call("anvil_mine", "40,1000")
+            // More gas than Osaka allows.
+            try await dev.call("evm_setBlockGasLimit", "30000000")
+            try await dev.send(",'gas':'0x1000001'")
+            try await dev.call("anvil_mine", "39,1000")
             let info = try await dev.call("anvil_nodeInfo")
             #expect(info["hardFork"]?.string == "Osaka" && info["currentBlockNumber"]?.string == "0x28")
             #expect(try await dev.call("hardhat_metadata")["instanceId"] == first["instanceId"])
