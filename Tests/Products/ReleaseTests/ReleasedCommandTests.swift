@@ -12,12 +12,12 @@ struct ReleasedCommandTests {
     }
 
     /// Whether the parser knows an option and its kind. A missing value, or a value for a flag, shows that without valid arguments.
-    private func accepts(_ option: String, in command: [String]) -> Bool {
+    private func accepts(_ option: String, in command: [String], _ type: any ParsableCommand.Type) -> Bool {
         let takesValue = option.hasSuffix("=")
         let words = FormerNames.replace(
             in: command + (takesValue ? [String(option.dropLast()), "x"] : [option + "=x"]))
         do {
-            _ = try RootCommand.parseAsRoot(takesValue ? words.dropLast() : words)
+            _ = try type.parseAsRoot([words[command.count]])
             return false
         } catch {
             return "\(error)".contains(takesValue ? "missingValueForOption" : "unexpectedValueForOption")
@@ -32,10 +32,12 @@ struct ReleasedCommandTests {
                 parent, name in
                 parent?.configuration.subcommands.first { $0._commandName == name }
             }
-            #expect(type != nil, "\(command)")
-            for option in words.dropFirst(command.count) { #expect(accepts(option, in: command)) }
+            let found = try #require(type, "\(command)")
+            for option in words.dropFirst(command.count) { #expect(accepts(option, in: command, found)) }
         }
-        for wrong in ["--port", "--mine=", "--unknown", "--unknown="] { #expect(!accepts(wrong, in: ["node"])) }
+        for wrong in ["--port", "--mine=", "--unknown", "--unknown="] {
+            #expect(!accepts(wrong, in: ["node"], NodeCommand.self))
+        }
     }
 
     @Test func formerNamesKeepTheirMeaning() throws {

@@ -35,12 +35,13 @@ extension ClusterCommand {
     struct Up: AsyncParsableCommand {
         static let configuration: CommandConfiguration = .init(
             abstract: "Start or resume a cluster, as 'cluster' does without a subcommand.",
-            discussion: "See '\(StarlingProgram.name) cluster --help' for the options.")
+            usage: "\(StarlingProgram.name) cluster up [<options>] [-- <node options> ...]")
 
         @Flag(name: .shortAndLong, help: "The same as --background.")
         var detach: Bool = false
 
-        @ParentCommand var parent: ClusterCommand
+        /// Unlike `@ParentCommand`, a group adds the options to this command's help and completion.
+        @OptionGroup var parent: ClusterCommand
 
         func run() async throws {
             var command = parent
