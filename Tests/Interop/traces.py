@@ -51,7 +51,7 @@ def install() -> None:
 def run(tool: str, directory: Path, *arguments: str) -> None:
     environment = {**os.environ, "APE_DATA_FOLDER": str(directory / "ape")}
     done = subprocess.run([python_of(tool), *arguments], cwd=directory, env=environment, capture_output=True, text=True, check=False)
-    assert done.returncode == 0, f"{tool} failed:\n{done.stdout}\n{done.stderr}"
+    assert done.returncode == 0, f"{tool} failed with status {done.returncode}:\n{done.stdout}\n{done.stderr}"
 
 
 def rows(directory: Path, pattern: str) -> list[dict[str, str]]:
@@ -77,7 +77,8 @@ def check_tools(network: Network, node: Node) -> None:
     assert parity == geth and len(parity) == len(expected) >= 7, (parity, geth)
     network.ok(f"{node.name}: ethereum-etl exports the same {len(parity)} traces in both formats")
 
-    freeze = "import cryo, json, sys; cryo.freeze(sys.argv[1], **json.loads(sys.argv[2]))"
+    # cryo sometimes crashes after it has finished, so the interpreter's shutdown is skipped.
+    freeze = "import cryo, json, os, sys; cryo.freeze(sys.argv[1], **json.loads(sys.argv[2])); os._exit(0)"
     work = next(trace for trace in expected if trace["subtraces"] == 4)
     call = {"blocks": [str(head)], "contract": [work["action"]["to"]], "call_data": [work["action"]["input"]]}
     jobs = [(name, selection) for name in DATASETS for selection in ({"blocks": [f"0:{head + 1}"]}, {"txs": [work["transactionHash"]]})]
