@@ -47,12 +47,12 @@ struct LogTests {
 
     @Test func partsHaveLevelsOfTheirOwnWhileTheNodeRuns() throws {
         let log = NodeLog(verbosity: 3, format: .text)
-        log.output.levels.parts = try LogLevels.parts("peers=4,sync=1")
+        log.output.levels.parts = try LogLevels.parts("peers=debug,sync=1")
         #expect(LogPart.allCases.map { log.logger(of: $0).logLevel } == [.info, .error, .debug, .info, .info])
         log.output.levels.common = .warning
         #expect(LogPart.allCases.map { log.logger(of: $0).logLevel } == [.warning, .error, .debug, .warning, .warning])
         #expect(try LogLevels.parts("").isEmpty)
-        for text in ["peers", "peers=6", "peers=-1", "p2p=4", "peers=4=5", "=", "peers=debug"] {
+        for text in ["peers", "peers=6", "peers=-1", "p2p=4", "peers=4=5", "=", "peers=loud"] {
             #expect(throws: LogLevels.InvalidText.self, "\(text)") { try LogLevels.parts(text) }
         }
     }

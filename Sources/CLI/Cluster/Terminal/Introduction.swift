@@ -82,7 +82,9 @@ struct Introduction {
         if let pageURL { lines.append("Dashboard: \(pageURL)") }
         let signers = layout.nodes.count { $0.signerKey != nil }
         let consensus: ConsensusName = ConsensusName(title: layout.record.consensusName)
-        let who = signers == layout.presentNodes.count ? "" : ", \(signers) \(consensus.producers)"
+        let who =
+            signers == layout.presentNodes.count
+            ? "" : ", \(signers) \(consensus.producers.dropLast(signers == 1 ? 1 : 0))"
         let topology =
             switch layout.record.wiring {
             case .discovery: ""
