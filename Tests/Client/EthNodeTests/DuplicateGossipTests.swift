@@ -4,6 +4,7 @@ import EthCrypto
 import EthWire
 import NodeCore
 import Primitives
+import RLP
 import SansIO
 import Testing
 
@@ -47,6 +48,28 @@ import Testing
         peer.send([OutboundMessage(answer, version: .eth69, capability: 0)], now: now)
         node.receive(peer.takeBytes()[...], now: now + delay)
         return !node.takeEvents(now: now + delay).isEmpty
+    }
+
+    @Test(arguments: [false, true], [EthVersion.eth69, .eth72])
+    func malformedMessagesAreNeverDropped(isPush: Bool, version: EthVersion) throws {
+        let message = Self.message(try (0..<2).map { try Self.transaction($0, isLegacy: $0 == 0) }, isPush: isPush)
+        var filter = DuplicateFilter(slotCounts: 512...512)
+        filter.insert(message.gossipKeys, now: Stage.start)
+        var writer = RLPWriter()
+        message.encode(version: version.number, into: &writer)
+        let valid = writer.bytes
+        #expect(EthMessage.isDuplicate(id: message.id, payload: valid, version: version, in: filter))
+        var variants = [valid + [0]] + valid.indices.map { Array(valid[..<$0]) }
+        for bit in 0..<8 * valid.count {
+            variants.append(valid)
+            variants[variants.count - 1][bit / 8] ^= 1 << (bit % 8)
+        }
+        for payload in variants
+        where EthMessage.isDuplicate(id: message.id, payload: payload, version: version, in: filter) {
+            #expect(
+                try EthMessage(id: message.id, payload: payload[...], version: version).gossipKeys == message.gossipKeys
+            )
+        }
     }
 
     @Test(arguments: [false, true], [false, true])
