@@ -259,7 +259,8 @@ def foreign(network: Network) -> None:
     # aria2 and Transmission take no peer address on their command lines.
     Program(hub, sys.executable, Path(__file__).with_name("range_server.py"), path.parent, 8000).says("ready")
     tracker, tracked = f"http://{hub.v4}:8000/announce", path.with_name("tracked.torrent")
-    subprocess.run([network.starling, "torrent", "create", path, "--output", tracked, "--tracker", tracker], check=True, capture_output=True)
+    create = [network.starling, "torrent", "create", path, "--output", tracked, "--tracker", tracker]
+    subprocess.run(create, check=True, capture_output=True)
     aria = ["env", f"HOME={network.folder}", "aria2c", "--no-conf", f"--listen-port={PORT}", "--summary-interval=1", "-V"]
 
     def command(client: str, directory: Path, peer: str, source: object) -> tuple[list, str]:

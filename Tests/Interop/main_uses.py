@@ -24,7 +24,8 @@ def testnet_node(network):
     """A node finds a private testnet through its bootnode, syncs, and keeps the chain across a restart."""
     key, genesis = Path(network.folder, "signerkey"), Path(network.folder, "genesis.json")
     address = re.search(r"address +(0x\w+)", run(network, network.starling, "key", "generate", key))[1]
-    run(network, network.starling, "genesis", "new", "--validators", address, "--chain-id", "76543", "--block-time", "1", "--output", genesis)
+    chain = ["--validators", address, "--chain-id", "76543", "--block-time", "1"]
+    run(network, network.starling, "genesis", "new", *chain, "--output", genesis)
     validator = network.start_starling("validator", genesis, "--mine", "--miner.key", key)
     wait_for(lambda: validator.height >= 2, "the validator produces blocks")
     node = network.start_starling("node", genesis, "--bootnodes", validator.enode)

@@ -132,7 +132,8 @@ def ports(network: Network) -> None:
 
 def mixed(network: Network) -> None:
     manifest = Path(network.folder, "cluster.json")
-    command = [network.starling, "cluster", "--nodes", "3", "--topology", "ring", "--transport", "mixed", "--metrics", "--json-file", manifest]
+    command = [network.starling, "cluster", "--nodes", "3", "--topology", "ring", "--transport", "mixed", "--metrics"]
+    command += ["--json-file", manifest]
     network.programs.append(subprocess.Popen(command, stdout=subprocess.DEVNULL))
     nodes = []
     for entry in json.loads(wait_for(lambda: manifest.exists() and manifest.read_text(), "the cluster is up"))["nodes"]:
