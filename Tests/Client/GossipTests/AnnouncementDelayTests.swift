@@ -6,7 +6,7 @@ import Testing
 
 @testable import Gossip
 
-@Suite("Staggered announcements don't slow a network down") struct PropagationTests {
+@Suite("Staggered announcements don't slow a network down") struct AnnouncementDelayTests {
     private static let isLong: Bool = ProcessInfo.processInfo.environment["TEST_STARLING_LONG"] != nil
 
     enum Layout: CaseIterable {
