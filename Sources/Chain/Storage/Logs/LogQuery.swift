@@ -1,4 +1,4 @@
-import Chain
+package import Chain
 package import Primitives
 
 /// The addresses and topics of the logs to find, as terms of the log index and as bits of a bloom filter.
@@ -34,6 +34,8 @@ package struct LogQuery: Sendable {
     }
 
     /// Whether a block with this bloom filter may have such logs.
+    package func matches(_ bloom: Bloom) -> Bool { bloom.withUnsafeBytes { matches(bloom: $0) } }
+
     func matches(bloom: UnsafeRawBufferPointer) -> Bool {
         guard !bloomBits.isEmpty else { return bloom.contains { $0 != 0 } }
         return bloomBits.allSatisfy { choices in

@@ -21,14 +21,7 @@ package struct LogFilter: Sendable {
     private let addresses: Set<Address>
     /// For each position the topics that match; empty for any topic.
     private let topics: [Set<Hash32>]
-
-    var query: LogQuery { LogQuery(addresses: addresses, topics: topics) }
-
-    /// Whether a block with this bloom filter may have a matching log.
-    func mayMatch(_ bloom: Bloom) -> Bool {
-        bloom != Bloom() && (addresses.isEmpty || addresses.contains { bloom.mayContain($0) })
-            && topics.allSatisfy { $0.isEmpty || $0.contains { bloom.mayContain($0) } }
-    }
+    let query: LogQuery
 
     init(_ json: JSON) throws(ArgumentError) {
         guard case .object = json else { throw .wrongKind("a filter object") }
@@ -55,6 +48,7 @@ package struct LogFilter: Sendable {
         var topics: [Set<Hash32>] = []
         for position in positions { topics.append(Set(try Self.choices(position, "common.Hash") ?? [])) }
         self.topics = topics
+        query = LogQuery(addresses: addresses, topics: topics)
     }
 
     /// One value, or an array of values; nil if one of them is null, which matches everything.

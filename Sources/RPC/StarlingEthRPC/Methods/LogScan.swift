@@ -11,7 +11,6 @@ struct LogScan: Scan {
     private static let maxBytes = 25_000_000
 
     private let filter: LogFilter
-    private let query: LogQuery
     /// Opened by the first step.
     private var index: LogIndex?
     /// The blocks that aren't searched yet.
@@ -26,7 +25,6 @@ struct LogScan: Scan {
     /// - Throws: go-ethereum's errors if there is no such block or range.
     init(_ filter: LogFilter, _ chain: ChainReader) throws(RPCError) {
         self.filter = filter
-        query = filter.query
         switch filter.blocks {
         case .one(let hash):
             let number = try chain.load { () throws(StorageError) in try chain.store.number(of: hash) }
@@ -59,7 +57,7 @@ struct LogScan: Scan {
         let index = try chain.load { () throws(StorageError) in
             if let open = self.index { open } else { try LogIndex(chain.store) }
         }
-        let found = try chain.load { () throws(StorageError) in try index.search(next...last, for: query) }
+        let found = try chain.load { () throws(StorageError) in try index.search(next...last, for: filter.query) }
         self.index = index
         candidates = found.candidates.reversed()
         next = found.next

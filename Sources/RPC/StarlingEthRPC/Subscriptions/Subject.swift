@@ -94,6 +94,6 @@ extension LogFilter {
     func concerns(_ header: Header) -> Bool {
         if case .range(.number(let first), _) = blocks, header.number < first { return false }
         if case .range(_, .number(let last)) = blocks, header.number > last { return false }
-        return mayMatch(header.logsBloom)
+        return query.matches(header.logsBloom)
     }
 }
