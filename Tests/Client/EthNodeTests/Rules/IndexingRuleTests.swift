@@ -1,6 +1,7 @@
 import Chain
 import EthNode
 import KeyValue
+import Primitives
 import Storage
 import Testing
 
