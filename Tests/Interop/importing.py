@@ -53,11 +53,14 @@ def payloads(builder: Contender, count: int, period: int) -> Path:
     """Returns a file with the execution payloads of `token_blocks`, one per line."""
 
     def make(path: Path) -> None:
-        with builder.node(genesis=GENESIS) as node, open(path, "w") as file:
+        with builder.node(None, "--http.api", "eth,net,admin,testing", genesis=GENESIS) as node, open(path, "w") as file:
             beacon = beacon_of(node)
             for number, transactions in enumerate(token_blocks(count, period)):
-                fill_pool(node, transactions)
-                payload = beacon.add_block(wait=0.1)
+                beacon.time += 12
+                raw = ["0x" + transaction.hex() for transaction in transactions]
+                payload = node.call("testing_buildBlockV1", beacon.head, beacon.attributes(beacon.time), raw, "0x")["executionPayload"]
+                assert all(status["status"] == "VALID" for status in beacon.tell(beacon.engines[0], 2, [payload]))
+                beacon.head = payload["blockHash"]
                 assert len(payload["transactions"]) == len(transactions), f"{node.name} has left out transactions"
                 gas = 50_000 if number <= period else 33_000
                 assert int(payload["gasUsed"], 16) > gas * len(transactions), "transfers have reverted"

@@ -56,7 +56,7 @@ def block_hashes() -> list[Workload]:
         code = f"0x5f61{count:04x}5b8060ff16194301408218915060019003806004575060015260215ff3"
         return itertools.repeat(call("eth_call", {"data": code}, "latest"))
 
-    return [Workload(f"eth_call, BLOCKHASH {count:,} times", program(count), 100, 1) for count in (1, 256, 10_000)]
+    return [Workload(f"eth_call with {count:,} BLOCKHASH", program(count), 100, 1) for count in (1, 256, 10_000)]
 
 
 def traces_and_fees(payloads: list[dict]) -> list[Workload]:
