@@ -190,7 +190,8 @@ private let referenceHead: String = """
     | `muxTracer` | The results of several other tracers | Each tracer's name, with its options |
 
     The `trace_*` methods use Parity's format, which cryo, ethereum-etl and eth-ape read. `trace_filter` executes every block of its range,
-    by default the whole chain, within the [limits](#limits) of one EVM call.
+    by default the whole chain, and fails if that exceeds the [duration of an EVM call](#limits). Unlike in `flatCallTracer`, the top call's
+    `gas` excludes the intrinsic gas. `trace_get` and `trace_callMany` aren't supported.
 
     ## Dashboard, health and metrics
 

@@ -16,6 +16,10 @@ struct CommandLineTests {
         RootCommand.message(for: try #require(throws: (any Error).self) { _ = try parse(line, environment) })
     }
 
+    @Test func anUnsupportedAnvilOptionNamesItsAlternative() throws {
+        #expect(try message("dev --state s.json").contains("use --datadir"))
+    }
+
     @Test func theShortHelpFitsOneScreenAndMatchesTheOptions() throws {
         let lines = try message("node -h").components(separatedBy: "\n")
         #expect(lines.count < 24 && lines.dropLast().allSatisfy { $0.count <= 80 })

@@ -29,7 +29,7 @@ struct DevCommand: AsyncParsableCommand {
 
     @Option(
         "block-time", "b", value: "seconds",
-        help: "Time between blocks. With 0, a block is mined for each transaction (automine).")
+        help: "Time between blocks, in whole seconds. With 0, a block is mined for each transaction (automine).")
     var blockTime: UInt32 = 0
 
     @Flag("no-mining", help: "Mine blocks only on request, such as with evm_mine.")
@@ -89,7 +89,7 @@ struct DevCommand: AsyncParsableCommand {
     }
 
     private static func fork(named name: String) throws -> Fork {
-        try ForkingFlags.check(forkName: name)
+        try AnvilFlags.check(forkName: name)
         return try Fork(developmentName: name) ?? Fork.option(name)
     }
 

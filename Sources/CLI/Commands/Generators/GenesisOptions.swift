@@ -20,7 +20,7 @@ struct GenesisOptions: ParsableArguments {
 
     @Option(
         "gas-limit", value: "gas",
-        help: "Block gas limit. Default: that of --genesis, or 30000000; 16777216 for 'dev' from Osaka on.")
+        help: "Block gas limit. Default: that of --genesis, or else 30000000. From Osaka on, 'dev' uses 16777216.")
     var gasLimit: UInt64?
 
     @Option(

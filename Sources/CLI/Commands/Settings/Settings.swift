@@ -106,7 +106,7 @@ extension RootCommand {
     ///
     /// - Throws: the errors of `Settings.command`.
     static func parse(_ arguments: [String], environment: [String: String]) throws -> any ParsableCommand {
-        if arguments.first == DevCommand.configuration.commandName { try ForkingFlags.check(arguments) }
+        if arguments.first == DevCommand.configuration.commandName { try AnvilFlags.check(arguments) }
         var arguments = try GethFlags.replace(in: FormerNames.replace(in: arguments))
         if arguments.first == NodeCommand.configuration.commandName, arguments.contains("-h") {
             throw CleanExit.message(NodeCommand.shortHelp)

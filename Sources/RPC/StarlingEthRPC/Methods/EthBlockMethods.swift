@@ -34,7 +34,7 @@ extension RPCMethod {
         RPCMethod(
             "eth_getLogs", ["filter"],
             "Returns the logs that match a filter: `address`, `topics`, "
-                + "and either `blockHash` or `fromBlock` and `toBlock`.",
+                + "and either `blockHash` or `fromBlock` and `toBlock`, which may not exceed the head.",
             .write { (context, arguments) async throws(RPCError) in
                 let filter = try await context.decode(for: .scan) { () throws(RPCError) in try arguments.logFilter(0) }
                 return try await context.complete { (chain) throws(RPCError) in try LogScan(filter, chain) }.text

@@ -54,6 +54,7 @@ enum LargeArguments {
         case "percentiles": Parameter(small: "[]", valid: ["percentiles": { list($0 / 80) { "\($0)" } }])
         case "data": Parameter(small: #""0x""#, valid: typedData.merging(["bytes": { bytes(32 * $0) }]) { $1 })
         case "code", "request", "extraData", "state": Parameter(small: #""0x""#)
+        case "types": Parameter(small: #"["trace"]"#, valid: ["repeated": { list($0) { _ in #""trace""# } }])
         case "transactions": Parameter(small: "[]")
         case "attributes": Parameter(small: attributes(0), valid: ["withdrawals": { attributes($0 / 4) }])
         default: nil

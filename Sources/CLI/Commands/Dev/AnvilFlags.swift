@@ -1,12 +1,20 @@
 import ArgumentParser
 
-/// Rejects the options with which anvil, Hardhat and Ganache fork a live chain.
-enum ForkingFlags {
-    /// The options that don't begin with `--fork-` or `--fork.`.
+/// Rejects the options of anvil, Hardhat and Ganache that `dev` lacks, with a reason or an alternative.
+enum AnvilFlags {
+    /// The forking options that don't begin with `--fork-` or `--fork.`.
     private static let others: Set<Substring> = [
         "-f", "--rpc-url", "--no-storage-caching", "--no-rate-limit", "--no-rpc-rate-limit",
         "--compute-units-per-second",
         "--cups", "--retries", "--timeout",
+    ]
+
+    private static let alternatives: [Substring: String] = [
+        "--allow-origin": "use --http.corsdomain", "--state": "use --datadir", "--balance": "use --fund",
+        "--auto-impersonate": "call anvil_autoImpersonateAccount with true", "-q": "use --silent",
+        "--base-fee": "call anvil_setNextBlockBaseFeePerGas", "--gas-price": "call anvil_setMinGasPrice",
+        "--disable-code-size-limit": "use --code-size-limit", "--steps-tracing": "opcode traces are always available",
+        "--order": "transactions are always ordered by fees",
     ]
 
     private static let refusal: String =
@@ -16,6 +24,7 @@ enum ForkingFlags {
     static func check(_ arguments: [String]) throws(ValidationError) {
         for argument in arguments {
             let name: Substring = argument.prefix { $0 != "=" }
+            if let alternative = alternatives[name] { throw ValidationError("\(name) isn't supported: \(alternative)") }
             guard !name.hasPrefix("--fork-"), !name.hasPrefix("--fork."), !others.contains(name) else {
                 throw ValidationError("\(name): \(refusal)")
             }
