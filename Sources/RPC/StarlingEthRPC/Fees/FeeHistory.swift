@@ -9,6 +9,8 @@ import Storage
 struct FeeHistory: Scan {
     /// Maximum number of blocks in a response.
     static let maxBlocks: UInt64 = 1024
+    /// Up to this many of the newest blocks are read in one turn.
+    static let maxRecentBlocks: UInt64 = 32
     static let maxPercentiles = 100
 
     private let cache: HashCache<BlockFees>

@@ -35,18 +35,36 @@ extension RPCMethod {
         RPCMethod(
             "eth_feeHistory", ["count", "newest", "percentiles?"],
             "Returns base fees, gas used ratios and priority fees for up to 1,024 blocks, "
-                + "their blob equivalents, and the next block's base fees."
-        ) { (context, arguments) async throws(RPCError) in
-            let percentiles = try arguments.percentiles(2)
-            let (count, newest) = (try arguments.count(0), try arguments.blockNumber(1))
-            let next: BlockOverrides? = await context.node.development?.nextBlock
-            let cache = context.blockFees
-            let scan = try await context.complete { (chain) throws(RPCError) in
-                try FeeHistory(chain, cache, percentiles: percentiles, count: count, newest: newest, nextBlock: next)
-            }
-            return scan.json
-        },
+                + "their blob equivalents, and the next block's base fees.",
+            .readOrAsk(recentFeeHistory, feeHistory)),
     ]
+
+    /// Wallets ask for a few of the newest blocks, which are usually cached. An event loop can then answer without a worker thread.
+    @Sendable private static func recentFeeHistory(_ context: RPCContext, _ arguments: RPCArguments) -> BlockingCall? {
+        guard context.node.development == nil, (try? arguments.blockNumber(1)) == .latest,
+            let count = try? arguments.count(0),
+            count <= FeeHistory.maxRecentBlocks
+        else { return nil }
+        if case .array(let percentiles)? = arguments[2], percentiles.count > FeeHistory.maxPercentiles { return nil }
+        return BlockingCall(.scan, isShort: true) { [cache = context.blockFees] (chain, isOver) throws(RPCError) in
+            var scan = try FeeHistory(
+                chain, cache, percentiles: arguments.percentiles(2), count: count, newest: .latest)
+            while try !scan.advance(on: chain) { if isOver() { throw .stopping } }
+            return scan.json.encoded
+        }
+    }
+
+    @Sendable private static func feeHistory(_ context: RPCContext, _ arguments: RPCArguments) async throws(RPCError)
+        -> JSON
+    {
+        let percentiles = try arguments.percentiles(2)
+        let (count, newest) = (try arguments.count(0), try arguments.blockNumber(1))
+        let next = await context.node.development?.nextBlock
+        let cache = context.blockFees
+        return try await context.complete { (chain) throws(RPCError) in
+            try FeeHistory(chain, cache, percentiles: percentiles, count: count, newest: newest, nextBlock: next)
+        }.json
+    }
 }
 
 extension RPCContext {
