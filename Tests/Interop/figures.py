@@ -13,7 +13,7 @@ from contenders import progress
 
 ROOT = Path(__file__).resolve().parents[2]
 RATE = "a second"
-FACTORS = {"us": 1e6, "ms": 1e3, "B": 1}
+FACTORS = {"us": 1e6, "ms": 1e3, "B": 1, "MB": 1e-6}
 
 
 @dataclass
@@ -49,7 +49,7 @@ class Figure:
 
     def unit(self, ours: str) -> str:
         if self.is_bytes:
-            return "B"
+            return "B" if self.median(ours) < 1e6 else "MB"
         return RATE if self.is_rate else "us" if self.median(ours) < 1e-3 else "ms"
 
     def value(self, title: str, unit: str) -> float:
