@@ -18,6 +18,7 @@ from pathlib import Path
 from typing import Any
 
 import vyper
+
 from nodes import Network, Node, wait_for
 
 HERE = Path(__file__).resolve().parent

@@ -54,9 +54,10 @@ def figure(words: str, entries: list[dict[str, Any]]) -> str:
         return ""
     for key in field.split("."):
         value = value[key]
+    value *= FACTORS.get(unit, 1.0)
     if field in ("value", "lastRelease", "reference"):
         unit = found[0].get("unit", "")
-    return f"{short(value * FACTORS.get(unit, 1.0))} {unit}".rstrip()
+    return f"{short(value)} {unit}".rstrip()
 
 
 def lacking(file: str, entries: list[dict[str, Any]]) -> list[str]:
