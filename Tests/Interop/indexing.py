@@ -8,7 +8,16 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from calling import call
-from chains import BATCH_LOGS, EMITTER, HOLDER_LOGS, SENDERS, TRANSFER_TOPIC, BusyBlocks, first_holder, sender
+from chains import (
+    BATCH_LOGS,
+    EMITTER,
+    HOLDER_LOGS,
+    SENDERS,
+    TRANSFER_TOPIC,
+    BusyBlocks,
+    first_holder,
+    sender,
+)
 from coding import keccak
 from contenders import Contender
 from nodes import Node
