@@ -66,7 +66,8 @@ def payloads(builder: Contender, count: int, period: int) -> Path:
                 assert int(payload["gasUsed"], 16) > gas * len(transactions), "transfers have reverted"
                 print(json.dumps(payload), file=file)
 
-    return cached(builder.cache / f"token-payloads-{count}-{period}.jsonl", make)
+    version = keccak(json.dumps(GENESIS).encode()).hex()[:8]
+    return cached(builder.cache / f"token-payloads-{count}-{period}-{version}.jsonl", make)
 
 
 def import_blocks(node: Node, blocks: list[dict], is_pooled: bool) -> tuple[float, float]:
