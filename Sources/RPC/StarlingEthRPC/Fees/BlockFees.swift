@@ -1,7 +1,6 @@
 import Chain
 import Execution
 import Primitives
-import StarlingHTTP
 import StarlingJSONRPC
 import Storage
 
@@ -20,8 +19,6 @@ final class BlockFees: Sendable {
         _ hash: Hash32, withTips: Bool, _ chain: ChainReader, _ cache: HashCache<BlockFees>
     ) throws(RPCError) -> BlockFees {
         if let cached = cache[hash], cached.tips != nil || !withTips { return cached }
-        // Decoding a block would stall an event loop. A worker thread repeats the call.
-        guard !ServerLoop.isCurrent else { throw .internalError("the block's fees aren't cached") }
         let fees = try BlockFees(hash, withTips: withTips, chain)
         cache.insert(fees, bytes: 1_024 + fees.header.extraData.count + 40 * (fees.tips?.count ?? 0), for: hash)
         return fees

@@ -39,14 +39,13 @@ extension RPCMethod {
             .readOrAsk(recentFeeHistory, feeHistory)),
     ]
 
-    /// Wallets ask for a few of the newest blocks, which are usually cached. An event loop can then answer without a worker thread.
+    /// Wallets ask for a few of the newest blocks, which are usually cached. One turn of a worker thread then answers the call.
     @Sendable private static func recentFeeHistory(_ context: RPCContext, _ arguments: RPCArguments) -> BlockingCall? {
         guard context.node.development == nil, (try? arguments.blockNumber(1)) == .latest,
             let count = try? arguments.count(0),
             count <= FeeHistory.maxRecentBlocks
         else { return nil }
-        if case .array(let percentiles)? = arguments[2], percentiles.count > FeeHistory.maxPercentiles { return nil }
-        return BlockingCall(.scan, isShort: true) { [cache = context.blockFees] (chain, isOver) throws(RPCError) in
+        return BlockingCall(.scan) { [cache = context.blockFees] (chain, isOver) throws(RPCError) in
             var scan = try FeeHistory(
                 chain, cache, percentiles: arguments.percentiles(2), count: count, newest: .latest)
             while try !scan.advance(on: chain) { if isOver() { throw .stopping } }
