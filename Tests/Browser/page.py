@@ -144,6 +144,8 @@ def check_fork(cluster, browser):
         subprocess.run([sys.argv[1], "cluster", *arguments, "--cluster", directory], stdout=subprocess.DEVNULL, check=True)
 
     browser.look(cluster["page"], "4 nodes agree on block")
+    # Once they are cut off from the bootnode, node3 and node4 can no longer discover each other.
+    wait_for(lambda: connect(cluster["nodes"][2]["rpc"]).net.peer_count == 3, "node3 has all others as peers")
     control("disrupt", "partition", "3,4")
     view = browser.see("Chain forked after block", "node3 and node4 are cut off and on another branch", "Forks 1 unresolved")
     ancestor = int(re.search(r"forked after block (\d+)", view.text).group(1))
