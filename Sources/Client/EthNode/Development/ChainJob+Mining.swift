@@ -81,7 +81,7 @@ extension ChainJob {
         }
     }
 
-    /// Replays a block for what receipts lack: failure reasons and `console.log` calls. Plain transfers have neither.
+    /// Replays a block to find failure reasons and `console.log` calls, which receipts lack. Plain transfers have neither.
     private func replayForLog(
         _ built: BuiltBlock, _ mined: inout [IncludedTransaction], _ executor: any BlockExecutor
     ) throws(ExecutionError) {

@@ -5,7 +5,7 @@ import Primitives
 import StarlingEthRPC
 import StarlingJSONRPC
 
-/// Parity's `vmTrace`: each instruction with what it writes to the stack, memory and storage, nested by call.
+/// Parity's `vmTrace`: each instruction with its writes to the stack, memory and storage, nested by call.
 ///
 /// An instruction's effects are visible only at the next step of its frame, so its object stays open until then.
 final class VMTracer: ResultTracer {
