@@ -47,8 +47,9 @@ public enum StarlingProgram {
         await RootCommand.runProgram()
     }
 
-    /// The name of the executable, for usage texts and commands to repeat.
-    static let name = ProcessInfo.processInfo.processName
+    /// The name by which the program was started, which may be that of a symbolic link. Usage texts and suggested commands show it.
+    static let name: String =
+        CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ProcessInfo.processInfo.processName
 
     /// The included consensus types, and those that were passed to `main`.
     static var plugins: [any ConsensusPlugin.Type] {

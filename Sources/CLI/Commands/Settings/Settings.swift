@@ -146,6 +146,10 @@ extension RootCommand {
         {
             return node
         }
+        // ArgumentParser would ignore the mistyped word, and show its parent's help.
+        if arguments.contains(where: ["-h", "--help"].contains), let unknown = UnknownCommand(in: arguments) {
+            throw unknown
+        }
         do {
             let isCluster = arguments.first == ClusterCommand.configuration.commandName
             return try parseAsRoot(isCluster ? TrailingOptions.replace(in: arguments) : arguments)
