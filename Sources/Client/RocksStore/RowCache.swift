@@ -1,3 +1,4 @@
+package import KeyValue
 import Synchronization
 
 /// Caches small point reads between two writes. RocksDB's block cache saves the disk access, but not the search of the memtables and
@@ -51,11 +52,7 @@ final class RowCache: Sendable {
     ) throws(Failure) -> [UInt8]? {
         guard let version, key.count <= Self.maxKeyBytes else { return try read() }
         let slot: Int = Self.slot(of: key, in: table)
-        if let entry: Entry = slots.withLockIfAvailable({ $0[slot] }) ?? nil,
-            entry.version == version, entry.table == table, entry.key == key
-        {
-            return entry.value
-        }
+        if let entry = entry(slot, key, table, version) { return entry.value }
         let value: [UInt8]? = try read()
         // If a write has started since, the value may belong to a later version.
         if self.version == version, value?.count ?? 0 <= Self.maxValueBytes {
@@ -64,10 +61,26 @@ final class RowCache: Sendable {
         return value
     }
 
+    /// Returns the current value of a key; nil if it isn't cached, or absent.
+    func currentValue(of key: [UInt8], in table: UInt) -> [UInt8]? {
+        version.flatMap { entry(Self.slot(of: key, in: table), key, table, $0)?.value }
+    }
+
+    private func entry(_ slot: Int, _ key: [UInt8], _ table: UInt, _ version: Version) -> Entry? {
+        guard let entry = slots.withLockIfAvailable({ $0[slot] }) ?? nil else { return nil }
+        return entry.version == version && entry.table == table && entry.key == key ? entry : nil
+    }
+
     /// A multiplicative hash. It needs no secret seed, because a collision only costs a cache miss.
     private static func slot(of key: [UInt8], in table: UInt) -> Int {
         var hash: UInt64 = UInt64(table)
         for byte in key { hash = (hash ^ UInt64(byte)) &* 0x9e37_79b9_7f4a_7c15 }
         return Int(hash >> (UInt64.bitWidth - slotBits))
+    }
+}
+
+extension RocksStore: CachingStore {
+    package func cachedValue(of key: [UInt8], in column: Column) -> [UInt8]? {
+        columns[column].flatMap { rows.currentValue(of: key, in: UInt(bitPattern: $0)) }
     }
 }

@@ -60,6 +60,8 @@ struct RowCacheTests {
                 try loader.add([1], [round])
                 try loader.finish()
             }
+            #expect(store.cachedValue(of: [1], in: .texts) == nil)
+            #expect(try store.get([1], in: .texts) == store.cachedValue(of: [1], in: .texts))
             snapshots.append(try store.snapshot())
             #expect(try store.get([1], in: .texts) == [round] && store.get([1], in: .hashes) == nil)
             #expect(try snapshots.map { try $0.get([1], in: .texts) } == (0...round).map { [$0] })

@@ -18,10 +18,14 @@ final class BlockFees: Sendable {
     static func read(
         _ hash: Hash32, withTips: Bool, _ chain: ChainReader, _ cache: HashCache<BlockFees>
     ) throws(RPCError) -> BlockFees {
-        if let cached = cache[hash], cached.tips != nil || !withTips { return cached }
+        if let fees = cached(hash, withTips: withTips, cache) { return fees }
         let fees = try BlockFees(hash, withTips: withTips, chain)
         cache.insert(fees, bytes: 1_024 + fees.header.extraData.count + 40 * (fees.tips?.count ?? 0), for: hash)
         return fees
+    }
+
+    static func cached(_ hash: Hash32, withTips: Bool, _ cache: HashCache<BlockFees>) -> BlockFees? {
+        cache[hash].flatMap { $0.tips != nil || !withTips ? $0 : nil }
     }
 
     private init(_ hash: Hash32, withTips: Bool, _ chain: ChainReader) throws(RPCError) {

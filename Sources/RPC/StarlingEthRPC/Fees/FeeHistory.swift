@@ -17,9 +17,10 @@ struct FeeHistory: Scan {
     private let percentiles: [Double]
     /// The next block of a development chain, whose base fee the user may have chosen.
     private let nextBlock: BlockOverrides?
-    /// The blocks that aren't read yet; nil if none was asked for.
+    /// The blocks that aren't read yet; nil if there are none to read.
     private var numbers: ClosedRange<UInt64>?
-    private var oldest: UInt64 = 0
+    /// Nil if no block was asked for.
+    private var oldest: UInt64?
     private var rewards: [JSON] = []
     private var baseFees: [JSON] = []
     private var ratios: [JSON] = []
@@ -41,8 +42,24 @@ struct FeeHistory: Scan {
             throw .failed("request beyond head block: requested \(number), head \(head)")
         }
         let newest = try chain.header(selector).number
-        oldest = newest + 1 - min(count, Self.maxBlocks, newest + 1)
-        numbers = oldest...newest
+        numbers = newest + 1 - min(count, Self.maxBlocks, newest + 1)...newest
+        oldest = numbers?.lowerBound
+    }
+
+    /// The finished history of the newest `count` blocks; nil if it needs the database.
+    init?(
+        cached count: UInt64, _ chain: ChainReader, _ cache: HashCache<BlockFees>, percentiles: [Double]
+    ) throws(RPCError) {
+        try self.init(chain, cache, percentiles: percentiles, count: 0, newest: .latest)
+        guard let head = chain.store.cachedHeadHash else { return nil }
+        var blocks: [BlockFees] = []
+        while blocks.count < count, blocks.last?.header.number != 0 {
+            let hash = blocks.last?.header.parentHash ?? head
+            guard let fees = BlockFees.cached(hash, withTips: !percentiles.isEmpty, cache) else { return nil }
+            blocks.append(fees)
+        }
+        oldest = blocks.last?.header.number
+        for fees in blocks.reversed() { add(fees, isLast: fees === blocks.first, chain) }
     }
 
     private static func check(_ percentiles: [Double]) throws(RPCError) {
@@ -66,14 +83,13 @@ struct FeeHistory: Scan {
     mutating func advance(on chain: ChainReader) throws(RPCError) -> Bool {
         guard let numbers else { return true }
         let isLast = numbers.count == 1
-        try add(numbers.lowerBound, isLast: isLast, chain)
+        guard let hash = try chain.hash(.number(numbers.lowerBound)) else { throw .failed("header not found") }
+        add(try BlockFees.read(hash, withTips: !percentiles.isEmpty, chain, cache), isLast: isLast, chain)
         if !isLast { self.numbers = numbers.lowerBound + 1...numbers.upperBound }
         return isLast
     }
 
-    private mutating func add(_ number: UInt64, isLast: Bool, _ chain: ChainReader) throws(RPCError) {
-        guard let hash = try chain.hash(.number(number)) else { throw .failed("header not found") }
-        let fees = try BlockFees.read(hash, withTips: !percentiles.isEmpty, chain, cache)
+    private mutating func add(_ fees: BlockFees, isLast: Bool, _ chain: ChainReader) {
         baseFees.append(fees.baseFee)
         ratios.append(fees.gasRatio)
         blobFees.append(fees.blobFee)
@@ -81,6 +97,7 @@ struct FeeHistory: Scan {
         if !percentiles.isEmpty { rewards.append(.array(percentiles.map { .quantity(fees.tip(at: $0)) })) }
         guard isLast else { return }
         let header = fees.header
+        let number = header.number
         let next = chain.config.isLondon(number &+ 1) ? GasRules.nextBaseFee(parent: header, config: chain.config) : nil
         let chosen: UInt256? = nextBlock?.number == number &+ 1 ? nextBlock?.baseFee : nil
         baseFees.append(.quantity(chosen ?? next ?? .zero))
@@ -93,7 +110,7 @@ struct FeeHistory: Scan {
 
     /// The result, after the last step.
     var json: JSON {
-        guard numbers != nil else { return ["oldestBlock": "0x0", "gasUsedRatio": nil] }
+        guard let oldest else { return ["oldestBlock": "0x0", "gasUsedRatio": nil] }
         var members = [JSON.Member("oldestBlock", .quantity(oldest))]
         if !percentiles.isEmpty { members.append("reward", .array(rewards)) }
         members.append("baseFeePerGas", .array(baseFees))

@@ -39,18 +39,21 @@ extension RPCMethod {
             .readOrAsk(recentFeeHistory, feeHistory)),
     ]
 
-    /// Wallets ask for a few of the newest blocks, which are usually cached. One turn of a worker thread then answers the call.
+    /// Wallets ask for a few of the newest blocks, which are usually cached. Otherwise one turn of a worker thread reads them.
     @Sendable private static func recentFeeHistory(_ context: RPCContext, _ arguments: RPCArguments) -> BlockingCall? {
         guard context.node.development == nil, (try? arguments.blockNumber(1)) == .latest,
             let count = try? arguments.count(0),
-            count <= FeeHistory.maxRecentBlocks
+            count <= FeeHistory.maxRecentBlocks, arguments[2]?.array?.count ?? 0 <= FeeHistory.maxPercentiles
         else { return nil }
-        return BlockingCall(.scan) { [cache = context.blockFees] (chain, isOver) throws(RPCError) in
+        let cache = context.blockFees
+        var call = BlockingCall(.scan) { (chain, isOver) throws(RPCError) in
             var scan = try FeeHistory(
                 chain, cache, percentiles: arguments.percentiles(2), count: count, newest: .latest)
             while try !scan.advance(on: chain) { if isOver() { throw .stopping } }
             return scan.json.encoded
         }
+        call.cached = { try? FeeHistory(cached: count, $0, cache, percentiles: arguments.percentiles(2))?.json.encoded }
+        return call
     }
 
     @Sendable private static func feeHistory(_ context: RPCContext, _ arguments: RPCArguments) async throws(RPCError)

@@ -13,6 +13,8 @@ package struct BlockingCall: Sendable {
     /// Whether it is likely to end within `InlineBudget.allowance`.
     let isShort: Bool
     let body: Body
+    /// Returns the same result from memory, without blocking; nil if it isn't cached. It is tried on the event loop.
+    package var cached: (@Sendable (ChainReader) -> [UInt8]?)?
 
     package init(_ work: Work, contract: Address? = nil, isShort: Bool = false, _ body: @escaping Body) {
         self.isShort = isShort || work == .point
@@ -40,6 +42,9 @@ extension RPCContext {
 
     /// Tries a short call on the current event loop. Returns nil if a worker thread must run it.
     private func runInline(_ call: BlockingCall) -> Result<[UInt8], RPCError>? {
+        if let cached = call.cached, let text = workers.inlineBudget.run({ _ in cached(chain) }) {
+            return .success(text)
+        }
         guard call.isShort else { return nil }
         let result: Result<[UInt8], RPCError>? = workers.inlineBudget.run { deadline in
             Result { () throws(RPCError) in try call.body(chain) { .now > deadline } }

@@ -1,0 +1,5 @@
+/// A store that keeps recently read values in memory.
+package protocol CachingStore: KeyValueStore {
+    /// Returns what `get` would, if that is cached, and otherwise nil. It never blocks, so an event loop may call it.
+    func cachedValue(of key: [UInt8], in column: Column) -> [UInt8]?
+}
