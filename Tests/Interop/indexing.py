@@ -24,6 +24,8 @@ from nodes import Node
 from reading import Workload
 
 FEE_BLOCKS = 10
+# The number of blocks per turn that are traced for the first time.
+UNTRACED_BLOCKS = 10
 
 
 def log_searches(chain: BusyBlocks) -> list[Workload]:
@@ -68,16 +70,21 @@ def block_hashes() -> list[Workload]:
     return [Workload(f"eth_call with {count:,} BLOCKHASH", program(count), 100, 1) for count in (1, 256, 10_000)]
 
 
-def traces_and_fees(payloads: list[dict]) -> list[Workload]:
+def traces_and_fees(payloads: list[dict], untraced: list[dict]) -> list[Workload]:
     draw = random.Random(3)
+
+    def trace(raw: str, options: dict) -> object:
+        return call("debug_traceTransaction", "0x" + keccak(bytes.fromhex(raw[2:])).hex(), options)
 
     def traces(options: dict) -> Iterator[object]:
         while True:
-            raw = draw.choice(draw.choice(payloads[-FEE_BLOCKS:])["transactions"])
-            yield call("debug_traceTransaction", "0x" + keccak(bytes.fromhex(raw[2:])).hex(), options)
+            yield trace(draw.choice(draw.choice(payloads[-FEE_BLOCKS:])["transactions"]), options)
 
+    bodies = [payload["transactions"] for payload in random.Random(4).sample(untraced, len(untraced))]
+    first_traces = (trace(body[len(body) // 2], {"tracer": "callTracer"}) for body in bodies)
     fees = itertools.repeat(call("eth_feeHistory", hex(FEE_BLOCKS), "latest", [10, 50, 90]))
     return [
+        Workload("debug_traceTransaction, first in its block", first_traces, UNTRACED_BLOCKS, 1.5),
         Workload("debug_traceTransaction, callTracer", traces({"tracer": "callTracer"}), 20, 1.5),
         Workload("debug_traceTransaction, opcodes", traces({}), 20, 1.5),
         Workload(f"eth_feeHistory, {FEE_BLOCKS} blocks", fees, 500, 1.5),

@@ -181,13 +181,14 @@ class Comparison:
 
     def traces(self) -> Iterator[Figure]:
         count = self.sizes.imported_blocks
+        untraced = len(self.rounds) * self.count(indexing.UNTRACED_BLOCKS)
         with ExitStack() as stack, open(importing.payloads(self.contenders[OURS], count, count)) as file:
-            blocks = [json.loads(line) for line in itertools.islice(file, 1 + indexing.FEE_BLOCKS)]
+            blocks = [json.loads(line) for line in itertools.islice(file, 1 + untraced + indexing.FEE_BLOCKS)]
             nodes = {}
             for title, one in self.contenders.items():
                 nodes[title] = stack.enter_context(one.node(None, "--http.api", "eth,net,debug", genesis=importing.GENESIS))
                 importing.import_blocks(nodes[title], blocks, is_pooled=False)
-            yield from self.measured(nodes, indexing.traces_and_fees(blocks))
+            yield from self.measured(nodes, indexing.traces_and_fees(blocks, blocks[1 : 1 + untraced]))
 
     def rpc(self) -> Iterator[Figure]:
         stream, total = transfers(), 0

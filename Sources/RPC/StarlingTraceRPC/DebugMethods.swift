@@ -14,7 +14,6 @@ extension RPCMethod {
             "Traces a transaction, opcode by opcode or with a `tracer`.",
             .write { (context, arguments) async throws(RPCError) in
                 let (hash, request) = (try arguments.hash(0), try arguments.trace(1))
-                let maxBytes = context.options.maxResponseBytes
                 let isForTests = context.node.development != nil
                 return try await context.compute { (chain, limits) throws(RPCError) in
                     guard let (block, index) = try chain.transaction(hash) else {
@@ -22,8 +21,7 @@ extension RPCMethod {
                         if isForTests { return Array("null".utf8) }
                         throw .failed("transaction not found")
                     }
-                    var replay = try Replay(block, chain, limits, maxBytes: maxBytes)
-                    try replay.advance(to: index)
+                    var replay = try Replay(block, before: index, chain, limits, context.replayCache)
                     return try replay.trace(request)
                 }
             }),
@@ -117,7 +115,7 @@ extension RPCContext {
             try call.checkChain(chain.config)
             var site: CallSite
             if case .mined = block {
-                site = try CallSite(for: request, at: selector, chain, limits, maxBytes: maxBytes)
+                site = try CallSite(for: request, at: selector, chain, limits, replayCache)
             } else {
                 site = try CallSite(in: block, for: call, chain, limits)
                 try site.apply(request.block, request.accounts)
@@ -149,16 +147,15 @@ extension ChainReader {
 extension CallSite {
     /// Where debug_traceCall executes its call.
     fileprivate init(
-        for request: TraceRequest, at selector: BlockSelector, _ chain: ChainReader, _ limits: CallLimits, maxBytes: Int
+        for request: TraceRequest, at selector: BlockSelector, _ chain: ChainReader, _ limits: CallLimits,
+        _ cache: ReplayCache
     ) throws(RPCError) {
         let block = try chain.tracedBlock(selector)
         if let index = request.index {
             guard index < max(1, block.transactions.count) else {
                 throw .failed("transaction index \(index) out of range for block \(block.hash)")
             }
-            var replay = try Replay(block, chain, limits, maxBytes: maxBytes)
-            try replay.advance(to: index)
-            self = replay.site
+            self = try Replay(block, before: index, chain, limits, cache).site
         } else {
             try self.init(after: block.header, chain, limits)
         }

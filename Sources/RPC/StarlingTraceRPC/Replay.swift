@@ -1,4 +1,5 @@
 import Chain
+import EthCrypto
 import Execution
 import Primitives
 import StarlingEthRPC
@@ -44,9 +45,38 @@ struct Replay {
         gasLeft = 2 * min(site.header.gasLimit, .max / 4) + min(site.limits.gasCap, .max / 4)
     }
 
-    /// Executes the transactions before the one at `index`.
-    mutating func advance(to index: Int) throws(RPCError) {
-        while self.index < min(index, block.transactions.count) { _ = try next(nil) }
+    /// Starts before a transaction of a stored block. Of the earlier ones, only those that aren't cached are executed.
+    init(
+        _ block: Block, before target: Int, _ chain: ChainReader, _ limits: CallLimits, _ cache: ReplayCache
+    ) throws(RPCError) {
+        try self.init(block, chain, limits, maxBytes: limits.maxResponseBytes)
+        // A development chain can mine the same block again on an amended state.
+        let key = (try? site.state.storedRoot()).map { Keccak256.hash(block.hash.bytes + $0.bytes) }
+        var prefix = key.flatMap { cache[$0] } ?? ReplayedPrefix()
+        let cachedCount = prefix.changes.count
+        // Also after a timeout, so that the client's next attempt gets further.
+        defer {
+            if let key, prefix.changes.count > cachedCount { cache.insert(prefix, bytes: prefix.byteCount, for: key) }
+        }
+        while index < min(target, block.transactions.count) {
+            if index < cachedCount {
+                try advance(applying: prefix.changes[index])
+            } else {
+                let changes = try withNext { (site, transaction) throws(CallFailure) in
+                    try site.changes(of: transaction)
+                }
+                prefix.add(changes, at: index)
+                try advance(applying: changes)
+            }
+        }
+    }
+
+    /// Moves past the next transaction, which is executed if its changes are unknown.
+    private mutating func advance(applying changes: TransactionChanges?) throws(RPCError) {
+        guard let changes else { return _ = try next(nil) }
+        site.state.apply(executed: changes)
+        logCount += changes.logCount
+        index += 1
     }
 
     /// The traces of all transactions, each with its hash.
@@ -91,6 +121,18 @@ struct Replay {
                 "transaction \(transaction.hash) failed: gas limit reached (have \(gasLeft), want \(transaction.gasLimit))"
             )
         }
+        let result = try withNext { (site, transaction) throws(CallFailure) in try site.replay(transaction, tracer) }
+        index += 1
+        gasLeft = gasLeft.map { $0 - min($0, result.gasUsed) }
+        logCount += result.logs.count
+        return result
+    }
+
+    /// Calls `body` with the next transaction and its sender.
+    private mutating func withNext<Value>(
+        _ body: (inout CallSite, RecoveredTransaction) throws(CallFailure) -> Value
+    ) throws(RPCError) -> Value {
+        let transaction = block.transactions[index]
         do throws(CallFailure) {
             let recovered: RecoveredTransaction
             do throws(ExecutionError) {
@@ -102,11 +144,7 @@ struct Replay {
             } catch {
                 throw CallFailure(error)
             }
-            let result = try site.replay(recovered, tracer)
-            index += 1
-            gasLeft = gasLeft.map { $0 - min($0, result.gasUsed) }
-            logCount += result.logs.count
-            return result
+            return try body(&site, recovered)
         } catch {
             throw error.answer { "transaction \(transaction.hash) failed: \($0)" }
         }

@@ -17,6 +17,13 @@ struct CacheTests {
         #expect(cache[UInt256(99).bigEndian] == 99)
     }
 
+    @Test func replacingAnEntryEvictsNoOthers() {
+        let cache = HashCache<Int>(maxBytes: 20_000)
+        cache.insert(0, bytes: 1_000, for: .zero)
+        for number in 1...100 { cache.insert(number, bytes: 1_000, for: .emptyTrieRoot) }
+        #expect(cache[.zero] == 0 && cache[.emptyTrieRoot] == 100)
+    }
+
     @Test func codeIsAnalysedOnce() throws {
         let (store, hashes) = Self.chain()
         let reader = try ChainStore(store).state(after: hashes[0][0])

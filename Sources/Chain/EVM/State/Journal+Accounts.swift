@@ -61,7 +61,7 @@ extension Journal {
 
 extension Journal {
     /// What one account was before the transaction, and is now.
-    package struct Record {
+    package struct Record: Sendable {
         package var address: Address
         /// Before the transaction; nil if there was none.
         package var original: Account?

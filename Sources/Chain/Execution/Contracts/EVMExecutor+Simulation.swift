@@ -7,8 +7,15 @@ extension EVMExecutor {
         options: Options
     ) throws(ExecutionError) -> TransactionResult {
         let effect = try TransactionRun(transaction, in: context, config: config, options).run(on: &state)
-        state.apply(effect.records)
-        state.record?.finishTransaction(executionGas: effect.executionGas, stateGas: effect.stateGas)
+        state.apply(executed: TransactionChanges(effect))
         return TransactionResult(effect)
+    }
+
+    /// As `execute`, for a caller that needs only the changes.
+    package func changes(
+        of transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext, config: ChainConfig,
+        options: Options
+    ) throws(ExecutionError) -> TransactionChanges {
+        TransactionChanges(try TransactionRun(transaction, in: context, config: config, options).run(on: &state))
     }
 }

@@ -28,11 +28,14 @@ package final class HashCache<Value: Sendable>: Sendable {
         return entry.value
     }
 
-    /// Adds a value, unless it exceeds half of the limit.
+    /// Adds or replaces a value, unless it exceeds half of the limit.
     package func insert(_ value: Value, bytes: Int, for hash: Hash32) {
         let cost = bytes + Self.overhead
         guard cost <= generationBytes else { return }
         generations.withLock { generations in
+            if let old = generations.newer.removeValue(forKey: hash) {
+                generations.newerBytes -= old.bytes + Self.overhead
+            }
             if generations.newerBytes + cost > generationBytes { generations = Generations(older: generations.newer) }
             generations.newer[hash] = (value, bytes)
             generations.newerBytes += cost

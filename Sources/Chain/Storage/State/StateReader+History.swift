@@ -31,10 +31,9 @@ extension StateReader {
             let prefix = Schema.historyPrefix(key.table, window: window) + key.key
             let start = prefix + Schema.numberKey(path.ancestor.number + 1)
             try scanHistory(from: start, within: prefix, limit: Self.maxVersions) { _, version, value in
-                // Above this block only the head's branch has blocks on the path. They come nearest first.
-                if best != nil, version.number > block.number { return false }
                 if let rank = path.ranks[version.hash], rank < best?.rank ?? .max { best = (rank, Array(value)) }
-                return true
+                // Above this block only the head's branch has blocks on the path. They come nearest first.
+                return best == nil || version.number <= block.number
             }
             if best != nil, (window + 1) * Schema.historyWindow > block.number { break }
         }

@@ -140,7 +140,7 @@ public struct StateReader: Sendable {
     }
 
     /// The root of the state; nil if its record isn't there.
-    func root() throws(StorageError) -> Hash32? {
+    package func root() throws(StorageError) -> Hash32? {
         if block.hash.isZero { return .emptyTrieRoot }
         return try store.get(Schema.blockKey(block.number, block.hash), in: .states).flatMap { Hash32($0.suffix(32)) }
     }

@@ -112,6 +112,15 @@ package struct CallSite {
         }
     }
 
+    /// Executes a transaction of the chain again, and leaves the state as it is. Returns nil for an application transaction.
+    package mutating func changes(of transaction: RecoveredTransaction) throws(CallFailure) -> TransactionChanges? {
+        guard chain.applications?.isForApplication(transaction.transaction) != true else { return nil }
+        return try execute(transaction, nil) { (site, options) throws(ExecutionError) in
+            try EVMExecutor().changes(
+                of: transaction, on: &site.state, in: site.context, config: site.config, options: options)
+        }
+    }
+
     /// Nil unless the transaction is an application's.
     ///
     /// - Parameter isKept: whether the state gets the changes.
@@ -132,10 +141,10 @@ package struct CallSite {
         }
     }
 
-    private mutating func execute(
+    private mutating func execute<Value>(
         _ transaction: RecoveredTransaction, _ tracer: (any BudgetedTracer)?,
-        _ body: (inout CallSite, inout EVMExecutor.Options) throws(ExecutionError) -> TransactionResult
-    ) throws(CallFailure) -> TransactionResult {
+        _ body: (inout CallSite, inout EVMExecutor.Options) throws(ExecutionError) -> Value
+    ) throws(CallFailure) -> Value {
         var options = EVMExecutor.Options()
         options.tracer = tracer ?? console
         options.movedPrecompiles = precompiles

@@ -68,8 +68,7 @@ extension RPCContext {
     fileprivate func trace(transaction hash: Hash32, _ kind: TraceRequest.Kind) async throws(RPCError) -> [UInt8] {
         try await compute { (chain, limits) throws(RPCError) in
             guard let (block, index) = try chain.transaction(hash) else { return JSON.null.encoded }
-            var replay = try Replay(block, chain, limits, maxBytes: limits.maxResponseBytes)
-            try replay.advance(to: index)
+            var replay = try Replay(block, before: index, chain, limits, replayCache)
             return try replay.trace(TraceRequest(kind))
         }
     }
