@@ -181,7 +181,7 @@ package struct HistoryFetcher {
         held = manifest
         let list: String = indices.map(String.init).joined(separator: ", ")
         context.report(
-            .info("seeding shard \(list) of \(manifest.layout.totalShards) for all files (\(manifest.allFiles.count))"))
+            .info("seeding shard \(list) of \(manifest.layout.totalShards) for all \(manifest.allFiles.count) files"))
     }
 
     private mutating func process(
