@@ -14,7 +14,7 @@ from scheduler import succeeds_in_isolation
 
 # Arguments of Tools/setup. A test that lacks one of these fails, or reports a skip.
 DEFAULT_PACKAGES: str = "python3-venv=ensurepip libisal2=/usr/lib/*/libisal.so.2"
-NETWORK_PACKAGES: str = f"{DEFAULT_PACKAGES} libcurl4=/usr/lib/*/libcurl.so.4 iproute2=ip nodejs=node"
+NETWORK_PACKAGES: str = f"{DEFAULT_PACKAGES} libcurl4=/usr/lib/*/libcurl.so.4 iproute2=ip nodejs=node fish=fish"
 INTEGRATION_PACKAGES: str = f"""
     {NETWORK_PACKAGES} nftables=/usr/sbin/nft conntrack=/usr/sbin/conntrack curl=curl procps=ps chromium=chromium valgrind=valgrind
     binutils=strip dpkg-dev=dpkg-shlibdeps systemd=systemd-analyze man-db=man bind9-libs=/usr/lib/*/libns-9 openssl=openssl

@@ -59,7 +59,7 @@ public enum ClusterError: Error, CustomStringConvertible {
         switch self {
         case .folder(let text), .ports(let text), .topology(let text), .options(let text), .control(let text): text
         case .inUse(let folder):
-            "a cluster is already running in \(folder): see 'starling cluster status --datadir \(folder)', or use another "
+            "a cluster is already running in \(folder): see '\(ProgramName.invoked) cluster status --datadir \(folder)', or use another "
                 + "--datadir"
         case .otherCluster(let folder, let option, let has, let wanted):
             "\(folder) holds a cluster created with \(option) \(has), which can't be changed to \(option) \(wanted): "

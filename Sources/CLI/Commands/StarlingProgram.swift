@@ -1,6 +1,7 @@
 public import Applications
 import ArgumentParser
 import CAllocator
+import Cluster
 public import Consensus
 public import DevP2P
 import EthService
@@ -47,9 +48,7 @@ public enum StarlingProgram {
         await RootCommand.runProgram()
     }
 
-    /// The name by which the program was started, which may be that of a symbolic link. Usage texts and suggested commands show it.
-    static let name: String =
-        CommandLine.arguments.first?.split(separator: "/").last.map(String.init) ?? ProcessInfo.processInfo.processName
+    static let name: String = ProgramName.invoked
 
     /// The included consensus types, and those that were passed to `main`.
     static var plugins: [any ConsensusPlugin.Type] {

@@ -33,7 +33,7 @@ struct CommandLineTests {
 
     @Test(arguments: [
         "clustr": "cluster", "cluster stauts": "cluster status", "disrupt 1": "cluster disrupt", "sim": "simulate",
-        "cluster stauts --help": "cluster status", "clustr -h": "cluster",
+        "cluster stauts --help": "cluster status", "clustr -h": "cluster", "help clustr": "cluster",
     ])
     func aMistypedCommandGetsASuggestion(_ line: String, _ meant: String) throws {
         #expect(try message(line).contains("Did you mean '\(StarlingProgram.name) \(meant)'?"))

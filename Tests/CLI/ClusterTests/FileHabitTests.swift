@@ -157,6 +157,20 @@ struct FileHabitTests {
         #expect(result.output == "Wrote a.torrent.\n      3 B  a\n")
     }
 
+    @Test func remediesUseTheInvokedName() throws {
+        let result = try shell(#"ln -s "$0" mine; ./mine clustr; ./mine key show none"#)
+        #expect(result.output.contains("'mine cluster'") && result.output.contains("'mine key generate none'"))
+    }
+
+    @Test func fishCompletesSubcommandsOfCommandsWithDottedOptions() throws {
+        let result = try shell(
+            #"""
+            "$0" --generate-completion-script fish >script; ln -s "$0" starling
+            HOME=$PWD PATH=$PWD:$PATH fish -Nc 'source script; complete -C "starling cluster disrupt par"'
+            """#)
+        #expect(result.output == "partition\n")
+    }
+
     @Test func bashCompletesSubcommandsAndTheirValues() throws {
         let result = try shell(
             #"""

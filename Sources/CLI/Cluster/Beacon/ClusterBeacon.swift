@@ -32,7 +32,7 @@ struct ClusterBeacon {
         else { return }
         throw .options(
             "\(name) can't be used with --consensus pos, because the cluster is each node's consensus client; "
-                + "attach your own client to 'starling node' instead")
+                + "attach your own client to '\(ProgramName.invoked) node' instead")
     }
 
     init(_ layout: ClusterLayout) {

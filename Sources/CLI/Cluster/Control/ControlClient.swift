@@ -21,7 +21,7 @@ package struct ControlClient: Sendable {
             return
         }
         guard let first = running.first else {
-            throw .control("no cluster is running; start one with 'starling cluster'")
+            throw .control("no cluster is running; start one with '\(ProgramName.invoked) cluster'")
         }
         guard running.count == 1 else {
             throw .control(

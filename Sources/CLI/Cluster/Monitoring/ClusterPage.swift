@@ -89,7 +89,8 @@ final class ClusterPage: Sendable {
             return await disruptoor.answer(request, path: String(request.path.dropFirst(key.count + 1)))
         }
         guard !request.path.hasPrefix("/v1/") else {
-            return .refused("the URL lacks the access key: use the 'disruptoor' URL from 'starling cluster info'")
+            return .refused(
+                "the URL lacks the access key: use the 'disruptoor' URL from '\(ProgramName.invoked) cluster info'")
         }
         switch (request.path, request.body) {
         case ("/cluster", nil): return await look()

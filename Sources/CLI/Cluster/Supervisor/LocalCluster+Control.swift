@@ -94,14 +94,15 @@ extension LocalCluster {
         let (name, member) = (layout.nodes[index].name, members[index])
         guard !layout.nodes[index].isRemoved else { return "\(name) was removed" }
         if command != .remove, let fault = laboratory.holder(of: index) {
-            return "\(name) is held by an active fault; clear it with 'starling cluster disrupt clear \(fault)'"
+            return
+                "\(name) is held by an active fault; clear it with '\(ProgramName.invoked) cluster disrupt clear \(fault)'"
         }
         switch command {
         case .start:
             if case .stopping = member.state { return "\(name) is still stopping; try again in a few seconds" }
-            return member.isSuspended ? "\(name) is paused; use 'starling cluster resume \(name)'" : nil
+            return member.isSuspended ? "\(name) is paused; use '\(ProgramName.invoked) cluster resume \(name)'" : nil
         case .pause, .resume:
-            return member.isAlive ? nil : "\(name) isn't running; use 'starling cluster start \(name)'"
+            return member.isAlive ? nil : "\(name) isn't running; use '\(ProgramName.invoked) cluster start \(name)'"
         case .stop, .status, .info, .disrupt, .join, .add, .remove, .configure: return nil
         }
     }

@@ -32,7 +32,9 @@ struct AdmissionFlags: ParsableArguments {
 
     @Option(
         "founders", value: "address,…",
-        help: "Comma-separated addresses of the keys whose invitations admit nodes; see 'starling credential'.")
+        help:
+            "Comma-separated addresses of the keys whose invitations admit nodes; see '\(StarlingProgram.name) credential'."
+    )
     var founders: String?
 
     @Option(
@@ -111,7 +113,7 @@ struct AdmissionFlags: ParsableArguments {
         } else if let key, needsCredential, allowlist == nil, !rules.founders.contains(key.address) {
             warnings.append(
                 "this node has no --credential, so nodes with the same options will refuse it; its address for "
-                    + "'starling credential' is \(key.address.checksummed)")
+                    + "'\(StarlingProgram.name) credential' is \(key.address.checksummed)")
         }
         return AdmissionSetup(options: options, rules: rules, allowlist: file, warnings: warnings)
     }

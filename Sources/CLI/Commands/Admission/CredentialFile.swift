@@ -29,7 +29,8 @@ enum CredentialFile {
             guard let bytes = [UInt8](hex: digits) else { throw .malformed }
             return try decode(bytes)
         } catch {
-            throw SetupError("\(path) is not \(kind): \(error); 'starling credential' creates such files")
+            throw SetupError(
+                "\(path) is not \(kind): \(error); '\(StarlingProgram.name) credential' creates such files")
         }
     }
 

@@ -15,7 +15,7 @@ enum KeyName {
     static func address(_ text: String, _ option: String) throws -> Address {
         guard let address = Address(hex: text) ?? publicKey(text)?.address else {
             throw ValidationError(
-                "\(option): use an address, a public key or an enode URL; 'starling key show FILE' prints a key's address"
+                "\(option): use an address, a public key or an enode URL; '\(StarlingProgram.name) key show FILE' prints a key's address"
             )
         }
         return address

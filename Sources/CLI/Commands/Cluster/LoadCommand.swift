@@ -100,7 +100,7 @@ struct LoadCommand: AsyncParsableCommand {
                 $0.pid != nil
             }
             guard !nodes.isEmpty else {
-                throw .control("no node of the cluster is running; use 'starling cluster start'")
+                throw .control("no node of the cluster is running; use '\(StarlingProgram.name) cluster start'")
             }
             return nodes.map(\.rpc)
         }
@@ -163,7 +163,11 @@ struct LoadCommand: AsyncParsableCommand {
             rows.append(("", "\(report.waiting) of them are still in the pool; try a longer --wait"))
         }
         if !report.agreed {
-            rows.append(("", "the nodes disagreed on the chain at the end; the majority's chain was used"))
+            rows.append(
+                (
+                    "",
+                    "the nodes disagreed on the chain at the end; the majority's chain was used, or in a tie the longest"
+                ))
         }
         return rows
     }

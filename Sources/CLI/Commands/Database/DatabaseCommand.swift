@@ -47,7 +47,8 @@ struct DatabaseCommand: AsyncParsableCommand {
         /// Refuses a development chain, whose test methods can change the state so that it no longer matches the block's root.
         func refuseDevelopmentChain(alternative: String) throws {
             guard isDevelopment else { return }
-            throw CleanExit.failure("db: \(network.folder) holds a chain of 'starling dev'; use \(alternative) instead")
+            throw CleanExit.failure(
+                "db: \(network.folder) holds a chain of '\(StarlingProgram.name) dev'; use \(alternative) instead")
         }
 
         /// Opens the database, and runs `body` on it.
@@ -78,7 +79,7 @@ struct DatabaseCommand: AsyncParsableCommand {
         func openChain(_ access: Access) throws -> (RocksStore, NetworkDefinition) {
             guard !isDevelopment else {
                 throw SetupError(
-                    "\(network.folder) holds a chain of 'starling dev', which can't import blocks; use another --datadir"
+                    "\(network.folder) holds a chain of '\(StarlingProgram.name) dev', which can't import blocks; use another --datadir"
                 )
             }
             let network = try NodeSetup.network(network)

@@ -20,7 +20,7 @@ extension GenesisCommand {
                 """,
             discussion: """
                 A validator (a signer in Clique) is an account that may produce blocks. Create its key with \
-                'starling key generate <file>', which prints the address, and pass the file to its node with \
+                '\(StarlingProgram.name) key generate <file>', which prints the address, and pass the file to its node with \
                 --miner.key. A mnemonic's accounts are funded only with --mnemonic or --accounts.
                 """)
 

@@ -79,7 +79,9 @@ struct NewCommand: ParsableCommand {
             throw CleanExit.failure("new: \(error)")
         }
         if !isThere {
-            warn("the source of Starling isn't in \(folder): put it there before you build, or change Package.swift")
+            warn(
+                "Starling's source isn't in the directory '\(folder)'. Clone it there before you build, "
+                    + "change the path in \(name)/Package.swift, or create the package with --source DIRECTORY.")
         }
         printCommands(for: package, source: folder, fromPackage: path)
     }

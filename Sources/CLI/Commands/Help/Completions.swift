@@ -26,6 +26,13 @@ enum Completions {
         return words.contains("clear") ? plain(status(words)?.faults?.map(\.name) ?? []) : nodeNames(words, prefix)
     }
 
+    /// Repairs ArgumentParser's script for fish, whose `argparse` rejects option names with a dot, such as `http.port`.
+    static func repairingFishScript(_ script: String) -> String {
+        script.replacing(
+            "$option_specs -- $unparsed_tokens",
+            with: "(string replace -a -- . _ $option_specs) -- (string replace -a -- . _ $unparsed_tokens)")
+    }
+
     private static func nodeNames(_ words: [String], _ prefix: String) -> [String] {
         let earlier = prefix.lastIndex(of: ",").map { String(prefix[...$0]) } ?? ""
         return plain((status(words)?.names.selectableNames ?? ["all", "validators"]).map { earlier + $0 })

@@ -8,7 +8,7 @@ struct UnknownCommand: Error, CustomStringConvertible {
     init?(in arguments: [String]) {
         var path = StarlingProgram.name
         var choices = RootCommand.configuration.subcommands
-        for word in arguments.prefix(while: { !$0.hasPrefix("-") && $0 != "help" }) where !choices.isEmpty {
+        for word in arguments.prefix(while: { !$0.hasPrefix("-") }) where word != "help" && !choices.isEmpty {
             guard let command = choices.first(where: { $0._commandName == word }) else {
                 let meant = Self.suggestions(for: word, among: choices).map { "'\(path) \($0)'" }
                 description =

@@ -30,7 +30,8 @@ enum KeyFile {
             text = try InputFile.text(path, .key)
         } catch {
             guard error.isMissing else { throw error }
-            throw SetupError("the key file \(path) doesn't exist; create it with 'starling key generate \(path)'")
+            throw SetupError(
+                "the key file \(path) doesn't exist; create it with '\(StarlingProgram.name) key generate \(path)'")
         }
         return text
     }

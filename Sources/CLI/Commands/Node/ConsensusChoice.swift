@@ -48,7 +48,7 @@ struct ConsensusChoice {
             return
                 "\(network.name) uses the consensus \(name), but this binary supports only "
                 + "\(known.joined(separator: ", ")): run the chain with a client that supports it, or create a "
-                + "new one with 'starling genesis new'"
+                + "new one with '\(StarlingProgram.name) genesis new'"
         }
         if let name = sections.first {
             return "the genesis of \(network.name) lacks a field that the consensus \(name) requires"

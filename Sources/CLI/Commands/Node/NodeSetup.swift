@@ -124,7 +124,7 @@ struct NodeSetup {
         guard key.publicKey.nodeID.work >= peers.minNodeIDWork else {
             throw SetupError(
                 "this node's ID has \(key.publicKey.nodeID.work) bits of proof of work, less than --min-node-id-work "
-                    + "\(peers.minNodeIDWork): generate a key with 'starling key generate --work "
+                    + "\(peers.minNodeIDWork): generate a key with '\(StarlingProgram.name) key generate --work "
                     + "\(peers.minNodeIDWork) FILE', and use it with --nodekey")
         }
         if let path = peers.reputationTable { node.reputation = try reputationTable(path) }

@@ -143,7 +143,9 @@ struct AppCommand: AsyncParsableCommand {
                 if receipt != .null { return receipt }
                 try await Task.sleep(for: .milliseconds(100))
             }
-            throw SetupError("transaction \(hash) was sent, but wasn't mined within 60 s; check it with 'starling tx'")
+            throw SetupError(
+                "transaction \(hash) was sent, but wasn't mined within 60 s; check it with '\(StarlingProgram.name) tx'"
+            )
         }
     }
 }

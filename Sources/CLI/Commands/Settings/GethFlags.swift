@@ -11,8 +11,8 @@ enum GethFlags {
 
     /// What to use in place of the flags that aren't accepted.
     private static let equivalents: [String: String] = [
-        "--dev": "'starling dev'",
-        "--dev.period": "'starling dev --block-time'", "--history.state": "--state-history",
+        "--dev": "'\(StarlingProgram.name) dev'",
+        "--dev.period": "'\(StarlingProgram.name) dev --block-time'", "--history.state": "--state-history",
         "--history.chain": "--history",
         "--history.transactions": indexAdvice, "--txlookuplimit": indexAdvice, "--log.format": "--log-format",
         "--log.json": "--log-format json", "--discovery.dns": "--dns", "--unlock": "--miner.key",

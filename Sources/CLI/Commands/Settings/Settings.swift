@@ -147,7 +147,7 @@ extension RootCommand {
             return node
         }
         // ArgumentParser would ignore the mistyped word, and show its parent's help.
-        if arguments.contains(where: ["-h", "--help"].contains), let unknown = UnknownCommand(in: arguments) {
+        if arguments.contains(where: ["-h", "--help", "help"].contains), let unknown = UnknownCommand(in: arguments) {
             throw unknown
         }
         do {

@@ -58,8 +58,17 @@ extension RootCommand {
             OutputDescriptor.standardError.writeLine("\(error)")
             // As for a wrong option on the command line.
             Foundation.exit(ExitCode.validationFailure.rawValue)
+        } catch let error as ValidationError {
+            // It doesn't come from the parser, so ArgumentParser would add the root command's usage, which doesn't help.
+            OutputDescriptor.standardError.writeLine(
+                "Error: \(error)\n  Add --help to the command for more information.")
+            Foundation.exit(ExitCode.validationFailure.rawValue)
         } catch {
-            let (text, status) = (fullMessage(for: error), exitCode(for: error))
+            var text = fullMessage(for: error)
+            if CommandLine.arguments.contains(where: { $0.hasPrefix("--generate-completion-script") }) {
+                text = Completions.repairingFishScript(text)
+            }
+            let status = exitCode(for: error)
             if !text.isEmpty {
                 let output = status.isSuccess ? OutputDescriptor.standardOutput : .standardError
                 output.writeLine(text)

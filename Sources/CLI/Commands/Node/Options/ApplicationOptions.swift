@@ -48,7 +48,7 @@ struct ApplicationOptions: ParsableArguments {
                 throw SetupError(
                     """
                     --application \(name): the genesis doesn't list this application; create one that does with \
-                    'starling genesis new --application \(name)'
+                    '\(StarlingProgram.name) genesis new --application \(name)'
                     """
                 )
             }

@@ -62,7 +62,8 @@ struct PeerOptions: ParsableArguments {
 
     @Option(
         "reputation-table", value: "file",
-        help: "File that changes how peers are scored. 'starling peers table' prints the default as a template.",
+        help:
+            "File that changes how peers are scored. '\(StarlingProgram.name) peers table' prints the default as a template.",
         completion: .file())
     var reputationTable: String?
 

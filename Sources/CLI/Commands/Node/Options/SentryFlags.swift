@@ -47,7 +47,8 @@ struct SentryFlags: ParsableArguments {
     private func privateKeys() throws -> [PublicKey] {
         try HTTPOptions.list(privatePeers ?? "").map { text in
             guard let key = KeyName.publicKey(text) else {
-                throw ValidationError("--private-peers: use public keys or enode URLs; see 'starling key show FILE'")
+                throw ValidationError(
+                    "--private-peers: use public keys or enode URLs; see '\(StarlingProgram.name) key show FILE'")
             }
             return key
         }
