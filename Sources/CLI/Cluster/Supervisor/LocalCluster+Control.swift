@@ -97,14 +97,7 @@ extension LocalCluster {
             return
                 "\(name) is held by an active fault; clear it with '\(ProgramName.invoked) cluster disrupt clear \(fault)'"
         }
-        switch command {
-        case .start:
-            if case .stopping = member.state { return "\(name) is still stopping; try again in a few seconds" }
-            return member.isSuspended ? "\(name) is paused; use '\(ProgramName.invoked) cluster resume \(name)'" : nil
-        case .pause, .resume:
-            return member.isAlive ? nil : "\(name) isn't running; use '\(ProgramName.invoked) cluster start \(name)'"
-        case .stop, .status, .info, .disrupt, .join, .add, .remove, .configure: return nil
-        }
+        return member.refusal(of: command, name: name)
     }
 
     private mutating func carryOut(_ command: ControlRequest.Command, _ index: Int, _ now: Date) {
@@ -125,6 +118,20 @@ extension LocalCluster {
                 peers: row.height == nil ? nil : row.peers, condition: row.condition?.rawValue,
                 hash: row.hash.isEmpty ? nil : row.hash, validator: node?.signerKey?.publicKey.address.checksummed,
                 ipc: node?.socket, executable: node.map { $0.executable(options) })
+        }
+    }
+}
+
+extension ClusterMember {
+    /// The reason why the state of the process rules out a command; nil if it does not.
+    fileprivate func refusal(of command: ControlRequest.Command, name: String) -> String? {
+        switch command {
+        case .start:
+            if case .stopping = state { return "\(name) is still stopping; try again in a few seconds" }
+            return isSuspended ? "\(name) is paused; use '\(ProgramName.invoked) cluster resume \(name)'" : nil
+        case .pause, .resume:
+            return isAlive ? nil : "\(name) isn't running; use '\(ProgramName.invoked) cluster start \(name)'"
+        case .stop, .status, .info, .disrupt, .join, .add, .remove, .configure: return nil
         }
     }
 }

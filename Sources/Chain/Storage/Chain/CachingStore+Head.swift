@@ -1,0 +1,7 @@
+package import KeyValue
+package import Primitives
+
+extension CachingStore {
+    /// The hash of the chain's head; nil if finding it could block.
+    package var cachedHeadHash: Hash32? { cachedValue(of: Schema.headKey, in: .metadata).flatMap { Hash32($0) } }
+}
