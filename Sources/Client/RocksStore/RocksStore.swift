@@ -8,7 +8,8 @@ import Synchronization
 /// batch is synced to disk.
 ///
 /// While the disk is full, writes throw `diskFull`, and everything written before can be read. RocksDB looks for room every
-/// five seconds: half of `RocksOptions.writeBufferBytes`. Then it begins a new log, and writes succeed again.
+/// five seconds: half of `RocksOptions.writeBufferBytes`. Then it begins a new log, and writes succeed again. That needs a
+/// memtable with entries; without one, a log that can't be written is a permanent failure.
 ///
 /// After any other failed write no other is made: the log may end in the middle of a batch, and later batches would be lost,
 /// or fail an assertion of RocksDB's. The store keeps the error, and throws it for each later batch. Batches written before
@@ -181,7 +182,9 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
             let before = failure
             if let before, !before.isTemporary { return (before as StorageError?, before as StorageError?) }
             var after: StorageError?
-            do throws(StorageError) { try writeNow(batch, durable: durable) } catch { after = error }
+            do throws(StorageError) { try writeNow(batch, durable: durable) } catch {
+                after = error == before ? error : columns.keys.map(table).escalating(error)
+            }
             obstacle.withLock { $0 = after }
             if after != nil { hasFailed.store(true, ordering: .relaxed) }
             return (before, after)

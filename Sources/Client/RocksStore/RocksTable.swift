@@ -48,6 +48,8 @@ struct RocksTable {
         return entries - min(entries, 2 * removed)
     }
 
+    var hasEmptyMemtable: Bool { property("num-entries-active-mem-table") == 0 }
+
     /// Writes the memtables to files.
     func flush(_ error: RocksStore.ErrorText) {
         let options: OpaquePointer? = rocksdb_flushoptions_create()
@@ -57,6 +59,17 @@ struct RocksTable {
 }
 
 extension [RocksTable] {
+    /// Makes the error of a new write failure permanent if RocksDB can't recover from it.
+    ///
+    /// RocksDB 7.8 replaces a failed log only when it flushes a memtable. If all are empty, it reports a recovery but keeps the log,
+    /// and the next write fails an assertion, which ends the process.
+    func escalating(_ error: StorageError) -> StorageError {
+        guard case .diskFull(let reason) = error, reason.hasSuffix(".log"), allSatisfy(\.hasEmptyMemtable) else {
+            return error
+        }
+        return .failed(reason: "the disk is full; free some space and restart (\(reason))")
+    }
+
     /// Flushes before a close if much is in memory. Otherwise every later open, also a read-only one, would replay it from the log.
     func flushIfLarge() {
         guard reduce(0, { $0 + $1.memoryBytes }) > 4 << 20 else { return }

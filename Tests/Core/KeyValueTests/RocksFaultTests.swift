@@ -47,12 +47,39 @@ struct RocksFaultTests {
         #expect(try store.get([2], in: .hashes) == Self.key(UInt32(keys.count)))
     }
 
+    @Test(.enabled(if: SmallFileSystem.isAllowed, "this user may not mount a small file system"))
+    func fullDiskWithEmptyMemtables() async throws {
+        let system = try SmallFileSystem()
+        let folder = system.folder.path
+        await #expect(processExitsWith: .success) { [folder = folder as String] in
+            try await RocksFaultTests.failFirstWrite(folder)
+        }
+        let store = try RocksStore.open(path: folder + "/chain")
+        try store.put([([2], [2])])
+        #expect(try store.keys() == [[2]])
+    }
+
+    private static func failFirstWrite(_ folder: String) async throws {
+        let store = try RocksStore.open(path: folder + "/chain", options: RocksOptions(writeBufferBytes: 4 << 20))
+        let free = try FileManager.default.attributesOfFileSystem(forPath: folder)[.systemFreeSize] as? Int
+        try Data(count: try #require(free)).write(to: URL(fileURLWithPath: folder + "/filler"))
+        try #require((try? store.put([([1], [1])])) == nil)
+        try FileManager.default.removeItem(atPath: folder + "/filler")
+        // RocksDB looks for room every five seconds.
+        try await Task.sleep(for: .seconds(6))
+        try #require((try? store.put([([1], [1])])) == nil)
+        try #require(store.failure?.description.contains("free some space and restart") == true)
+        store.close()
+    }
+
     /// Ends with the number of texts in another column.
     private static func fillAndGoOn(_ folder: String) async throws {
         let (told, continuation) = AsyncStream.makeStream(of: StorageError?.self)
         let store = try RocksStore.open(path: folder + "/chain", options: RocksOptions(writeBufferBytes: 4 << 20)) {
             continuation.yield($0)
         }
+        // If all memtables were empty after a flush of the texts, this would be the case of `fullDiskWithEmptyMemtables`.
+        try store.put([([0], [0])], in: .hashes)
         let filler = folder + "/filler"
         let free = try FileManager.default.attributesOfFileSystem(forPath: folder)[.systemFreeSize] as? Int
         try Data(count: try #require(free) - (3 << 20)).write(to: URL(fileURLWithPath: filler))
