@@ -48,7 +48,7 @@ struct TurnsTests {
     }
 
     /// The command `fuzz` searches longer, and measures more validators.
-    @Test("it stands lost and forged messages, twins, restarts and wrong clocks")
+    @Test("it tolerates lost and forged messages, twins, restarts and wrong clocks")
     func verdict() {
         let verdict = ConsensusVerdict(of: Turns.self, schedules: 500)
         #expect(verdict.holds, "\(verdict)")

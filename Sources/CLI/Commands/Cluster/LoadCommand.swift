@@ -160,7 +160,9 @@ struct LoadCommand: AsyncParsableCommand {
         guard !report.interrupted else { return rows + [("interrupted", "\(report.lost) not mined yet")] }
         rows.append(("lost", "\(report.lost)" + (report.lostHashes.first.map { ", the first is \($0)" } ?? "")))
         if report.waiting > 0 {
-            rows.append(("", "\(report.waiting) of them are still in the pool; try a longer --wait"))
+            rows.append(
+                ("", "\(report.waiting) of them are still in the pool" + (report.agreed ? "; try a longer --wait" : ""))
+            )
         }
         if !report.agreed {
             rows.append(

@@ -102,8 +102,8 @@ struct NewCommand: ParsableCommand {
         guard !built.isEmpty else {
             return print(
                 """
-                The first build takes a few minutes. See docs/guides/extending.md for how to reuse an existing \
-                build of Starling.
+                The first build compiles Starling, which can take over ten minutes on two cores. \
+                See docs/guides/extending.md for how to reuse an existing build of Starling.
                 """
             )
         }
