@@ -52,21 +52,21 @@ struct RocksFaultTests {
         let system = try SmallFileSystem()
         let folder = system.folder.path
         await #expect(processExitsWith: .success) { [folder = folder as String] in
-            try await RocksFaultTests.failFirstWrite(folder)
+            try RocksFaultTests.failFirstWrite(folder)
         }
         let store = try RocksStore.open(path: folder + "/chain")
         try store.put([([2], [2])])
         #expect(try store.keys() == [[2]])
     }
 
-    private static func failFirstWrite(_ folder: String) async throws {
+    private static func failFirstWrite(_ folder: String) throws {
         let store = try RocksStore.open(path: folder + "/chain", options: RocksOptions(writeBufferBytes: 4 << 20))
         let free = try FileManager.default.attributesOfFileSystem(forPath: folder)[.systemFreeSize] as? Int
         try Data(count: try #require(free)).write(to: URL(fileURLWithPath: folder + "/filler"))
         try #require((try? store.put([([1], [1])])) == nil)
         try FileManager.default.removeItem(atPath: folder + "/filler")
-        // RocksDB looks for room every five seconds.
-        try await Task.sleep(for: .seconds(6))
+        // Only a permanent failure keeps later writes from reaching RocksDB, where they would abort the process.
+        try #require(store.failure?.isTemporary == false)
         try #require((try? store.put([([1], [1])])) == nil)
         try #require(store.failure?.description.contains("free some space and restart") == true)
         store.close()
@@ -78,8 +78,6 @@ struct RocksFaultTests {
         let store = try RocksStore.open(path: folder + "/chain", options: RocksOptions(writeBufferBytes: 4 << 20)) {
             continuation.yield($0)
         }
-        // If all memtables were empty after a flush of the texts, this would be the case of `fullDiskWithEmptyMemtables`.
-        try store.put([([0], [0])], in: .hashes)
         let filler = folder + "/filler"
         let free = try FileManager.default.attributesOfFileSystem(forPath: folder)[.systemFreeSize] as? Int
         try Data(count: try #require(free) - (3 << 20)).write(to: URL(fileURLWithPath: filler))
