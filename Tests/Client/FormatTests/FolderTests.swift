@@ -19,7 +19,7 @@ import Testing
 /// Data folders of earlier releases: Tests/Support/Formats/README.md.
 @Suite("What an earlier release has stored opens whole")
 struct FolderTests {
-    static let names = ["1-clique", "2-clique", "2-qbft"]
+    static let names = ["1-clique", "2-clique", "2-qbft", "2-indexes"]
 
     private static func folder(_ old: OldFolder, _ say: @escaping (String) -> Void = { _ in }) -> ChainFolder {
         ChainFolder(path: old.path + "/chain", columns: NodeCore.columns + EthConfiguration.columns, say: say)
@@ -43,7 +43,7 @@ struct FolderTests {
             try Self.checkReceipts(chain, old.facts)
             try Self.checkBranches(chain)
             _ = try #require(try chain.verifyState())
-            try Self.checkConsensus(chain, head, old.genesis, hasVotes: name != "1-clique")
+            try Self.checkConsensus(chain, head, old.genesis, name: name)
             var peers = 0
             try store.scan(Column("peers")) { _, _ in
                 peers += 1
@@ -104,8 +104,7 @@ struct FolderTests {
         }
     }
 
-    private static func checkConsensus(_ chain: ChainStore, _ head: ChainHead, _ genesis: Genesis, hasVotes: Bool)
-        throws
+    private static func checkConsensus(_ chain: ChainStore, _ head: ChainHead, _ genesis: Genesis, name: String) throws
     {
         let candidate = try #require(Address(hex: "0x" + String(repeating: "ab", count: 20)))
         if let rules = QBFTRules(genesis) {
@@ -113,7 +112,9 @@ struct FolderTests {
             // What this validator must not contradict.
             let records = Records(chain.store, owner: QBFT.name.name)
             let record = try VotingRecord(rlp: try #require(try records.get(VotingRecord.name)))
-            #expect(record.height == head.number + 1 && record.round > 0)
+            #expect(record.height == head.number + 1)
+            // Both were in round 1. The older release stored the round that it had entered, the newer one the round that it had left.
+            #expect(name == "2-qbft" ? record.round > 0 : record.round == 0)
             let tally = try #require(try chain.store.get(head.hash.bytes, in: .consensus))
             #expect(try ValidatorTally(rlp: tally).votes.map(\.subject) == [candidate])
         } else {
@@ -121,7 +122,7 @@ struct FolderTests {
             let snapshot = try rules.snapshot(at: head, chain: chain)
             #expect(snapshot.signers.count == 3 && snapshot.hash == head.hash && !snapshot.recents.isEmpty)
             // The program that wrote format 1 could not vote.
-            #expect(snapshot.votes.map(\.subject) == (hasVotes ? [candidate] : []))
+            #expect(snapshot.votes.map(\.subject) == (name == "1-clique" ? [] : [candidate]))
         }
     }
 

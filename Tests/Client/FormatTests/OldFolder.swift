@@ -21,6 +21,10 @@ final class OldFolder {
         let code: String
         /// Of some transactions: the hash of the block, the index in it, and the gas used until then.
         let receipts: [String: [String]]
+        /// The block number and log index of each log, by its first topic.
+        let logs: [String: [[Int]]]?
+        /// The value of the contract's slot 0 after each block, from the genesis block on.
+        let storage: [UInt8]?
     }
 
     let path: String
