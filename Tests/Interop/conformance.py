@@ -116,6 +116,8 @@ class Conformance(Network):
         if passed + failed == 0:
             sys.exit(f"the suite has tested nothing: {'; '.join(said[-8:])}")
         print(f"{self.options.suite}: {passed}/{passed + failed} passed")
+        if failed == 0 and suite.returncode != 0:
+            sys.exit(f"devp2p exited with status {suite.returncode}: {'; '.join(said[-8:])}")
         return failed == 0
 
 
@@ -128,6 +130,8 @@ def main():
     parser.add_argument("--run", metavar="PATTERN", help="only the tests whose names match")
     parser.add_argument("--starling", required=True, metavar="PATH", help=argparse.SUPPRESS)
     options = parser.parse_args()
+    if SUITES[options.suite][0] and not Path(options.chain, "genesis.json").is_file():
+        parser.error(f"{options.chain} has no genesis.json; set --chain to go-ethereum's cmd/devp2p/internal/ethtest/testdata")
     with tempfile.TemporaryDirectory() as folder, Conformance(options, folder) as run:
         passed = run.run()
     sys.exit(0 if passed else 1)

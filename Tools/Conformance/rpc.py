@@ -128,6 +128,8 @@ def main() -> None:
     cases = [case for case in map(Case.read, sorted(options.tests.glob("*/*.io"))) if case.name.startswith(options.only)]
     if not cases:
         sys.exit(f"conformance: there are no tests {options.only} in {options.tests}")
+    if empty := [case.name for case in cases if not case.exchanges]:
+        sys.exit(f"conformance: these tests have no request with a response: {', '.join(empty)}")
     results: dict[str, list[bool]] = {}
     has_unknown = False
     with tempfile.TemporaryDirectory() as folder, Network(folder) as network:
