@@ -1,4 +1,4 @@
-import DevP2P
+import EthNode
 import Faults
 import Primitives
 import Testing
@@ -83,8 +83,8 @@ struct CombinationJudgeTests {
         let faults = [Disruption("crash", .crash, [[1]])]
         #expect(try violated(warning: (0, "no peers")) == [.warnings])
         #expect(try violated(faults: faults, warning: (0, "no peers")) == [])
-        #expect(try violated(faults: faults, warning: (0, "peer 1: \(Offence.wrongFork.words)")) == [.penalties])
-        #expect(try violated("qbft,votes", warning: (0, "so this node seals nothing")).contains(.warnings))
-        #expect(try !violated("qbft,votes", warning: (4, "so this node seals nothing")).contains(.warnings))
+        #expect(try violated(faults: faults) { $1.offences = [(nil, "wrongFork")] } == [.penalties])
+        #expect(try violated("qbft,votes", warning: (0, Standstill.awaitsVote)).contains(.warnings))
+        #expect(try !violated("qbft,votes", warning: (4, Standstill.awaitsVote)).contains(.warnings))
     }
 }

@@ -63,7 +63,7 @@ struct CombinationLayout {
             "node", "--genesis", root + "/genesis.json", "--datadir", node.datadir, "--identity", node.name, "--port",
             "\(node.port)",
             "--http.port", "\(node.httpPort)", "--http.api",
-            "eth,txpool,admin," + (network.has(.qbft) ? "qbft" : "clique"),
+            "eth,txpool,admin,starling," + (network.has(.qbft) ? "qbft" : "clique"),
             "--until-stdin-closes", "--\(FaultReceiver.option)", "\(index)/\(nodes.count)",
         ]
         func add(_ option: String, _ values: [String], if condition: Bool = true) {

@@ -1,6 +1,7 @@
 import Chain
 import Foundation
 import NodeRPC
+import PeerBook
 import Primitives
 import Scenarios
 
@@ -22,11 +23,13 @@ struct CombinationProbe: Sendable {
             let number = block["number"]?.string, let height = quantity(number),
             let hash = block["hash"]?.string.flatMap({ Hash32(hex: $0) }),
             let pool = try? await client.call("txpool_status").json,
+            let offences = try? await offences(),
             let reasons = try? await JSONReader.read(health.get())["reasons"]?.array
         else { return nil }
         var reading = CombinationSample.Reading(height: height, hash: hash)
         reading.parentHash = block["parentHash"]?.string.flatMap { Hash32(hex: $0) }
         reading.healthProblems = reasons.compactMap(\.string)
+        reading.offences = offences
         reading.hasPendingTransactions = quantity(pool["pending"]?.string) != 0
         reading.validators = ((try? await validators()) ?? []).compactMap { $0.string.flatMap { Address(hex: $0) } }
         var header = Header()
@@ -39,6 +42,13 @@ struct CombinationProbe: Sendable {
         }
         if let nonces, nonces.count == calls.count { reading.nonces = nonces }
         return reading
+    }
+
+    private func offences() async throws -> [(peer: NodeID?, label: String)]? {
+        // The node limits the count to the size of its journal.
+        try await client.call("starling_peerEvents", ["0xffff"]).json.array?
+            .filter { $0["event"]?.string == PeerEvent.Kind.offence.rawValue }
+            .map { ($0["id"]?.string.flatMap { NodeID(hex: $0) }, $0["label"]?.string ?? "an offence") }
     }
 
     private func validators() async throws -> [JSON]? {

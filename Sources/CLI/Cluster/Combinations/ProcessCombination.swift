@@ -29,11 +29,11 @@ package struct ProcessCombination {
     /// The directory with the nodes' logs and data. The caller removes it.
     package var directory: String { layout.root }
 
-    /// Runs until the end, or until `stop` returns true. All processes have exited when it returns.
-    package mutating func run(stop: () -> Bool) async -> [CombinationViolation] {
+    /// Runs until the end, or until `stop` returns true for the violations so far. All processes have exited when it returns.
+    package mutating func run(stop: ([CombinationViolation]) -> Bool) async -> [CombinationViolation] {
         var run = CombinationRun(layout.network, onProcesses: true)
         var elapsed = Duration.zero
-        while !run.isOver, !stop() {
+        while !run.isOver, !stop(run.violations) {
             let now = ContinuousClock.now
             for action in run.step(await sample(), at: Int(elapsed.components.seconds)) where failures.isEmpty {
                 do { try await perform(action) } catch { failures.append("\(error)") }

@@ -80,7 +80,7 @@ struct CombinationCampaign: Sendable {
                 return outcome
             }
             var processes = try ProcessCombination(combination, executable: executable)
-            outcome.violations = await processes.run { isStopped }
+            outcome.violations = await processes.run { _ in isStopped }
             if keepsLogs, !outcome.violations.isEmpty, !isStopped {
                 outcome.notes.append("the logs are in \(processes.directory)")
             } else {

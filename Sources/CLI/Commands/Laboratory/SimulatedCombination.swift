@@ -29,7 +29,7 @@ final class SimulatedCombination {
     private static let port: UInt16 = 30303
 
     private let network: CombinationNetwork
-    private let simulation: Simulation
+    let simulation: Simulation
     private let printsLogs: Bool
     private let refusals: Refusals = .init()
     private var monitors: [Int: SimulatedMonitor] = [:]

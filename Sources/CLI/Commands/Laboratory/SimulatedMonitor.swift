@@ -7,6 +7,7 @@ import KeyValue
 import Logging
 import NodeCore
 import NodeNIO
+import PeerBook
 import Primitives
 import SansIO
 import Scenarios
@@ -41,6 +42,7 @@ final class SimulatedMonitor {
     private var log: NodeLog
     private var limit: LogRateLimiter
     private var watch: StandstillWatch
+    private var offences: [PeerEvent] = []
 
     init(_ node: SimulatedNode, isVerbose: Bool) {
         self.node = node
@@ -52,7 +54,10 @@ final class SimulatedMonitor {
         watch = StandstillWatch(store: ChainStore(node.store), configuration: node.chain.configuration)
     }
 
-    func report(_ event: NodeEvent, now: Instant) { log.report(event, &limit, now: now) }
+    func report(_ event: NodeEvent, now: Instant) {
+        if case .peerBook(let decision) = event, case .offence = decision { offences.append(decision) }
+        log.report(event, &limit, now: now)
+    }
 
     func takeLines() -> [Line] { buffer.lines.withLock { exchange(&$0, with: []) } }
 
@@ -71,6 +76,7 @@ final class SimulatedMonitor {
         reading.validators = (try? rules.producers(after: head, chain: store))?.all ?? []
         reading.hasPendingTransactions = chain.status.pendingCount > 0
         reading.healthProblems = HealthCheck(snapshot, chain, now: snapshot.unixTime).reasons
+        reading.offences = exchange(&offences, with: []).map { ($0.node, $0.label) }
         if var world = try? WorldState(after: head.hash, in: store) {
             reading.nonces = CombinationLoad.senders.map { (try? world.account($0))?.nonce ?? 0 }
         }

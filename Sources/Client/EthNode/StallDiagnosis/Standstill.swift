@@ -93,6 +93,8 @@ public struct Standstill: Sendable {
         var silentUntil: Instant?
     }
 
+    /// Part of the warning of a node whose key isn't in the validator set. `chaos` expects it during a key rotation.
+    package static let awaitsVote: String = "so this node seals nothing until they vote it in"
     private static let gracePeriod = Duration.seconds(60)
     private static let repeatInterval = Duration.seconds(300)
     /// The maximum difference between a valid timestamp and the clock, in seconds.
@@ -212,7 +214,7 @@ public struct Standstill: Sendable {
         }
         return
             "\(sealer.checksummed) is not one of the \(signers.count) validators of this chain, "
-            + "so this node seals nothing until they vote it in; "
+            + "\(Self.awaitsVote); "
             + "if it isn't a candidate, pass a validator's key with --miner.key, or remove --mine"
     }
 

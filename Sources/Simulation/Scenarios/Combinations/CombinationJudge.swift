@@ -1,4 +1,5 @@
-import DevP2P
+import EthCrypto
+import EthNode
 import Faults
 import Primitives
 
@@ -74,6 +75,7 @@ struct CombinationJudge {
         let running = state.running
         for node in 0..<state.started {
             let reading = sample.readings[node]
+            checkPenalties(by: node, reading)
             if age(.silent(node), while: reading == nil && running.contains(node)) > Self.patience {
                 fail(.completion, "\(Roster.name(node)) doesn't respond")
             }
@@ -193,16 +195,18 @@ struct CombinationJudge {
         }
     }
 
+    private mutating func checkPenalties(by node: Int, _ reading: Reading?) {
+        guard let (peer, label) = reading?.offences.first else { return }
+        let name = network.nodes.firstIndex { $0.key.publicKey.nodeID == peer }.map { Roster.name($0) }
+        fail(.penalties, "\(Roster.name(node)) penalizes \(name ?? "an unknown peer") for \(label)")
+    }
+
     private mutating func checkWarning(_ text: String, of node: Int, _ state: Circumstances) {
-        let line = "\(Roster.name(node)) logs: \(text)"
-        if text.hasPrefix("peer "), Offence.allCases.contains(where: { text.contains(": \($0.words)") }) {
-            return fail(.penalties, line)
-        }
         // In a key rotation, this is true of the new key before the vote, and of the old key after it.
         let isRotated =
             network.has(.votes)
             && (node == CombinationNetwork.candidate || node == CombinationNetwork.retiree && state.hasVoted)
-        if isRotated, text.contains("so this node seals nothing") { return }
-        if !state.hadFault { fail(.warnings, line) }
+        if isRotated, text.contains(Standstill.awaitsVote) { return }
+        if !state.hadFault { fail(.warnings, "\(Roster.name(node)) logs: \(text)") }
     }
 }

@@ -15,6 +15,8 @@ package struct CombinationSample: Sendable {
         package var hasPendingTransactions: Bool = false
         /// The reasons that `/health` gives; empty if it reports a healthy node.
         package var healthProblems: [String] = []
+        /// The offences for which the node has recently penalized peers, from its peer events.
+        package var offences: [(peer: NodeID?, label: String)] = []
 
         package init(height: UInt64, hash: Hash32) {
             self.height = height
