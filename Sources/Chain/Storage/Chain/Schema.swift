@@ -40,7 +40,7 @@ enum Schema {
     /// chains of the version before (`FirstFormat`).
     static let version: UInt64 = 2
     /// The version of the program that is the first to read this layout and all tables. An older one names it when it refuses them.
-    static let program = "0.2.0"
+    static let program = "0.3.0"
 
     static let identityKey = Array("identity".utf8)
     static let programKey = Array("program".utf8)
