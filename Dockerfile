@@ -1,5 +1,5 @@
 # An image with the Debian package that Tools/package makes. docs/guides/node.md shows how to use it.
-FROM swift:6.3-bookworm AS build
+FROM swift:6.3.1-bookworm AS build
 WORKDIR /starling
 COPY . .
 RUN ./Tools/setup --quic && ./Tools/package --output /package

@@ -1,4 +1,4 @@
-// swift-tools-version: 6.2
+// swift-tools-version: 6.3.1
 import PackageDescription
 
 /// Tools/Fuzz sets this, to build with libFuzzer's coverage and AddressSanitizer.
@@ -18,6 +18,10 @@ let strict: [SwiftSetting] =
 let alwaysOptimized: Set<String> = [
     "CKeccak", "CFields", "CErasure", "Primitives", "KeyValue", "RLP", "EthCrypto", "Curves", "Trie",
 ]
+
+/// Release builds don't optimize these modules, which parse options, call the other modules and print the results.
+let neverOptimized: Set<String> = ["Commands"]
+let unoptimized: SwiftSetting = .unsafeFlags(["-Onone"], .when(configuration: .release))
 
 /// The commit that `starling --version` prints. Tools/build and Tools/package set it.
 let commit: [CSetting] =
@@ -43,6 +47,7 @@ func dependencies(_ names: String) -> [Target.Dependency] {
 func layer(_ name: String, _ modules: [Target]) -> [Target] {
     for module in modules {
         module.path = "Sources/\(name)/\(module.name)"
+        if neverOptimized.contains(module.name) { module.swiftSettings?.append(unoptimized) }
         guard alwaysOptimized.contains(module.name) else { continue }
         if module.swiftSettings == nil {
             module.cSettings = [.unsafeFlags(["-O2"], .when(configuration: .debug))]
@@ -63,7 +68,7 @@ func module(_ name: String, _ imports: String = "", publicOnly: Bool = false, ex
 }
 
 /// In a release build, only the code under test needs optimization.
-let testSettings: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
+let testSettings: [SwiftSetting] = strict + [unoptimized]
 
 /// A test target. List only the highest modules that it imports; their dependencies are available too.
 func tests(_ name: String, _ imports: String = "", publicOnly: Bool = false, exclude: [String] = []) -> Target {
@@ -622,8 +627,13 @@ for target in examples + tools + allTests {
     }
 }
 
-// SwiftPM links all test targets into one executable. Tools/test sets STARLING_TESTS=GossipTests,SyncTests to compile only the
-// modules of a tier or a filter.
+// SwiftPM links all test targets into one executable, and builds either one product or all of them. Tools/test sets, for example,
+// STARLING_TESTS=GossipTests,lottery to compile only these tests and programs, and the fixtures and programs that they import.
+// The name `programs` selects all examples and tools.
 if let only = Context.environment["STARLING_TESTS"]?.split(separator: ",").map(String.init) {
-    package.targets.removeAll { $0.type == .test && !only.contains($0.name) }
+    let selected = only.flatMap { $0 == "programs" ? examples + tools : targetsByName[$0].map { [$0] } ?? [] }
+    let needed = selected.map(\.name) + selected.flatMap(directDependencies)
+    let exported = package.products.flatMap { ($0 as? Product.Library)?.targets ?? [] }
+    let unused = Set((examples + tools + allTests).map(\.name)).subtracting(needed + exported)
+    package.targets.removeAll { unused.contains($0.name) }
 }

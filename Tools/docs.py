@@ -22,7 +22,7 @@ TARGET = ROOT / ".build/docs"
 
 def modules() -> pathlib.Path:
     """The folder with the modules that were built."""
-    for build in ("release", "debug"):
+    for build in ("release", "quick/debug", "debug"):
         folder = ROOT / ".build" / build / "Modules"
         if (folder / "Commands.swiftmodule").exists():
             return folder
@@ -40,9 +40,10 @@ def reexports(module: str) -> list[str]:
 
 def compiler_flags(folder: pathlib.Path) -> list[str]:
     """Where the compiler finds the Swift modules, and those of C."""
-    maps = [*ROOT.glob("Sources/*/*/module.modulemap"), *ROOT.glob(".build/checkouts/*/Sources/**/module.modulemap")]
+    checkouts = folder.parents[1] / "checkouts"
+    maps = [*ROOT.glob("Sources/*/*/module.modulemap"), *checkouts.glob("*/Sources/**/module.modulemap")]
     maps += folder.parent.glob("*.build/module.modulemap")
-    headers = [*ROOT.glob("Sources/*/*/include"), *ROOT.glob(".build/checkouts/*/Sources/*/include")]
+    headers = [*ROOT.glob("Sources/*/*/include"), *checkouts.glob("*/Sources/*/include")]
     flags = ["-I", str(folder), "-module-cache-path", str(WORK / "cache")]
     for flag in [f"-fmodule-map-file={file}" for file in maps] + [f"-I{path}" for path in headers]:
         flags += ["-Xcc", flag]

@@ -57,7 +57,7 @@ jobs:
     needs: test
     runs-on: ubuntu-24.04
     timeout-minutes: 60
-    container: swift:6.3-bookworm
+    container: swift:6.3.1-bookworm
     steps:
       - uses: actions/checkout@v5
         with:

@@ -48,7 +48,7 @@ def build_flags(build: Path, modules: list[str]) -> list[str]:
     """Returns the search paths and C module maps with which SwiftPM compiled the modules."""
     description = build / "description.json"
     if not description.exists():
-        raise ToolError(f"{description} is missing. Run `swift build` first.")
+        raise ToolError(f"{description} is missing. Run `./Tools/test --only build` first, or pass --build.")
     pairs: list[tuple[str, str]] = []
     for command in json.loads(description.read_text())["swiftCommands"].values():
         if command["moduleName"] in modules:

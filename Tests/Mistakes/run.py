@@ -33,15 +33,15 @@ class Search:
         return f"{self.seconds:.1f} s, {self.schedules:,}" if self.failure else f"**not found** in {self.schedules:,}"
 
 
-def build(consensus: list[plant.Consensus], options: list[str]) -> Path:
+def build(consensus: list[plant.Consensus], profile: str) -> Path:
     folder = plant.ROOT / ".build/mistakes"
     plant.write(folder, consensus)
     shutil.copy(plant.ROOT / "Package.resolved", folder)
-    command = [plant.ROOT / "Tools/swift-build", "--package-path", folder, *options]
-    built = subprocess.run(command, capture_output=True, text=True, check=False)
+    swiftpm = [plant.ROOT / "Tools/swiftpm", profile]
+    built = subprocess.run([*swiftpm, "build", "--package-path", folder], capture_output=True, text=True, check=False)
     if built.returncode != 0:
         sys.exit(built.stdout + built.stderr)
-    return Path(subprocess.check_output([*command, "--show-bin-path"], text=True).strip(), "mistakes")
+    return Path(subprocess.check_output([*swiftpm, "path"], text=True).strip(), "mistakes")
 
 
 def verdict(program: Path, number: int, consensus: str, options: list[str]) -> Search:
@@ -79,13 +79,12 @@ def main() -> int:
     parser.add_argument("--plain", type=int, metavar="SECONDS", help="also give plain random testing so much time")
     parser.add_argument("--misses", type=int, default=0, help="the number of mistakes that may stay unfound")
     parser.add_argument("--seed", default="1")
-    parser.add_argument("--release", action="store_true", help="use a release build")
-    parser.add_argument("--build", type=shlex.split, metavar="OPTIONS", help="reuse the build with these options of `swift build`")
+    parser.add_argument("--profile", default="quick", help="the profile of Tools/swiftpm whose build is reused (default: quick)")
+    parser.add_argument("--release", dest="profile", action="store_const", const="release", help="the same as --profile release")
     parser.add_argument("--show", action="store_true", help="print the reports")
     arguments = parser.parse_args()
     consensus = plant.read()
-    usual = ["-c", "release" if arguments.release else "debug", "--scratch-path", str(plant.ROOT / ".build")]
-    program = build(consensus, arguments.build or usual)
+    program = build(consensus, arguments.profile)
     limit = ["--duration", str(arguments.seconds)] if arguments.seconds else ["--schedules", str(QUICK_SCHEDULES)]
     limit += ["--seed", arguments.seed]
     mistakes = [

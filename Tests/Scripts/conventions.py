@@ -13,6 +13,7 @@ from check import RULES, main
 from doc_rules import REFERENCE_PAGE
 from layering_rules import P2P_MODULES
 from project import MANIFEST, Project
+from release_rules import FORMATS, RELEASES, VERSION
 from size_rules import measure_types
 from source import SourceFile
 
@@ -279,13 +280,26 @@ class RuleTests(unittest.TestCase):
         self.expect(files | {"Package.resolved": '"identity" : "a"\n"identity" : "b"'}, "Package.resolved:2")
         self.expect(files | {"Package.resolved": "{}"}, "Package.resolved:1")
 
+    def test_releases(self):
+        files = {RELEASES: "0123abcd 0.9.0", VERSION: 'let text = "0.10.0"', FORMATS: "| 2-a | 0123abc, format 2 |"}
+        self.expect(files)
+        self.expect(files | {VERSION: 'let text = "0.9.0"'}, f"{VERSION}:1")
+        self.expect(files | {FORMATS: ""}, f"{RELEASES}:1")
+        self.expect({}, f"{RELEASES}:1", f"{VERSION}:1")
+
+    def test_swift_version(self):
+        workflow = ".github/workflows/ci.yml"
+        files = {MANIFEST: "// swift-tools-version: 6.3.1\n", "README.md": "Swift 6.3.1 or newer", workflow: "swift:6.3.1-bookworm"}
+        self.expect(files)
+        self.expect(files | {"README.md": "Swift 6.2 or newer", workflow: ""}, "README.md:1", f"{workflow}:1")
+
     def test_examples_found(self):
         self.expect({}, "Examples:1")
 
     def test_example_readmes(self):
         self.expect({"Examples/A/a.py": ""}, "Examples/A/README.md:1", "Examples/README.md:1")
         files = {MANIFEST: '.executable(name: "a")', "Examples/README.md": "[A](A/README.md)"}
-        self.expect(files | {"Examples/A/README.md": "swift run a\nswift run b"}, "Examples/A/README.md:2")
+        self.expect(files | {"Examples/A/README.md": "swift run a\nswiftpm quick run b"}, "Examples/A/README.md:2")
 
     def test_swift_examples(self):
         for name, limit in (("A", 150), ("GroupChat", 15)):
@@ -313,7 +327,7 @@ class RuleTests(unittest.TestCase):
         self.expect({"README.md": "## What's new", "docs/a.md": text}, "docs/a.md:2", "docs/a.md:3")
 
     def test_swift_snippets(self):
-        text = "```swift\na()\n  b()\n```\n```swift\nc()\n```\n```swift\n// swift-tools-version: 6.2\n```"
+        text = "```swift\na()\n  b()\n```\n```swift\nc()\n```\n```swift\n// swift-tools-version: 6.3\n```"
         self.expect({"README.md": text, "Examples/A/A.swift": "    a()\n    b()", FILE: "c()"}, "README.md:5")
 
     def test_reference_index(self):

@@ -13,6 +13,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tools/Testing"))
 
+import builds
 import main
 import modules
 import tiers
@@ -85,7 +86,7 @@ class Runs(unittest.TestCase):
 
 
 class SwiftOutput(unittest.TestCase):
-    PART = tiers.DEBUG.module("RLPTests")
+    PART = builds.DEBUG.module("RLPTests")
 
     def test_skipped_tests_are_not_counted(self):
         output = '➜ Test a() skipped: "no vectors"\n➜ Test "b: c" skipped.\n✔ Test run with 5 tests in 1 suite passed\n'
@@ -112,18 +113,23 @@ class Tiers(unittest.TestCase):
             ["TwoTests belongs to no tier", "Gone is in a tier, but has no tests", "OneTests is listed 2 times"],
         )
 
-    def test_the_two_tiers_run_every_module_and_compile_only_their_own(self):
+    def test_the_tiers_run_every_module_and_compile_only_their_own(self):
         run = []
-        for build, *parts in tiers.default(), tiers.integration():
+        for build, *parts in tiers.default(), tiers.integration(), tiers.nightly():
             names = [part.name for part in parts if part.runs_swift_tests]
-            self.assertCountEqual(build.environment["STARLING_TESTS"].split(","), names)
+            self.assertCountEqual(re.findall(r"\w+Tests", build.environment["STARLING_TESTS"]), names)
             run += names
         self.assertCountEqual(run, modules.ALL)
 
-    def test_the_long_tier_includes_both_others(self):
+    def test_the_long_tier_includes_all_others(self):
         names = [part.name for part in tiers.long()]
         self.assertEqual(len(names), len(set(names)))
-        self.assertLess({part.name for part in tiers.default() + tiers.integration()}, set(names))
+        self.assertLess({part.name for part in tiers.default() + tiers.integration() + tiers.nightly()}, set(names))
+
+    def test_each_part_needs_only_parts_of_its_own_run(self):
+        filtered = [tiers.filtered(build, [name], name) for build in (builds.DEBUG, builds.RELEASE) for name in ("RLPTests", "P2PTests")]
+        for parts in tiers.default(), tiers.integration(), tiers.nightly(), tiers.long(), *filtered:
+            self.assertLess({name for part in parts for name in part.needs}, {part.name for part in parts})
 
     def test_a_filter_compiles_only_the_matching_modules(self):
         both = ["OneTests", "TwoTests"]
@@ -132,6 +138,8 @@ class Tiers(unittest.TestCase):
 
     def test_selected_parts_include_what_they_need(self):
         self.assertEqual([part.name for part in main.select(tiers.integration(), "browser", None)], ["build", "pip", "browser"])
+        indirect = main.select(tiers.integration(), "SyncTests", None)
+        self.assertEqual([part.name for part in indirect], ["build", "test build", "SyncTests"])
         last = modules.UNIT[-2:]
         self.assertEqual([part.name for part in main.select(tiers.default(), None, last[0])], ["build", *last])
 

@@ -10,12 +10,13 @@ import declaration_rules
 import doc_rules
 import example_rules
 import layering_rules
+import release_rules
 import size_rules
 from project import Project, Rule
 
 RULES: dict[str, Rule] = {
     rule.__name__: rule
-    for group in (code_rules, size_rules, declaration_rules, layering_rules, example_rules, doc_rules)
+    for group in (code_rules, size_rules, declaration_rules, layering_rules, example_rules, doc_rules, release_rules)
     for rule in group.RULES
 }
 

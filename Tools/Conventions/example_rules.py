@@ -38,7 +38,7 @@ def example_readmes(project: Project) -> Iterator[Finding]:
             yield Finding(readme, 1, f"{name} has no README; add one that explains how to run it")
         if f"]({name}/README.md)" not in index:
             yield Finding("Examples/README.md", 1, f"{name} isn't listed; add a link to {name}/README.md")
-        for command in re.finditer(r"swift run ([a-z-]+)", project.text(readme)):
+        for command in re.finditer(r"(?:swift|swiftpm \w+) run ([a-z-]+)", project.text(readme)):
             if not re.search(rf'executable(\(name)?: "{command[1]}"', project.manifest):
                 message = f"Package.swift has no executable '{command[1]}'; add it or correct the command"
                 yield Finding(readme, line_of(command), message)

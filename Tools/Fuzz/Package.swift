@@ -1,4 +1,4 @@
-// swift-tools-version: 6.2
+// swift-tools-version: 6.3
 import PackageDescription
 
 // Built by ./Tools/fuzz, which sets FUZZ: then the rooms have coverage too, and the root package offers FuzzTargets.

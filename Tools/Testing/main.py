@@ -1,6 +1,6 @@
 """Installs what the tests need, builds, and runs one tier of tests.
 
-The default tier uses the debug build: lint, the API check, unit and known-answer tests, fuzz replay, a few scenarios, and one run
+The default tier uses the build of ./Tools/up --quick: lint, the API check, unit and known-answer tests, fuzz replay, a few scenarios, and one run
 each of a testnet node, a cluster and a custom consensus.
 A tier consists of parts, which run concurrently and log to .build/test-logs.
 """
@@ -14,6 +14,7 @@ import subprocess
 import sys
 import time
 
+import builds
 import modules
 import tiers
 from part import ROOT, Part, Status
@@ -33,7 +34,8 @@ def parse() -> argparse.Namespace:
     tier = parser.add_mutually_exclusive_group()
     for name, text in {
         "integration": "release build: simulations, sockets, clusters, interop, the browser, the docs and the package",
-        "long": "release build: both tiers at larger sizes, soak and chaos tests, and dependent packages (hours)",
+        "nightly": "release build: conformance suites, benchmarks, instruction counts, injected bugs, fuzzers and dependent packages",
+        "long": "release build: all other tiers at larger sizes, and soak and chaos tests (hours)",
     }.items():
         tier.add_argument(f"--{name}", dest="tier", action="store_const", const=name, default="default", help=text)
     subset = parser.add_mutually_exclusive_group()
@@ -67,10 +69,12 @@ def select(parts: list[Part], only: str | None, first: str | None) -> list[Part]
     names = [part.name for part in parts]
     wanted = only.split(",") if only is not None else [first] if first is not None else names
     if unknown := [name for name in wanted if name not in names]:
-        raise UsageError(f"this tier has no part named '{unknown[0]}'; see --list, or add --integration or --long")
+        raise UsageError(f"this tier has no part named '{unknown[0]}'; see --list, or add --integration, --nightly or --long")
     if first is not None:
         wanted = names[names.index(first) :]
-    needed = {name for part in parts if part.name in wanted for name in (part.name, *part.needs)}
+    needed = set(wanted)
+    while indirect := {name for part in parts if part.name in needed for name in part.needs} - needed:
+        needed |= indirect
     return [part for part in parts if part.name in needed]
 
 
@@ -78,9 +82,9 @@ def plan(options: argparse.Namespace) -> tuple[list[Part], str]:
     """Returns the parts to run, and the Debian packages that they need."""
     is_default = options.tier == "default"
     if options.filter is not None:
-        parts = tiers.filtered(tiers.DEBUG if is_default else tiers.RELEASE, filtered_modules(options.filter), options.filter)
+        parts = tiers.filtered(builds.DEBUG if is_default else builds.RELEASE, filtered_modules(options.filter), options.filter)
         return parts, tiers.NETWORK_PACKAGES if any(part.uses_network for part in parts) else tiers.DEFAULT_PACKAGES
-    parts = {"default": tiers.default, "integration": tiers.integration, "long": tiers.long}[options.tier]()
+    parts = {"default": tiers.default, "integration": tiers.integration, "nightly": tiers.nightly, "long": tiers.long}[options.tier]()
     return select(parts, options.only, options.first), tiers.DEFAULT_PACKAGES if is_default else tiers.INTEGRATION_PACKAGES
 
 
@@ -102,8 +106,10 @@ def main() -> int:
     if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:
         signal.signal(signal.SIGHUP, signal.default_int_handler)
 
-    shutil.rmtree(tiers.SCRATCH, ignore_errors=True)
-    tiers.SCRATCH.mkdir(parents=True)
+    # The default tier has no use for the directory, and may run beside another tier.
+    if options.tier != "default":
+        shutil.rmtree(builds.SCRATCH, ignore_errors=True)
+        builds.SCRATCH.mkdir(parents=True)
     logs = ROOT / ".build/test-logs" / options.tier
     print(f"test: building, and running {len(parts)} parts; their logs are in {logs}", flush=True)
     scheduler = Scheduler(parts, logs, OVERCOMMIT * len(os.sched_getaffinity(0)), succeeds_in_isolation("true"))

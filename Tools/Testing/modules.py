@@ -20,6 +20,8 @@ COMPUTE: list[str] = named("Scenario EthNode Voting Swarm Sync Trials Torrent DH
 # The integration tier: sockets and processes, which mostly wait.
 NETWORK: list[str] = named("Cluster NodeRPC NodeNIO Program Recording Examples Release Techniques Names OwnChain History Content P2P QUIC")
 ALL: list[str] = NETWORK + COMPUTE + UNIT
+# The nightly tier takes these from the two lists above: propagation models and teaching examples.
+NIGHTLY: list[str] = named("Swarm Techniques")
 # Modules whose tests must run serially, because they have timeouts, or measure or limit the whole process.
 SERIAL: list[str] = NETWORK + named("DevP2P EthNode EthWire Files KeyValue PeerBook Snapshot")
 

@@ -1,5 +1,6 @@
 """A part of a test run, and how its output is evaluated."""
 
+import math
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -7,6 +8,11 @@ from enum import Enum
 from pathlib import Path
 
 ROOT: Path = Path(__file__).resolve().parents[2]
+
+# Values of `Part.cores`.
+WAITS: float = 0.25
+MIXED: float = 0.5
+ALONE: float = math.inf
 
 
 @dataclass(frozen=True)

@@ -1,15 +1,14 @@
 """The parts of each test tier."""
 
-import math
 import os
 import shlex
 import subprocess
 from collections.abc import Callable
-from dataclasses import dataclass, replace
-from pathlib import Path
+from dataclasses import replace
 
 import modules
-from part import ROOT, Part
+from builds import LOW_PRIORITY, QUICK, RELEASE, Build
+from part import ALONE, MIXED, ROOT, WAITS, Part
 from scheduler import succeeds_in_isolation
 
 # Arguments of Tools/setup. A test that lacks one of these fails, or reports a skip.
@@ -21,56 +20,11 @@ INTEGRATION_PACKAGES: str = f"""
 """
 # quic.py uses private names of this version of aioquic.
 PYTHON_PACKAGES: list[str] = ["ckzg>=2.1", "py_ecc>=8", "pyd3tn", "coincurve", "cramjam", "safe-pysha3", "vyper", "aioquic==1.10.0"]
-PYTHON: str = str(ROOT / ".build/interop-python/bin/python")
-# Emptied before each run.
-SCRATCH: Path = ROOT / ".build/test-scratch"
-
-# Values of `Part.cores`.
-WAITS: float = 0.25
-MIXED: float = 0.5
-ALONE: float = math.inf
-
-
-@dataclass(frozen=True)
-class Build:
-    configuration: str
-    directory: Path
-    flags: tuple[str, ...] = ()
-
-    @property
-    def options(self) -> list[str]:
-        return ["-c", self.configuration, "--scratch-path", str(self.directory), *self.flags]
-
-    @property
-    def products(self) -> Path:
-        return self.directory / self.configuration
-
-    def compile(self, names: list[str], with_executables: bool = True) -> Part:
-        subset = ["--build-tests"] if with_executables else ["--product", "starlingPackageTests"]
-        command = ["Tools/swift-build", *self.options, *subset]
-        return Part("build", command, needs=(), environment={"STARLING_TESTS": ",".join(names)})
-
-    def swift_tests(self, name: str, pattern: str, is_parallel: bool = False) -> Part:
-        runner = [str(self.products / "starlingPackageTests.xctest"), "--testing-library", "swift-testing"]
-        return Part(name, [*runner, "--parallel" if is_parallel else "--no-parallel", "--filter", pattern], runs_swift_tests=True)
-
-    def module(self, name: str) -> Part:
-        part = self.swift_tests(name, rf"^{name}\.")
-        if name not in modules.NETWORK:
-            return part
-        environment = {"TEST_STARLING_PYTHON": os.environ.get("TEST_STARLING_PYTHON", PYTHON)}
-        return replace(part, needs=("build", "pip"), cores=MIXED, uses_network=True, environment=environment)
-
-    def script(self, name: str, line: str, cores: float = 1) -> Part:
-        """In the command line, {starling} is the binary under test, and {python} has PYTHON_PACKAGES."""
-        starling = str(self.products / "starling")
-        words = [word.format(starling=starling, python=PYTHON, products=self.products, scratch=SCRATCH) for word in shlex.split(line)]
-        return Part(name, words, cores=cores, environment={"STARLING": starling, "PYTHONUNBUFFERED": "1"})
-
-
-DEBUG: Build = Build("debug", ROOT / ".build")
-# `@testable import` needs -enable-testing. In a directory of its own, this build and that of Tools/build don't undo each other.
-RELEASE: Build = Build("release", ROOT / ".build/integration", ("-Xswiftc", "-enable-testing", "-debug-info-format", "none"))
+# The examples that CI runs as processes. Those that a test module imports are compiled with it.
+DEFAULT_PROGRAMS: list[str] = ["lottery"]
+INTEGRATION_PROGRAMS: list[str] = [*DEFAULT_PROGRAMS, "chat", "starling-group-chat"]
+# Selects every example and tool in Package.swift.
+ALL_PROGRAMS: list[str] = ["programs"]
 
 
 def checks(build: Build) -> list[Part]:
@@ -117,7 +71,7 @@ def geth() -> Part:
 
 
 def mistakes(name: str, options: str, cores: float) -> Part:
-    return RELEASE.script(name, f"Tests/Mistakes/run.py {options} --build {shlex.quote(shlex.join(RELEASE.options))}", cores)
+    return RELEASE.script(name, f"Tests/Mistakes/run.py {options} --profile {RELEASE.profile}", cores)
 
 
 def integration_scripts(kills: int) -> list[Part]:
@@ -135,34 +89,58 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("transports", run + "transports.py transports --only ports,mixed,replay,guards --starling {starling}", WAITS, no_quic),
         interop("address families", run + "address_families.py {starling}", WAITS, no_routers),
         interop("aioquic", run + "quic.py {starling}", WAITS, no_quic),
-        interop("techniques", run + "techniques.py {starling}", WAITS),
         interop("replay", run + "replay.py {starling} equal 4"),
         interop("resume", run + "resume.py {starling}", WAITS),
         interop("engine", run + "engine.py {starling}", WAITS),
         geth(),
         interop("proof of stake", run + "proof_of_stake.py {starling}", WAITS, no_routers),
         interop("engine cases", "env PYTHONPATH=Tests/Interop {python} -m engine_cases --starling {starling}", 1),
-        interop("curves", run + "curves.py {starling}", 1),
-        # This checks that the benchmarks work and that responses are complete. It asserts no time.
-        interop("benchmarks", run + "speed.py speed --quick --cache {scratch}/chains --starling {starling}", 1),
-        interop("messaging benchmark", "{products}/starling-bench-messaging --quick", 1),
-        interop("libp2p bridge", "python3 Examples/libp2p-bridge/test_forwarder.py", WAITS),
+        interop("execution fixtures sample", "Tools/conformance fixtures --sample", 1),
         # These two create their own namespaces.
         RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
         RELEASE.script("dns", "python3 Tests/Interop/dns.py {starling}", WAITS),
-        mistakes("mistakes", "", 1),
         RELEASE.script("random configurations", "{starling} chaos --profile configurations --seeds 21..26 --jobs 1 --no-shrink"),
         RELEASE.script("public network", "{starling} simulate public-network --nodes 20000 --seeds 1..3 --jobs 1"),
         RELEASE.script("proof-of-stake chaos", "env -C .build {starling} chaos --consensus pos --seeds 1..6 --jobs 1 --no-shrink"),
-        RELEASE.script("instruction counts", "Tools/bench counts --program {starling}"),
         RELEASE.script("package", "Tests/Package/run {starling}"),
+    ]
+
+
+def conformance(suite: str, option: str, variable: str, more: str = "", cores: float = MIXED) -> Part:
+    """A suite that needs another project's tests or tool, whose path is in an environment variable."""
+    path = os.environ.get(variable, "")
+    part = interop(f"conformance {suite}", f"Tools/conformance {suite} {more}", cores, lambda: "" if path else f"only with {variable}")
+    return replace(part, command=[*part.command, option, os.path.abspath(path)])
+
+
+def nightly_scripts() -> list[Part]:
+    run = "{python} Tests/Interop/"
+    low_priority = shlex.join(LOW_PRIORITY)
+    evm = conformance("evm", "--tests", "TEST_STARLING_EVM_TESTS", "--program {products}/conformance --quick --threads 1", 1)
+    return [
+        RELEASE.script("dependent packages", f"{low_priority} Tests/Library/run releases first generated", MIXED),
+        replace(RELEASE.script("fuzzers build", f"{low_priority} Tools/fuzz --quick --list", MIXED), needs=()),
+        RELEASE.package("conformance build", "Tools/Conformance"),
+        RELEASE.package("benchmarks build", "Tools/Benchmarks"),
+        interop("execution fixtures", "Tools/conformance fixtures", 1),
+        replace(evm, needs=("conformance build",), uses_network=False),
+        mistakes("mistakes", "", 1),
+        RELEASE.script("instruction counts", "Tools/bench counts --program {starling}"),
+        # This checks that the benchmarks work and that responses are complete. It asserts no time.
+        interop("benchmarks", run + "speed.py speed --quick --cache {scratch}/chains --starling {starling}", 1),
+        interop("messaging benchmark", "{products}/starling-bench-messaging --quick", 1),
+        interop("curves", run + "curves.py {starling}", 1),
+        interop("techniques", run + "techniques.py {starling}", WAITS),
+        interop("libp2p bridge", "python3 Examples/libp2p-bridge/test_forwarder.py", WAITS),
+        conformance("rpc", "--tests", "TEST_STARLING_RPC_TESTS"),
+        *(conformance(suite, "--devp2p", "TEST_STARLING_DEVP2P", cores=WAITS) for suite in ("eth", "snap", "snap2", "discv4", "discv5")),
     ]
 
 
 def long_scripts() -> list[Part]:
     """These install packages, measure time or load the whole machine, so each runs alone."""
     lines = {
-        "library": "Tests/Library/run",
+        "library": "Tests/Library/run chat aliases exchange documented",
         "gossipsub": "Tools/interop gossipsub",
         "trace tools": "Tools/interop trace-tools",
         "crowd": "Tools/interop transports --only crowd",
@@ -191,21 +169,25 @@ def pip() -> Part:
 
 
 def default() -> list[Part]:
-    return [DEBUG.compile(modules.UNIT), *checks(DEBUG), *map(DEBUG.module, modules.UNIT)]
+    return [*QUICK.compile(modules.UNIT + DEFAULT_PROGRAMS), *checks(QUICK), *map(QUICK.module, modules.UNIT)]
 
 
 def integration() -> list[Part]:
-    names = modules.COMPUTE[:1] + modules.NETWORK + modules.COMPUTE[1:]
-    return [RELEASE.compile(names), pip(), *map(RELEASE.module, names), *integration_scripts(kills=3)]
+    names = [name for name in modules.COMPUTE[:1] + modules.NETWORK + modules.COMPUTE[1:] if name not in modules.NIGHTLY]
+    return [*RELEASE.compile(names + INTEGRATION_PROGRAMS), pip(), *map(RELEASE.module, names), *integration_scripts(kills=3)]
+
+
+def nightly() -> list[Part]:
+    return [*RELEASE.compile(modules.NIGHTLY + ALL_PROGRAMS), pip(), *nightly_scripts(), *map(RELEASE.module, modules.NIGHTLY)]
 
 
 def long() -> list[Part]:
-    swift = map(RELEASE.module, modules.ALL)
-    return [RELEASE.compile(modules.ALL), pip(), *checks(RELEASE), *swift, *integration_scripts(kills=10), *long_scripts()]
+    scripts = [*integration_scripts(kills=10), *nightly_scripts(), *long_scripts()]
+    return [*RELEASE.compile(modules.ALL + ALL_PROGRAMS), pip(), *checks(RELEASE), *map(RELEASE.module, modules.ALL), *scripts]
 
 
 def filtered(build: Build, names: list[str], pattern: str) -> list[Part]:
     uses_network = any(name in modules.NETWORK for name in names)
     is_parallel = not any(name in modules.SERIAL for name in names)
     tests = replace(build.swift_tests("tests", pattern, is_parallel), uses_network=uses_network)
-    return [build.compile(names, with_executables=uses_network), tests]
+    return [*build.compile(names + ALL_PROGRAMS if uses_network else names, with_executables=uses_network), tests]

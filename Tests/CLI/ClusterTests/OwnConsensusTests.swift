@@ -167,12 +167,15 @@ struct OwnConsensusTests {
         try files.createDirectory(at: folder, withIntermediateDirectories: true)
         let starling = URL(fileURLWithPath: LocalClusterTests.executable).path
         // A checkout with a debug build. The real one has none if only this tier has run.
-        let modules = folder.appendingPathComponent("starling/.build/debug/Modules")
+        let modules = folder.appendingPathComponent("starling/.build/quick/debug/Modules")
         try FileManager.default.createDirectory(at: modules, withIntermediateDirectories: true)
         try Data().write(to: modules.appendingPathComponent("Commands.swiftmodule"))
         try Data().write(to: folder.appendingPathComponent("starling/Package.swift"))
+        try files.createDirectory(
+            at: folder.appendingPathComponent("starling/Tools"), withIntermediateDirectories: true)
+        try Data().write(to: folder.appendingPathComponent("starling/Tools/swiftpm"))
         let (status, text) = try start(starling, ["new", kind, "relay", "--source", "starling"], in: folder)
-        #expect(status == 0 && text.contains("swift test"), "\(text)")
+        #expect(status == 0 && text.contains("starling/Tools/swiftpm quick test"), "\(text)")
         let package = folder.appendingPathComponent("relay")
         let main = try String(
             contentsOf: package.appendingPathComponent("Sources/relay-node/main.swift"), encoding: .utf8)
@@ -187,7 +190,7 @@ struct OwnConsensusTests {
         #expect(main.contains(kind == "consensus" ? "[RelayConsensus.self]" : "[RelayCapability()]"))
         #expect(try start(starling, ["new", kind, "relay"], in: folder).status == 64, "nothing is overwritten")
         #expect(try start(starling, ["new", kind, "Relay"], in: folder).status == 64)
-        #expect(text.contains("--scratch-path") && text.contains("relay-node fuzz") == (kind == "consensus"))
+        #expect(text.contains("swiftpm quick run") && text.contains("relay-node fuzz") == (kind == "consensus"))
     }
 
     @Test func whatAProgramDoesNotKnowIsRefused() throws {

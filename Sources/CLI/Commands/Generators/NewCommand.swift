@@ -86,19 +86,25 @@ struct NewCommand: ParsableCommand {
         printCommands(for: package, source: folder, fromPackage: path)
     }
 
-    /// SwiftPM uses what is built of Starling if it builds in the same folder.
+    /// SwiftPM reuses Starling's modules if it builds in the same directory with the same options, which Tools/swiftpm supplies.
     private func printCommands(for package: PackageTemplate, source: String, fromPackage path: String) {
-        let built = ["debug", "release"].filter {
-            FileManager.default.fileExists(atPath: "\(source)/.build/\($0)/Modules/Commands.swiftmodule")
+        let files = FileManager.default
+        let built = [("release", "release"), ("quick", "quick/debug"), ("debug", "debug")].filter {
+            files.fileExists(atPath: "\(source)/Tools/swiftpm")
+                && files.fileExists(atPath: "\(source)/.build/\($0.1)/Modules/Commands.swiftmodule")
+        }.map(\.0)
+        let testable = built.first { $0 != "release" }
+        func swift(_ profile: String?) -> String {
+            profile.map { ConsensusVerdict.Failure.quoted(path + "/Tools/swiftpm") + " \($0)" } ?? "swift"
         }
-        let beside = built.isEmpty ? "" : " --scratch-path " + ConsensusVerdict.Failure.quoted(path + "/.build")
-        let run = "swift run\(built.contains("release") ? " -c release" : "")\(beside) \(package.target)"
+        let run = "\(swift(built.first)) run \(package.target)"
         let note =
             package.capability == name
             ? "" : ", with the capability name '\(package.capability)' (devp2p allows 8 characters)"
         print("Created \(name)/\(note). Try it:\n\n    cd \(name)")
         if kind == .consensus { print("    \(run) fuzz") }
-        print("    \(run) cluster" + (kind == .consensus ? " --consensus \(name)" : "") + "\n    swift test\(beside)\n")
+        print("    \(run) cluster" + (kind == .consensus ? " --consensus \(name)" : ""))
+        print("    \(swift(testable)) test\n")
         guard !built.isEmpty else {
             return print(
                 """
@@ -108,8 +114,8 @@ struct NewCommand: ParsableCommand {
             )
         }
         let tests =
-            built.contains("debug") ? "" : "\nThe first 'swift test' takes a few minutes: there is no debug build yet."
-        print("With --scratch-path these commands reuse Starling's build, and take less than a minute." + tests)
+            testable != nil ? "" : "\nThe first 'swift test' compiles Starling again: there is no debug build yet."
+        print("Tools/swiftpm reuses Starling's build, so only your package is compiled." + tests)
     }
 
     /// The folder of the package whose build made this program; nil for an installed one.
@@ -179,7 +185,7 @@ struct PackageTemplate {
 
     private static func manifest(_ target: String, source: String) -> String {
         """
-        // swift-tools-version: 6.2
+        // swift-tools-version: 6.3
         import PackageDescription
 
         let starling = Target.Dependency.product(name: "Starling", package: "starling")
