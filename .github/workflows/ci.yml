@@ -5,13 +5,19 @@ on:
     branches: [main]
     tags: ["**"]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
   workflow_dispatch:
+    inputs:
+      nightly:
+        description: Run the nightly tier
+        type: boolean
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 defaults:
@@ -23,6 +29,8 @@ jobs:
     # Keep this job on disposable runners: it runs the code of pull requests in a privileged container.
     runs-on: ubuntu-24.04
     timeout-minutes: 120
+    env:
+      NIGHTLY: ${{ github.event_name == 'schedule' || inputs.nightly }}
     container:
       image: swift:6.3.1-bookworm
       # The tests need network namespaces, mounts, nftables and IPv6 loopback, and an init that reaps orphaned processes.
@@ -37,13 +45,33 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+          # The nightly tier builds the examples of earlier releases.
+          fetch-depth: 0
       # The workspace belongs to the runner's user, and the container runs as root.
       - name: Let Git use the workspace
         run: git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - name: Test
+        if: env.NIGHTLY != 'true'
         # Below the job's limit, so that the logs of a hung run are uploaded.
         timeout-minutes: 110
         run: .ci/run
+      - name: Fetch the conformance tests
+        if: env.NIGHTLY == 'true'
+        run: |
+          checkout() {
+              git clone --quiet --filter=blob:none --no-checkout "https://github.com/ethereum/$1" "$RUNNER_TEMP/$1"
+              git -C "$RUNNER_TEMP/$1" sparse-checkout set --no-cone --stdin
+              git -C "$RUNNER_TEMP/$1" checkout --quiet "$2"
+          }
+          checkout tests 4c87ebbf024a3e9ec842bcce90564f629a3bcd82 <Tools/Conformance/evm-selection
+          checkout execution-apis 033ca6e69da000445840d2060ff47e5e56172a86 <<</tests/
+      - name: Run the nightly tier
+        if: env.NIGHTLY == 'true'
+        timeout-minutes: 100
+        run: |
+          ./Tools/setup --quic
+          export TEST_STARLING_EVM_TESTS=$RUNNER_TEMP/tests TEST_STARLING_RPC_TESTS=$RUNNER_TEMP/execution-apis/tests
+          ./Tools/test --nightly
       - uses: actions/upload-artifact@v6
         if: ${{ !cancelled() }}
         with:

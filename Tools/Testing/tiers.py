@@ -96,6 +96,7 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("proof of stake", run + "proof_of_stake.py {starling}", WAITS, no_routers),
         interop("engine cases", "env PYTHONPATH=Tests/Interop {python} -m engine_cases --starling {starling}", 1),
         interop("execution fixtures sample", "Tools/conformance fixtures --sample", 1),
+        interop("fixture checker tests", "{python} Tools/Conformance/test_fixtures.py"),
         # These two create their own namespaces.
         RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
         RELEASE.script("dns", "python3 Tests/Interop/dns.py {starling}", WAITS),
@@ -133,7 +134,9 @@ def nightly_scripts() -> list[Part]:
         interop("techniques", run + "techniques.py {starling}", WAITS),
         interop("libp2p bridge", "python3 Examples/libp2p-bridge/test_forwarder.py", WAITS),
         conformance("rpc", "--tests", "TEST_STARLING_RPC_TESTS"),
-        *(conformance(suite, "--devp2p", "TEST_STARLING_DEVP2P", cores=WAITS) for suite in ("eth", "snap", "snap2", "discv4", "discv5")),
+        *(conformance(suite, "--devp2p", "TEST_STARLING_DEVP2P", cores=WAITS) for suite in ("snap", "snap2", "discv4", "discv5")),
+        # The tool allows only 2 s for its largest response.
+        conformance("eth", "--devp2p", "TEST_STARLING_DEVP2P", cores=ALONE),
     ]
 
 
