@@ -13,7 +13,7 @@ from check import RULES, main
 from doc_rules import REFERENCE_PAGE
 from layering_rules import P2P_MODULES
 from project import MANIFEST, Project
-from release_rules import FORMATS, RELEASES, VERSION
+from release_rules import FORMATS, RELEASES, SWIFT_CLAIMS, VERSION
 from size_rules import measure_types
 from source import SourceFile
 
@@ -288,10 +288,9 @@ class RuleTests(unittest.TestCase):
         self.expect({}, f"{RELEASES}:1", f"{VERSION}:1")
 
     def test_swift_version(self):
-        workflow = ".github/workflows/ci.yml"
-        files = {MANIFEST: "// swift-tools-version: 6.3.1\n", "README.md": "Swift 6.3.1 or newer", workflow: "swift:6.3.1-bookworm"}
-        self.expect(files)
-        self.expect(files | {"README.md": "Swift 6.2 or newer", workflow: ""}, "README.md:1", f"{workflow}:1")
+        files = dict.fromkeys(SWIFT_CLAIMS, "swift:6.3.1-bookworm") | {MANIFEST: "// swift-tools-version: 6.3.1\n"}
+        self.expect(files | {"README.md": "Swift 6.3.1 or newer"})
+        self.expect(files | {"README.md": "Swift 6.2 or newer", "Dockerfile": ""}, "README.md:1", "Dockerfile:1")
 
     def test_examples_found(self):
         self.expect({}, "Examples:1")

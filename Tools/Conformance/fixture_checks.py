@@ -45,7 +45,7 @@ class EngineCheck:
             self.expect_rejection(case)
 
     def expect_block(self, tag: str, expected: str) -> None:
-        found = self.rpc.call("eth_getBlockByNumber", tag, False)["hash"]
+        found = (self.rpc.call("eth_getBlockByNumber", tag, False) or {}).get("hash")
         expect(found == expected, f"the {tag} block is {found}, expected {expected}")
 
     def expect_rejection(self, case: Case) -> None:

@@ -8,6 +8,7 @@ from project import MANIFEST, Finding, Project, Rule, line_of, require_count
 RELEASES: str = "Tools/releases"
 VERSION: str = "Sources/CLI/Commands/Version.swift"
 FORMATS: str = "Tests/Support/Formats/README.md"
+SWIFT_CLAIMS: list[str] = ["README.md", "docs/reference/platforms.md", "Dockerfile", ".github/workflows/ci.yml"]
 
 
 def numbers(version: str) -> list[int]:
@@ -29,10 +30,10 @@ def releases(project: Project) -> Iterator[Finding]:
 
 
 def swift_version(project: Project) -> Iterator[Finding]:
-    """The README and CI name the Swift version that the manifest requires."""
+    """The documentation, the image and CI name the Swift version that the manifest requires."""
     required = project.manifest.partition("\n")[0].rpartition(" ")[2]
-    for path, pattern in {"README.md": r"Swift ([\d.]+) or newer", ".github/workflows/ci.yml": r"swift:([\d.]+)"}.items():
-        claims = list(re.finditer(pattern, project.text(path)))
+    for path in SWIFT_CLAIMS:
+        claims = list(re.finditer(r"(?:Swift (?=[\d.]+ or newer)|swift:)([\d.]+)", project.text(path)))
         yield from require_count(path, "Swift versions", len(claims), 1)
         for claim in claims:
             if claim[1] != required:

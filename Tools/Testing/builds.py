@@ -36,9 +36,9 @@ class Build:
         tests = replace(programs, name=self.test_build, command=command + subset)
         return [programs, replace(tests, needs=("build",))] if with_executables and tests.name != "build" else [tests]
 
-    def package(self, name: str, directory: str) -> Part:
+    def package(self, name: str, directory: str, product: str) -> Part:
         """Compiles a package that depends on Starling by path. With equal dependency versions, it reuses this build's modules."""
-        line = f"cp Package.resolved {directory} && exec Tools/swiftpm {self.profile} build --package-path {directory}"
+        line = f"cp Package.resolved {directory} && Tools/swiftpm {self.profile} build --package-path {directory} --product {product}"
         return Part(name, [*LOW_PRIORITY, "sh", "-c", line], needs=(self.test_build,), cores=MIXED)
 
     def swift_tests(self, name: str, pattern: str, is_parallel: bool = False) -> Part:

@@ -1,7 +1,7 @@
 """Installs what the tests need, builds, and runs one tier of tests.
 
-The default tier uses the build of ./Tools/up --quick: lint, the API check, unit and known-answer tests, fuzz replay, a few scenarios, and one run
-each of a testnet node, a cluster and a custom consensus.
+The default tier uses the build of ./Tools/up --quick: lint, the API check, unit and known-answer tests, fuzz replay, a few
+scenarios, and one run each of a testnet node, a cluster and a custom consensus.
 A tier consists of parts, which run concurrently and log to .build/test-logs.
 """
 

@@ -22,7 +22,9 @@ INTEGRATION_PACKAGES: str = f"""
 PYTHON_PACKAGES: list[str] = ["ckzg>=2.1", "py_ecc>=8", "pyd3tn", "coincurve", "cramjam", "safe-pysha3", "vyper", "aioquic==1.10.0"]
 # The examples that CI runs as processes. Those that a test module imports are compiled with it.
 DEFAULT_PROGRAMS: list[str] = ["lottery"]
-INTEGRATION_PROGRAMS: list[str] = [*DEFAULT_PROGRAMS, "chat", "starling-group-chat"]
+INTEGRATION_PROGRAMS: list[str] = [
+    *DEFAULT_PROGRAMS, "chat", "crawler", "hotstuff", "key-value", "own-chain", "rotation", "stake", "starling-group-chat",
+]
 # Selects every example and tool in Package.swift.
 ALL_PROGRAMS: list[str] = ["programs"]
 
@@ -95,6 +97,7 @@ def integration_scripts(kills: int) -> list[Part]:
         geth(),
         interop("proof of stake", run + "proof_of_stake.py {starling}", WAITS, no_routers),
         interop("engine cases", "env PYTHONPATH=Tests/Interop {python} -m engine_cases --starling {starling}", 1),
+        interop("curves", run + "curves.py {starling}", 1),
         interop("execution fixtures sample", "Tools/conformance fixtures --sample", 1),
         interop("fixture checker tests", "{python} Tools/Conformance/test_fixtures.py"),
         # These two create their own namespaces.
@@ -121,8 +124,8 @@ def nightly_scripts() -> list[Part]:
     return [
         RELEASE.script("dependent packages", f"{low_priority} Tests/Library/run releases first generated", MIXED),
         replace(RELEASE.script("fuzzers build", f"{low_priority} Tools/fuzz --quick --list", MIXED), needs=()),
-        RELEASE.package("conformance build", "Tools/Conformance"),
-        RELEASE.package("benchmarks build", "Tools/Benchmarks"),
+        RELEASE.package("conformance build", "Tools/Conformance", "conformance"),
+        RELEASE.package("benchmarks build", "Tools/Benchmarks", "bench"),
         interop("execution fixtures", "Tools/conformance fixtures", 1),
         replace(evm, needs=("conformance build",), uses_network=False),
         mistakes("mistakes", "", 1),
@@ -130,7 +133,6 @@ def nightly_scripts() -> list[Part]:
         # This checks that the benchmarks work and that responses are complete. It asserts no time.
         interop("benchmarks", run + "speed.py speed --quick --cache {scratch}/chains --starling {starling}", 1),
         interop("messaging benchmark", "{products}/starling-bench-messaging --quick", 1),
-        interop("curves", run + "curves.py {starling}", 1),
         interop("techniques", run + "techniques.py {starling}", WAITS),
         interop("libp2p bridge", "python3 Examples/libp2p-bridge/test_forwarder.py", WAITS),
         conformance("rpc", "--tests", "TEST_STARLING_RPC_TESTS"),
