@@ -19,10 +19,6 @@ let alwaysOptimized: Set<String> = [
     "CKeccak", "CFields", "CErasure", "Primitives", "KeyValue", "RLP", "EthCrypto", "Curves", "Trie",
 ]
 
-/// Release builds don't optimize these modules, which parse options, call the other modules and print the results.
-let neverOptimized: Set<String> = ["Commands"]
-let unoptimized: SwiftSetting = .unsafeFlags(["-Onone"], .when(configuration: .release))
-
 /// The commit that `starling --version` prints. Tools/build and Tools/package set it.
 let commit: [CSetting] =
     (Context.environment["STARLING_COMMIT"]).map { [.define("STARLING_COMMIT", to: "\"\($0)\"")] } ?? []
@@ -47,7 +43,6 @@ func dependencies(_ names: String) -> [Target.Dependency] {
 func layer(_ name: String, _ modules: [Target]) -> [Target] {
     for module in modules {
         module.path = "Sources/\(name)/\(module.name)"
-        if neverOptimized.contains(module.name) { module.swiftSettings?.append(unoptimized) }
         guard alwaysOptimized.contains(module.name) else { continue }
         if module.swiftSettings == nil {
             module.cSettings = [.unsafeFlags(["-O2"], .when(configuration: .debug))]
@@ -68,7 +63,7 @@ func module(_ name: String, _ imports: String = "", publicOnly: Bool = false, ex
 }
 
 /// In a release build, only the code under test needs optimization.
-let testSettings: [SwiftSetting] = strict + [unoptimized]
+let testSettings: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"], .when(configuration: .release))]
 
 /// A test target. List only the highest modules that it imports; their dependencies are available too.
 func tests(_ name: String, _ imports: String = "", publicOnly: Bool = false, exclude: [String] = []) -> Target {
