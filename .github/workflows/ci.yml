@@ -70,7 +70,7 @@ jobs:
         timeout-minutes: 100
         run: |
           ./Tools/setup --quic
-          export TEST_STARLING_EVM_TESTS=$RUNNER_TEMP/tests TEST_STARLING_RPC_TESTS=$RUNNER_TEMP/execution-apis/tests
+          export TEST_STARLING_ETHEREUM_TESTS=$RUNNER_TEMP/tests TEST_STARLING_RPC_TESTS=$RUNNER_TEMP/execution-apis/tests
           ./Tools/test --nightly
       - uses: actions/upload-artifact@v6
         if: ${{ !cancelled() }}

@@ -120,7 +120,7 @@ def conformance(suite: str, option: str, variable: str, more: str = "", cores: f
 def nightly_scripts() -> list[Part]:
     run = "{python} Tests/Interop/"
     low_priority = shlex.join(LOW_PRIORITY)
-    evm = conformance("evm", "--tests", "TEST_STARLING_EVM_TESTS", "--program {products}/conformance --quick --threads 1", 1)
+    evm = conformance("evm", "--tests", "TEST_STARLING_ETHEREUM_TESTS", "--program {products}/conformance --quick --threads 1", 1)
     return [
         RELEASE.script("dependent packages", f"{low_priority} Tests/Library/run releases first generated", MIXED),
         replace(RELEASE.script("fuzzers build", f"{low_priority} Tools/fuzz --quick --list", MIXED), needs=()),
