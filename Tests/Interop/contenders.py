@@ -13,7 +13,7 @@ from pathlib import Path
 
 from beacon import ZERO, Engine
 from chains import CHAIN_ID, Chain, genesis
-from nodes import Network, Node, wait_for
+from nodes import Network, Node, Stopwatch, settle, wait_for
 
 # Both have these options. With them, neither drops a transaction that a measurement sends.
 POOL = ["--txpool.globalslots", "1000000", "--txpool.accountslots", "4096"]
@@ -35,17 +35,6 @@ def cached(path: Path, make: Callable[[Path], None]) -> Path:
             if not path.exists():
                 Path(folder, path.name).rename(path)
     return path
-
-
-def settle(node: Node, seconds: float = 0.5) -> None:
-    """Waits until the node has no work of its own left, such as an index or a compaction."""
-
-    def is_idle() -> bool:
-        before = node.cpu()
-        time.sleep(seconds)
-        return node.cpu() - before < seconds / 50
-
-    wait_for(is_idle, f"{node.name} is idle", 1800, 0)
 
 
 class Contender(Network):
@@ -88,14 +77,13 @@ class Contender(Network):
     def complete(self, folder: Path) -> None:
         """Lets a node do what an import leaves to it: go-ethereum takes minutes for its index of logs."""
         with self.node(folder) as node:
-            settle(node)
             node.stop()
             shutil.rmtree(folder)
             shutil.copytree(node.folder, folder)
 
     @contextmanager
     def node(self, database: Path | None = None, *options: str, genesis: dict | None = None) -> Iterator[Node]:
-        """A node on a copy of the database, or at the genesis block."""
+        """An idle node on a copy of the database, or at the genesis block. Its start-up is complete."""
         name = f"{self.title} {len(self.nodes) + 1}".replace(" ", "-")
         path = self.write(f"{name}.json", genesis) if genesis else self.genesis
         if database:
@@ -105,14 +93,15 @@ class Contender(Network):
         else:
             node = self.start_starling(name, path, "--nodiscover", *POOL, *options, engine=True)
         try:
+            settle(node)
             yield node
         finally:
             node.stop()
             shutil.rmtree(node.folder)
 
     @contextmanager
-    def fetched(self, server: Node) -> Iterator[Node]:
-        """A new node that has fetched the server's blocks and state, as a consensus client has told it to."""
+    def fetched(self, server: Node) -> Iterator[tuple[Node, float]]:
+        """A new node that has snap-synced to the server's head, and the CPU time of that sync."""
         head = server.block()
 
         def has_state() -> bool:
@@ -126,9 +115,10 @@ class Contender(Network):
                 node.call("admin_addPeer", server.enode)
             # go-ethereum asks its peers for the head at once, or never.
             wait_for(node.peers, f"{node.name} has a peer", 30, 0.05)
-            time.sleep(0.2)
+            watch = Stopwatch(node)
+            assert node.height == 0, f"{node.name} has synced before the measurement"
             choice = {"headBlockHash": head["hash"], "safeBlockHash": ZERO, "finalizedBlockHash": ZERO}
             Engine(node.engine, node.secret).call("engine_forkchoiceUpdatedV2", choice, None)
             wait_for(has_state, f"{node.name} has the state", 1800)
             settle(node)
-            yield node
+            yield node, watch.cpu(node)

@@ -12,8 +12,8 @@ from beacon import Beacon, Engine
 from calling import pending, submit
 from chains import SENDERS, genesis, sender, signed
 from coding import encode, keccak
-from contenders import Contender, cached, settle
-from nodes import EXAMPLES, Node, wait_for
+from contenders import Contender, cached
+from nodes import EXAMPLES, Node, settle, wait_for
 
 TRANSFERS = 1_000
 # The blocks stay below the gas target, so the base fee doesn't rise.
@@ -84,6 +84,6 @@ def import_blocks(node: Node, blocks: list[dict], is_pooled: bool) -> tuple[floa
         statuses = beacon.tell(beacon.engines[0], 2, [payload])
         seconds += time.monotonic() - began
         assert all(status["status"] == "VALID" for status in statuses), f"{node.name}: {statuses}"
-        settle(node, 0.02)
+        settle(node, seconds=0.02)
         cpu += node.cpu() - before
     return seconds / len(blocks), cpu / len(blocks)

@@ -13,6 +13,7 @@ import sys
 import time
 import urllib.request
 from pathlib import Path
+from typing import Protocol
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "Examples"
 
@@ -63,6 +64,43 @@ def free_port():
 def cpu_seconds(pid):
     """The CPU clock of a process, as clock_getcpuclockid(3) names it; /proc has only hundredths of a second."""
     return time.clock_gettime((~pid << 3) | 2)
+
+
+class Running(Protocol):
+    """A node or another program whose process is running."""
+
+    name: str
+    process: subprocess.Popen
+
+
+def settle(*programs: Running, seconds: float = 0.5) -> None:
+    """Waits until no program has background work left, such as its start-up, indexing or compaction."""
+
+    def are_idle() -> bool:
+        before = {one.process.pid: cpu_seconds(one.process.pid) for one in programs}
+        time.sleep(seconds)
+        return all(cpu_seconds(pid) - cpu < seconds / 50 for pid, cpu in before.items())
+
+    wait_for(are_idle, f"no background work at {', '.join(one.name for one in programs)}", 1800, 0)
+
+
+class Stopwatch:
+    """Wall-clock and CPU time without start-up. It starts once the programs are idle, so give them their work afterwards.
+
+    A JSON-RPC response doesn't mark the end of start-up: go-ethereum loads its KZG trusted setup in the background for seconds.
+    """
+
+    def __init__(self, *programs: Running) -> None:
+        settle(*programs)
+        self.excluded = {one.process: cpu_seconds(one.process.pid) for one in programs}
+        self.began = time.monotonic()
+
+    def elapsed(self) -> float:
+        return time.monotonic() - self.began
+
+    def cpu(self, program: Running) -> float:
+        """The CPU time of the program's current process. One that was restarted during the measurement counts in full."""
+        return cpu_seconds(program.process.pid) - self.excluded.get(program.process, 0)
 
 
 class Node:

@@ -12,6 +12,7 @@ one large contract that changes in every block. Then a node syncs from it:
 
 Starling runs this against go-ethereum, and then against a Starling node that has pruned its history. Finally go-ethereum runs it,
 without the kills. With a much smaller state than the default, the download ends before the pivot has moved ten times, and the run fails.
+Times exclude each node's first start-up, but include the restarts after kills.
 """
 
 import argparse
@@ -28,7 +29,7 @@ from pathlib import Path
 
 from beacon import Engine, EngineError
 from large_state import CHAIN_ID, CONTRACT, GAS_LIMIT, LargeChain, genesis
-from nodes import Network, Node
+from nodes import Network, Node, Stopwatch
 from sites import Site
 
 ROUNDS, KILLS, MAX_MEMORY = 10, (2, 5, 8), 1024
@@ -37,6 +38,8 @@ ROUNDS, KILLS, MAX_MEMORY = 10, (2, 5, 8), 1024
 @dataclass
 class Result:
     name: str
+    # Only a result that is reported has one.
+    watch: Stopwatch | None = None
     # Seconds for each step.
     times: list[float] = field(default_factory=list)
     cpu: float = 0
@@ -48,7 +51,7 @@ class Result:
 
     def measure(self, node: Node) -> None:
         """Call it before each process of the node exits."""
-        self.cpu += node.cpu()
+        self.cpu += self.watch.cpu(node)
         self.memory = max(self.memory, node.memory())
         self.disk = int(subprocess.run(["du", "-sm", node.folder], capture_output=True, text=True, check=False).stdout.split()[0])
 
@@ -146,7 +149,7 @@ class Rehearsal(Network):
         self.ok(f"{node.name} is VALID at block {node.height} after {event}, in {result.times[-1]:.0f} s")
 
     def sync(self, node: Node) -> Result:
-        result = Result(node.name)
+        result = Result(node.name, Stopwatch(node))
         self.follow(node, result, "an undisturbed sync")
         result.measure(node)
         node.stop()
@@ -191,7 +194,7 @@ class Rehearsal(Network):
         self.play_until(node, result, is_done)
 
     def play(self, node: Node, result: Result | None = None) -> Result:
-        result, began = result or Result(node.name), time.monotonic()
+        result, began = result or Result(node.name, Stopwatch(node)), time.monotonic()
         is_ours = node.name.startswith("starling")
         for round_number in range(ROUNDS + 1):
             self.use_pivot(node, result, is_ours)
@@ -217,7 +220,7 @@ class Rehearsal(Network):
         geth = self.new_geth("go-ethereum", peer=self.server)
         if self.options.undisturbed:
             return [self.sync(geth)]
-        result = Result(geth.name)
+        result = Result(geth.name, Stopwatch(geth))
         try:
             self.play(geth, result)
         except AssertionError as error:

@@ -19,7 +19,7 @@ import serving
 from calling import FILTERS, pending, search, submit
 from chains import Accounts, History, transfers
 from coding import split
-from contenders import Contender, progress, settle
+from contenders import Contender, progress
 from devp2p import ANNOUNCEMENT, TRANSACTIONS, Peer
 from figures import Figure, Turn, command_line, in_turns, table, write
 from nodes import Node, wait_for
@@ -117,7 +117,6 @@ class Scale:
             progress(f"importing {blocks.name}")
             figure.add(title, self.contender.load(blocks, folder) / size)
             nodes[title] = stack.enter_context(self.contender.node(folder))
-            settle(nodes[title])
         return nodes
 
     def accounts(self, stack: ExitStack) -> Iterator[Figure]:

@@ -6,6 +6,7 @@
 
 A chain of real go-ethereum gets many accounts and some large contracts. Then a node of starling and one of go-ethereum sync from it,
 one after the other. At last, another go-ethereum syncs from starling. It ends with an error at the first difference.
+Times exclude start-up: each sync begins when its client and server are idle.
 
 With --kills, only starling syncs: once undisturbed, then again while it is killed at random moments and started again. What the
 server has sent shows how much was fetched twice.
@@ -20,9 +21,10 @@ import subprocess
 import tempfile
 import time
 import urllib.request
+from collections.abc import Callable
 
 from beacon import Beacon, Engine
-from nodes import Network, free_port, wait_for
+from nodes import Network, Node, Stopwatch, free_port, wait_for
 from traffic import CHAIN_ID, FORK_BLOCKS, Traffic, assemble, genesis
 
 # EthLimits allows 1,024 in a block; the beacon chain has 16.
@@ -122,23 +124,26 @@ class SnapSync(Network):
             self.last = error
             return False
 
-    def measure(self, start, server):
-        """The time and the peak memory until the node has the state of the server's head, and the CPU time of the server."""
-        began, served = time.monotonic(), server.cpu()
-        node = start()
+    def wait_until_synced(self, node: Node) -> None:
         try:
             wait_for(
                 lambda: self.is_synced(node), f"{node.name} has the state of the head", self.options.timeout, 0.05
             )
         except AssertionError as error:
             raise AssertionError(f"{error}; its last answer: {self.last}") from None
-        seconds = time.monotonic() - began
-        peak, served = node.memory(), server.cpu() - served
+
+    def measure(self, node: Node, server: Node, begin: Callable[[], object]) -> tuple[float, float, float]:
+        """The wall-clock time, the peak memory and the server's CPU time of the sync that `begin` triggers."""
+        watch = Stopwatch(node, server)
+        assert node.height == 0, f"{node.name} has synced before the measurement"
+        begin()
+        self.wait_until_synced(node)
+        seconds, cpu, served, peak = watch.elapsed(), watch.cpu(node), watch.cpu(server), node.memory()
         self.ok(
-            f"{node.name}: {seconds:.1f} s, {node.cpu():.1f} s of CPU, {peak:.0f} MiB at most; "
-            f"{served:.1f} s of CPU at {server.name}"
+            f"{node.name}: {seconds:.1f} s, {cpu:.1f} s of CPU, {peak:.0f} MiB at most; {served:.1f} s of CPU at {server.name}; "
+            f"excludes {watch.excluded[node.process]:.2f} s of CPU for start-up"
         )
-        return node, seconds, peak, served
+        return seconds, peak, served
 
     def compare(self, node, server):
         """The roots are equal if all records are. These are read in another way."""
@@ -163,7 +168,8 @@ class SnapSync(Network):
     def check_kills(self, start, server):
         """Kills nodes at random moments of their syncs, until there were enough kills and all syncs are through."""
         before = self.sent()
-        node, *_ = self.measure(lambda: start("undisturbed"), server)
+        node = start("undisturbed")
+        self.wait_until_synced(node)
         node.stop()
         once = self.sent() - before
         moments = random.Random(self.options.seed)
@@ -181,7 +187,7 @@ class SnapSync(Network):
                 node.kill()
                 (kills, here) = (kills + 1, here + 1)
                 node.launch(node.command)
-            self.measure(lambda: node, server)
+            self.wait_until_synced(node)
             self.compare(node, server)
             node.stop()
             verify = [self.starling, "db", "verify", "--genesis", self.genesis, "--datadir", node.folder]
@@ -204,13 +210,14 @@ class SnapSync(Network):
         )
         self.make_chain(server)
 
-        def starling(name="starling"):
-            only = ["--nodiscover", "--staticnodes", server.enode, "--unsafe-follow", "--sync", "snap"]
+        def starling(name, *options):
+            only = ["--nodiscover", "--unsafe-follow", "--sync", "snap", *options]
             return self.start_starling(name, self.genesis, *only, engine=True)
 
         if self.options.kills:
-            return self.check_kills(starling, server)
-        ours, seconds, peak, _ = self.measure(starling, server)
+            return self.check_kills(lambda name: starling(name, "--staticnodes", server.enode), server)
+        ours = starling("starling", "--http.api", "admin,eth,net")
+        seconds, peak, _ = self.measure(ours, server, lambda: ours.call("admin_addPeer", server.enode))
         self.compare(ours, server)
 
         def geth(name, source):
@@ -219,19 +226,17 @@ class SnapSync(Network):
             node.call("admin_addPeer", source.enode)
             # It asks its peers for the head at once, or never.
             wait_for(node.peers, f"{name} has a peer", 20, 0.02)
-            time.sleep(0.2)
             engine = Engine(node.engine, node.secret)
-            engine.call("engine_forkchoiceUpdatedV4", self.beacon.state(), None)
-            return node
+            return node, *self.measure(node, source, lambda: engine.call("engine_forkchoiceUpdatedV4", self.beacon.state(), None))
 
-        theirs, theirs_seconds, theirs_peak, theirs_served = self.measure(lambda: geth("geth", server), server)
+        theirs, theirs_seconds, theirs_peak, theirs_served = geth("geth", server)
         theirs.stop()
         # go-ethereum asks for the state of 64 blocks before the head.
         self.beacon.engines.append(Engine(ours.engine, ours.secret))
         self.extend(70)
         wait_for(lambda: ours.call("eth_getBalance", address(0), "latest"), "the state follows the head", 60)
         server.stop()
-        back, _, _, served = self.measure(lambda: geth("geth-from-starling", ours), ours)
+        back, _, _, served = geth("geth-from-starling", ours)
         self.compare(back, ours)
         time_ratio, memory_ratio = theirs_seconds / seconds, theirs_peak / peak
         print(

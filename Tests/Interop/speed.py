@@ -2,8 +2,8 @@
 
     ./Tools/interop speed [--geth PATH] [--old PATH] [--rows headers,logs] [--quick]
 
-Times are CPU time of the node's process; rates are by the clock. Each is the median of five turns. A ratio above 1 means that
-this starling is ahead. The run ends with an error if two programs give different answers.
+Times are CPU time of the node's process without its start-up; rates are by the clock. Each is the median of five turns.
+A ratio above 1 means that this starling is ahead. The run ends with an error if two programs give different answers.
 """
 
 import itertools
@@ -24,10 +24,10 @@ import reading
 import serving
 from calling import FILTERS, pending, read, search, submit
 from chains import HOLDER_LOGS, Accounts, BusyBlocks, FullBlocks, History, transfers
-from contenders import Contender, progress, settle
+from contenders import Contender, progress
 from devp2p import GET_BODIES, GET_RECEIPTS, Peer
 from figures import ROOT, Figure, Turn, command_line, in_turns, order, table, write
-from nodes import Node, cpu_seconds, wait_for
+from nodes import Node, cpu_seconds, settle, wait_for
 
 RESULTS = ROOT / "Tools/Benchmarks/Results/geth-serving.json"
 OURS, GETH, OLD = "starling", "go-ethereum", "old"
@@ -86,8 +86,6 @@ class Comparison:
         chain = self.sizes.history
         with ExitStack() as stack:
             nodes = {title: stack.enter_context(one.node(one.database(chain))) for title, one in self.contenders.items()}
-            for node in nodes.values():
-                settle(node)
             ours = nodes[OURS]
             if "headers" in self.rows:
                 yield from self.served(nodes, "1 header", serving.recent_header(ours), 1000, 1.5)
@@ -116,13 +114,13 @@ class Comparison:
             if "accounts" in self.rows:
                 with ExitStack() as stack:
                     progress("fetching the state")
-                    nodes = {title: stack.enter_context(one.fetched(server)) for title, one in self.contenders.items()}
+                    nodes = {title: stack.enter_context(one.fetched(server))[0] for title, one in self.contenders.items()}
                     question = serving.account_range(server, chain.count)
                     yield from self.served(nodes, "512 KiB of accounts", question, 25, 2)
 
             def turn(title: str, _: int) -> Turn:
-                with self.contenders[title].fetched(server) as node:
-                    return Turn(node.cpu() / chain.count)
+                with self.contenders[title].fetched(server) as (_node, cpu):
+                    return Turn(cpu / chain.count)
 
             if "state" in self.rows:
                 yield in_turns(Figure("state", "an account fetched and stored"), self.titles, self.rounds[1:], turn)
@@ -139,8 +137,7 @@ class Comparison:
             yield from self.measured(nodes, workloads)
 
     def measured(self, nodes: dict[str, Node], workloads: list[reading.Workload]) -> Iterator[Figure]:
-        for node in nodes.values():
-            settle(node)
+        settle(*nodes.values())
         for workload in workloads:
             parts = [list(itertools.islice(workload.requests, self.count(workload.count))) for _ in self.rounds]
 

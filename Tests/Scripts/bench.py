@@ -1,4 +1,7 @@
-"""Tools/bench in a small tree of its own, with stand-ins for the benchmarks' programs; and how it judges instruction counts."""
+"""Tools/bench in a small tree of its own, with stand-ins for the benchmarks' programs; and how it judges instruction counts.
+
+Also checks that the comparisons in Tests/Interop exclude start-up.
+"""
 
 import contextlib
 import io
@@ -14,12 +17,19 @@ from unittest import mock
 
 TOOLS = Path(__file__).resolve().parents[2] / "Tools"
 sys.path.insert(0, str(TOOLS / "Benchmarks"))
+sys.path.insert(0, str(TOOLS.parent / "Tests/Interop"))
+# The chain generators need third-party packages.
+sys.modules.update(chains=mock.Mock(genesis=dict), traffic=mock.MagicMock())
 
 import counts
 
+import contenders
+import nodes
+import snap
+
 # `swift build` makes the file `program` of the package its product.
 SWIFT = """#!/bin/sh
-install -D "$7/program" "$5/$3/bench"
+install -D "${11}/program" "$9/$3/bench"
 """
 PROGRAM = """#!/usr/bin/env python3
 import json, os, sys
@@ -39,7 +49,7 @@ class Bench(unittest.TestCase):
         self.tree = Path(self.enterContext(tempfile.TemporaryDirectory()))
         for folder in ("Tools/Benchmarks/Results", "Tests/Interop", "docs", "bin"):
             (self.tree / folder).mkdir(parents=True)
-        for file in ("bench", "build-quietly", "swift-build", "Benchmarks/turns.py", "Benchmarks/page.py"):
+        for file in ("bench", "build-quietly", "swiftpm", "Benchmarks/turns.py", "Benchmarks/page.py"):
             shutil.copy(TOOLS / file, self.tree / "Tools" / file)
         for file, text in {
             "bin/swift": SWIFT,
@@ -166,6 +176,52 @@ class Counts(unittest.TestCase):
             self.assertEqual((counts.count("one", calls), counts.count("both", calls)), (500, 1200))
             with self.assertRaisesRegex(LookupError, "no call of opens, for 'lost'.*Similar functions: open"):
                 counts.count("lost", calls)
+
+
+class Startup(unittest.TestCase):
+    """On a simulated clock, a node serves JSON-RPC at once, but starts up for 6 CPU-seconds. Its sync takes 2 more."""
+
+    def setUp(self) -> None:
+        self.now, self.used, self.work = 0.0, 0.0, 6.0
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
+        self.node, self.server = (self.mock_node(name) for name in ("client", "server"))
+        self.enterContext(mock.patch.multiple("time", sleep=self.sleep, monotonic=lambda: self.now))
+        self.enterContext(mock.patch.object(nodes, "cpu_seconds", lambda pid: self.used if pid == "client" else 100))
+        self.contender = contenders.Contender("client", "true", self.folder, Path(self.folder), is_geth=True)
+        self.contender.start_geth = mock.Mock(return_value=self.node)
+
+    def mock_node(self, name: str) -> mock.Mock:
+        node = mock.Mock(height=0, folder=tempfile.mkdtemp(dir=self.folder), process=mock.Mock(pid=name))
+        node.configure_mock(name=name, cpu=lambda: nodes.cpu_seconds(name), memory=lambda: 1)
+        node.block.return_value = {"hash": "0x1", "miner": "0x2", "number": "0x3"}
+        return node
+
+    def sleep(self, seconds: float) -> None:
+        self.now += seconds
+        self.used = min(self.work, self.used + seconds)
+
+    def sync(self, *_: object) -> None:
+        self.work += 2
+        self.sleep(self.work - self.used)
+
+    def test_snap_sync_excludes_startup(self) -> None:
+        run = mock.Mock()
+        self.assertEqual(snap.SnapSync.measure(run, self.node, self.server, self.sync), (2, 1, 0))
+        self.assertIn("client: 2.0 s, 2.0 s of CPU", run.ok.call_args.args[0])
+
+    def test_the_state_row_excludes_startup(self) -> None:
+        self.enterContext(mock.patch.object(contenders, "Engine")).return_value.call = self.sync
+        with self.contender.fetched(self.server) as (_, cpu):
+            self.assertEqual(cpu, 2)
+
+    def test_other_rows_begin_after_startup(self) -> None:
+        with self.contender.node() as node:
+            self.assertEqual(node.cpu(), 6)
+
+    def test_a_restart_counts_in_full(self) -> None:
+        watch = nodes.Stopwatch(self.node)
+        self.node.process, self.used = mock.Mock(pid="client"), 1
+        self.assertEqual(watch.cpu(self.node), 1)
 
 
 if __name__ == "__main__":
