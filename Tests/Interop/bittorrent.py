@@ -26,7 +26,7 @@ import time
 from pathlib import Path
 
 import sparse_torrent
-from nodes import Network, wait_for
+from nodes import Network, settle, wait_for
 from sites import Site, run_parts
 
 # Debian's libtorrent bindings belong to the system's interpreter.
@@ -41,8 +41,9 @@ class Program:
 
     def __init__(self, site: Site, *command: object) -> None:
         Program.count += 1
-        self.log = Path(site.host.network.folder, f"program{Program.count}.log")
-        self.process = site.host.start(self.log.stem, *map(str, command))
+        self.name = f"program{Program.count}"
+        self.log = Path(site.host.network.folder, f"{self.name}.log")
+        self.process = site.host.start(self.name, *map(str, command))
 
     @property
     def text(self) -> str:
@@ -290,7 +291,7 @@ def foreign(network: Network) -> None:
         for copy in (directory, back):
             assert_same(path, copy)
         kind = "torrent file" if source == torrent else "magnet link"
-        network.ok(f"{client} fetches from Starling in {seconds:.0f} s, and Starling from it, by {kind}")
+        network.ok(f"{client} fetches from Starling in {seconds:.0f} s including its start-up, and Starling from it, by {kind}")
 
 
 def values(network: Network) -> None:
@@ -321,25 +322,31 @@ def values(network: Network) -> None:
 
 
 def swarm(network: Network) -> None:
+    """The seed joins last, when all downloaders are idle, so that the time includes no start-up."""
     size, rate = 1 << 24, 1_000_000
     path, torrent, _ = make_content(network, {"": size})
     sites, results = [Site(network) for _ in range(21)], {}
     for client in ("Starling", "libtorrent"):
-        directories = [path.parent] + [Path(tempfile.mkdtemp(dir=network.folder)) for _ in sites[1:]]
+        directories = [Path(tempfile.mkdtemp(dir=network.folder)) for _ in sites[:-1]] + [path.parent]
         programs = []
         for index, (site, directory) in enumerate(zip(sites, directories)):
+            is_seed = site is sites[-1]
+            if is_seed:
+                settle(*programs)
+                sent = sent_bytes(site)
             peers = [word for other in sites[:index] for word in ("--peer", f"{other.v4}:{PORT}")]
             if client == "libtorrent":
                 programs.append(Program(site, *LIBTORRENT, "torrent", torrent, directory, "--rate", rate, *peers))
             else:
-                role = ["fetch", torrent, "--dir", directory, "--seed", *peers] if index else ["seed", path]
-                programs.append(starling(site, "torrent", *role, "--max-upload", f"{rate}B/s"))
-            if index == 0:
-                programs[0].says("Seeding|complete")
-                began, sent = time.monotonic(), sent_bytes(site)
-        for program in programs[1:]:
+                role = ["seed", path] if is_seed else ["fetch", torrent, "--dir", directory, "--seed"]
+                programs.append(starling(site, "torrent", *role, *peers, "--torrent.port", PORT, "--max-upload", f"{rate}B/s"))
+            # The next program dials this one.
+            wait_for(lambda site=site: site.host.run(f"ss -Hltn sport {PORT}"), f"{client} listens", 60, 0.05)
+        programs[-1].says("Seeding|complete")
+        began = time.monotonic()
+        for program in programs[:-1]:
             program.says("Verified|complete", 300)
-        results[client] = (time.monotonic() - began) / (size / rate), (sent_bytes(sites[0]) - sent) / size
+        results[client] = (time.monotonic() - began) / (size / rate), (sent_bytes(sites[-1]) - sent) / size
         for program, directory in zip(programs, directories):
             program.process.kill()
             program.process.wait()
