@@ -241,14 +241,16 @@ def check_accounts(tab, node):
 def check_saved_checkpoint(tab, node):
     key = f"checkpoint {node.info['genesisHash']}"
     lowest = DEMO_PEER + "return peer.headers.at(-1).number"
+    # A tab that started at the genesis block has all headers, up to the HISTORY limit of chain.js.
+    missing = lowest + " - Math.max(0, peer.head.number - 128)"
     saved = wait_for(lambda: tab.run("return JSON.parse(localStorage.getItem(key))", key=key), "a checkpoint is saved")
     assert open_demo(tab, node.url).run(lowest) >= saved["number"] > 0
     tab.expect("#anchor", "Resumed at block")
     # Damaged storage, and a checkpoint from before a reset of the chain.
     for text, note in [("{", "Trusted genesis"), (json.dumps(saved | {"hash": "0x" + "11" * 32}), "checkpoint was discarded")]:
-        assert open_demo(tab, node.url + "?checkpoint=off").run(lowest) == 0
+        assert open_demo(tab, node.url + "?checkpoint=off").run(missing) == 0
         tab.run("localStorage.setItem(key, text)", key=key, text=text)
-        assert open_demo(tab, node.url).run(lowest) == 0
+        assert open_demo(tab, node.url).run(missing) == 0
         tab.expect("#anchor", note)
 
 
