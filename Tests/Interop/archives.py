@@ -6,7 +6,6 @@ must import the other's. go-ethereum lacks QBFT, so that chain goes only from on
 """
 
 import argparse
-import os
 import shutil
 import struct
 import subprocess
@@ -18,9 +17,8 @@ import cramjam
 import chains
 import geth
 from coding import content, split
-from nodes import Network, wait_for
+from nodes import VECTORS, Network, wait_for
 
-VECTORS = Path(os.environ.get("TEST_STARLING_VECTORS") or Path(__file__).resolve().parents[3] / "shared/vectors")
 HEADER, BODY, RECEIPTS, INDEX = 0x03, 0x04, 0x0A, 0x3267
 # PUSH1 0 PUSH1 0 LOG0, and an invalid instruction.
 LOGGING, FAILING = "0x60006000a0", "0xfe"

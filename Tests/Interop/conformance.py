@@ -17,7 +17,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from nodes import Network
+from nodes import VECTORS, Network
 
 # What the node must say that it speaks, and the suite's command.
 SUITES = {
@@ -122,11 +122,10 @@ class Conformance(Network):
 
 
 def main():
-    vectors = Path(os.environ.get("TEST_STARLING_VECTORS") or Path(__file__).resolve().parents[3] / "shared/vectors")
     parser = argparse.ArgumentParser(prog="conformance", description=__doc__.split("\n")[0])
     parser.add_argument("suite", choices=SUITES)
     parser.add_argument("--devp2p", required=True, metavar="PATH", help="go-ethereum's program devp2p")
-    parser.add_argument("--chain", default=vectors / "02-geth-ethtest", metavar="FOLDER", help="the chain (%(default)s)")
+    parser.add_argument("--chain", default=VECTORS / "02-geth-ethtest", metavar="FOLDER", help="the chain (%(default)s)")
     parser.add_argument("--run", metavar="PATTERN", help="only the tests whose names match")
     parser.add_argument("--starling", required=True, metavar="PATH", help=argparse.SUPPRESS)
     options = parser.parse_args()

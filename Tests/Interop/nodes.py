@@ -16,6 +16,8 @@ from pathlib import Path
 from typing import Protocol
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "Examples"
+# The optional test vectors.
+VECTORS = Path(os.environ.get("TEST_STARLING_VECTORS") or Path(__file__).resolve().parents[3] / "shared/vectors")
 
 
 def wait_for(condition, what, seconds=120, pause=0.2):

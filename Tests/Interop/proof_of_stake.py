@@ -16,7 +16,7 @@ from web3 import Web3
 from websockets.sync.client import connect
 
 from laboratory import Cluster, temporary_network
-from nodes import Network, free_port, wait_for
+from nodes import VECTORS, Network, free_port, wait_for
 
 HOST: str = "10.79.0.1"
 # Deploys a contract that returns 42.
@@ -50,7 +50,7 @@ def dapp(url: str, key: str) -> None:
 
 def application(network: Network) -> None:
     """A genesis from ethereum-genesis-generator, a client in another network namespace, and a restart of the cluster."""
-    genesis = Path(os.environ.get("TEST_STARLING_VECTORS", "")) / "10-engine-traffic/consensoor-genesis.json"
+    genesis = VECTORS / "10-engine-traffic/consensoor-genesis.json"
     if not genesis.exists():
         print("SKIPPED: a generated genesis file: no vectors")
     options = ["--consensus", "pos", "--nodes", "2", "--http.addr", "0.0.0.0"]

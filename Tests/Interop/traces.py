@@ -19,11 +19,10 @@ from typing import Any
 
 import vyper
 
-from nodes import Network, Node, wait_for
+from nodes import VECTORS, Network, Node, wait_for
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-VECTORS = Path(os.environ.get("TEST_STARLING_VECTORS") or ROOT.parent / "shared/vectors")
 PACKAGES = {
     "cryo": ["--only-binary", "cryo", "cryo==0.3.2"],
     "etl": ["ethereum-etl==2.4.2", "setuptools<81"],

@@ -6,7 +6,6 @@ The STARLING environment variable names the binary; by default it is built.
 
 import argparse
 import lzma
-import os
 import shutil
 import signal
 import sys
@@ -18,7 +17,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests" / "Interop"
 from fixture_cases import Group, amsterdam, osaka, read_lines
 from fixture_checks import check_group
 
-VECTORS: Path = Path(os.environ.get("TEST_STARLING_VECTORS") or Path(__file__).resolve().parents[3] / "shared/vectors")
+from nodes import VECTORS
+
 FIXTURES: Path = VECTORS / "11-execution-fixtures"
 READERS: dict[str, Callable[[list[bytes]], Iterable[Group]]] = {"osaka": osaka, "amsterdam": amsterdam}
 PROGRESS_SECONDS: int = 10
