@@ -39,7 +39,7 @@ def parse() -> argparse.Namespace:
     }.items():
         tier.add_argument(f"--{name}", dest="tier", action="store_const", const=name, default="default", help=text)
     subset = parser.add_mutually_exclusive_group()
-    subset.add_argument("--filter", metavar="REGEX", help="build and run only the matching Swift tests, of any tier")
+    subset.add_argument("--filter", metavar="REGEX", help="run only the matching Swift tests of any tier, with a separate, incremental build")
     subset.add_argument("--only", metavar="PART,...", help="run only these parts and those that they need, such as 'lint,main uses'")
     subset.add_argument("--from", metavar="PART", dest="first", help="start at this part, in the order of --list")
     parser.add_argument("--list", action="store_true", help="print the names of the parts, and run nothing")
