@@ -2,6 +2,7 @@
 
 import contextlib
 import io
+import itertools
 import os
 import re
 import signal
@@ -116,7 +117,7 @@ class Tiers(unittest.TestCase):
     def test_the_tiers_run_every_module_and_compile_only_their_own(self):
         run = []
         for build, *parts in tiers.default(), tiers.integration(), tiers.nightly():
-            names = [part.name for part in parts if part.runs_swift_tests]
+            names = [part.name for part in parts if part.runs_swift_tests and "." not in part.name]
             self.assertCountEqual(re.findall(r"\w+Tests", build.environment["STARLING_TESTS"]), names)
             run += names
         self.assertCountEqual(run, modules.ALL)
@@ -130,6 +131,16 @@ class Tiers(unittest.TestCase):
         filtered = [tiers.filtered(build, [name], name) for build in (builds.DEBUG, builds.RELEASE) for name in ("RLPTests", "P2PTests")]
         for parts in tiers.default(), tiers.integration(), tiers.nightly(), tiers.long(), *filtered:
             self.assertLess({name for part in parts for name in part.needs}, {part.name for part in parts})
+
+    def test_each_suite_of_a_split_module_runs_once(self):
+        def matches(part, option, test):
+            return any(re.search(value, test) for name, value in itertools.pairwise(part.command) if name == option)
+
+        parts = main.select(tiers.integration(), "ScenarioTests", None)
+        for suite, expected in {"SentryTests": "ScenarioTests.SentryTests", "SentryTests2": "ScenarioTests"}.items():
+            test = f"ScenarioTests.{suite}/a()"
+            running = [part.name for part in parts if matches(part, "--filter", test) and not matches(part, "--skip", test)]
+            self.assertEqual(running, [expected])
 
     def test_a_filter_compiles_only_the_matching_modules(self):
         both = ["OneTests", "TwoTests"]

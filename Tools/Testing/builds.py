@@ -1,6 +1,7 @@
 """The builds that the tiers use, and the parts that compile them and run their products."""
 
 import os
+import re
 import shlex
 import subprocess
 from dataclasses import dataclass, replace
@@ -15,6 +16,11 @@ PYTHON: str = str(ROOT / ".build/interop-python/bin/python")
 SCRATCH: Path = ROOT / ".build/test-scratch"
 # Compilers yield to tests, which have timeouts.
 LOW_PRIORITY: list[str] = ["nice", "-n", "19"]
+
+
+def id_pattern(name: str) -> str:
+    """Matches the IDs of the tests in MODULE or MODULE.SUITE."""
+    return f"^{re.escape(name)}[./]"
 
 
 @dataclass(frozen=True)
@@ -46,9 +52,20 @@ class Build:
         command = [*runner, "--parallel" if is_parallel else "--no-parallel", "--filter", pattern]
         return Part(name, command, needs=(self.test_build,), runs_swift_tests=True)
 
+    def test_modules(self, names: list[str]) -> list[Part]:
+        """Returns a part for each module, followed by one for each of its slow suites."""
+        parts: list[Part] = []
+        for name in names:
+            suites = [f"{name}.{suite}" for suite in modules.SLOW_SUITES.get(name, [])]
+            rest = self.module(name)
+            skips = [word for suite in suites for word in ("--skip", id_pattern(suite))]
+            parts += [replace(rest, command=rest.command + skips), *(replace(self.module(suite), cores=1) for suite in suites)]
+        return parts
+
     def module(self, name: str) -> Part:
-        part = self.swift_tests(name, rf"^{name}\.")
-        if name not in modules.NETWORK:
+        """Runs MODULE or MODULE.SUITE."""
+        part = self.swift_tests(name, id_pattern(name))
+        if name.partition(".")[0] not in modules.NETWORK:
             return part
         environment = {"TEST_STARLING_PYTHON": os.environ.get("TEST_STARLING_PYTHON", PYTHON)}
         return replace(part, needs=(*part.needs, "pip"), cores=WAITS, uses_network=True, environment=environment)

@@ -72,7 +72,8 @@ def select(parts: list[Part], only: str | None, first: str | None) -> list[Part]
         raise UsageError(f"this tier has no part named '{unknown[0]}'; see --list, or add --integration, --nightly or --long")
     if first is not None:
         wanted = names[names.index(first) :]
-    needed = set(wanted)
+    # A module includes its slow suites.
+    needed = {name for name in names if name in wanted or name.partition(".")[0] in wanted}
     while indirect := {name for part in parts if part.name in needed for name in part.needs} - needed:
         needed |= indirect
     return [part for part in parts if part.name in needed]

@@ -16,12 +16,17 @@ UNIT: list[str] = named("""
     NodeRecord Primitives Sidecar StarlingCrypto
 """)
 # The integration tier: simulations and long chains, which keep a core busy.
-COMPUTE: list[str] = named("Scenario EthNode Voting Swarm Sync Trials Torrent DHT ChainImport Snapshot")
+COMPUTE: list[str] = named("Scenario Swarm EthNode Trials DHT Torrent Sync ChainImport Voting Snapshot")
 # The integration tier: sockets and processes, which mostly wait.
-NETWORK: list[str] = named("Cluster NodeRPC NodeNIO Program Recording Examples Release Techniques Names OwnChain History Content P2P QUIC")
+NETWORK: list[str] = named("Cluster NodeRPC Program NodeNIO Content P2P History Names OwnChain Recording QUIC Techniques Examples Release")
 ALL: list[str] = NETWORK + COMPUTE + UNIT
 # The nightly tier takes these from the two lists above: propagation models and teaching examples.
 NIGHTLY: list[str] = named("Swarm Techniques")
+# Suites that keep a core busy for minutes. Each is a part of its own, so that its module doesn't outlast all other parts.
+SLOW_SUITES: dict[str, list[str]] = {
+    "ScenarioTests": ["SentryTests", "ScenarioRunTests", "PlaybookTests"],
+    "ClusterTests": ["OwnConsensusTests"],
+}
 # Modules whose tests must run serially, because they have timeouts, or measure or limit the whole process.
 SERIAL: list[str] = NETWORK + named("DevP2P EthNode EthWire Files KeyValue PeerBook Snapshot")
 

@@ -77,36 +77,36 @@ def mistakes(name: str, options: str, cores: float) -> Part:
 
 
 def integration_scripts(kills: int) -> list[Part]:
+    """Parts that wait come first, and the longest first within each kind. `dns` and `docs` create their own namespaces."""
     run = "{python} Tests/Interop/"
     return [
-        interop("web3", f"Tests/Interop/run {{starling}} 1000 {kills}"),
-        interop("browser", "Tests/Browser/run {starling}"),
-        interop("faults", run + "laboratory.py laboratory --starling {starling}", WAITS),
-        interop("reach", run + "reach.py reach --only checks,library --starling {starling}", WAITS, no_routers),
-        interop("permissioning", run + "permissioning.py permissioning --starling {starling}", WAITS, no_routers),
         Part("nginx", ["Tests/Interop/nginx"], needs=(), cores=WAITS),
-        replace(interop("history mirror", run + "history_mirror.py {starling}"), needs=("build", "pip", "nginx")),
+        interop("browser", "Tests/Browser/run {starling}"),
+        interop("web3", f"Tests/Interop/run {{starling}} 1000 {kills}"),
+        interop("permissioning", run + "permissioning.py permissioning --starling {starling}", WAITS, no_routers),
         interop("history shards", run + "history.py {starling}", WAITS, no_routers),
-        interop("torrents", run + "bittorrent.py bittorrent --only own,sources,restrict,replay --starling {starling}", WAITS, no_routers),
-        interop("transports", run + "transports.py transports --only ports,mixed,replay,guards --starling {starling}", WAITS, no_quic),
-        interop("address families", run + "address_families.py {starling}", WAITS, no_routers),
-        interop("aioquic", run + "quic.py {starling}", WAITS, no_quic),
-        interop("replay", run + "replay.py {starling} equal 4"),
-        interop("resume", run + "resume.py {starling}", WAITS),
-        interop("engine", run + "engine.py {starling}", WAITS),
-        geth(),
         interop("proof of stake", run + "proof_of_stake.py {starling}", WAITS, no_routers),
-        interop("engine cases", "env PYTHONPATH=Tests/Interop {python} -m engine_cases --starling {starling}", 1),
-        interop("curves", run + "curves.py {starling}", 1),
-        interop("execution fixtures sample", "Tools/conformance fixtures --sample", 1),
-        interop("fixture checker tests", "{python} Tools/Conformance/test_fixtures.py"),
-        # These two create their own namespaces.
-        RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
+        geth(),
+        interop("torrents", run + "bittorrent.py bittorrent --only own,sources,restrict,replay --starling {starling}", WAITS, no_routers),
+        interop("faults", run + "laboratory.py laboratory --starling {starling}", WAITS),
+        interop("replay", run + "replay.py {starling} equal 4"),
+        interop("engine", run + "engine.py {starling}", WAITS),
         RELEASE.script("dns", "python3 Tests/Interop/dns.py {starling}", WAITS),
-        RELEASE.script("random configurations", "{starling} chaos --profile configurations --seeds 21..26 --jobs 1 --no-shrink"),
-        RELEASE.script("public network", "{starling} simulate public-network --nodes 20000 --seeds 1..3 --jobs 1"),
+        replace(interop("history mirror", run + "history_mirror.py {starling}"), needs=("build", "pip", "nginx")),
+        interop("reach", run + "reach.py reach --only checks,library --starling {starling}", WAITS, no_routers),
+        interop("transports", run + "transports.py transports --only ports,mixed,replay,guards --starling {starling}", WAITS, no_quic),
+        interop("fixture checker tests", "{python} Tools/Conformance/test_fixtures.py"),
+        interop("aioquic", run + "quic.py {starling}", WAITS, no_quic),
+        interop("resume", run + "resume.py {starling}", WAITS),
+        interop("address families", run + "address_families.py {starling}", WAITS, no_routers),
+        interop("engine cases", "env PYTHONPATH=Tests/Interop {python} -m engine_cases --starling {starling}", 1),
         RELEASE.script("proof-of-stake chaos", "env -C .build {starling} chaos --consensus pos --seeds 1..6 --jobs 1 --no-shrink"),
+        interop("curves", run + "curves.py {starling}", 1),
         RELEASE.script("package", "Tests/Package/run {starling}"),
+        RELEASE.script("random configurations", "{starling} chaos --profile configurations --seeds 21..26 --jobs 1 --no-shrink"),
+        RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
+        RELEASE.script("public network", "{starling} simulate public-network --nodes 20000 --seeds 1..3 --jobs 1"),
+        interop("execution fixtures sample", "Tools/conformance fixtures --sample", 1),
     ]
 
 
@@ -174,21 +174,21 @@ def pip() -> Part:
 
 
 def default() -> list[Part]:
-    return [*QUICK.compile(modules.UNIT + DEFAULT_PROGRAMS), *checks(QUICK), *map(QUICK.module, modules.UNIT)]
+    return [*QUICK.compile(modules.UNIT + DEFAULT_PROGRAMS), *checks(QUICK), *QUICK.test_modules(modules.UNIT)]
 
 
 def integration() -> list[Part]:
     names = [name for name in modules.COMPUTE[:1] + modules.NETWORK + modules.COMPUTE[1:] if name not in modules.NIGHTLY]
-    return [*RELEASE.compile(names + INTEGRATION_PROGRAMS), pip(), *map(RELEASE.module, names), *integration_scripts(kills=3)]
+    return [*RELEASE.compile(names + INTEGRATION_PROGRAMS), pip(), *RELEASE.test_modules(names), *integration_scripts(kills=3)]
 
 
 def nightly() -> list[Part]:
-    return [*RELEASE.compile(modules.NIGHTLY + ALL_PROGRAMS), pip(), *nightly_scripts(), *map(RELEASE.module, modules.NIGHTLY)]
+    return [*RELEASE.compile(modules.NIGHTLY + ALL_PROGRAMS), pip(), *nightly_scripts(), *RELEASE.test_modules(modules.NIGHTLY)]
 
 
 def long() -> list[Part]:
     scripts = [*integration_scripts(kills=10), *nightly_scripts(), *long_scripts()]
-    return [*RELEASE.compile(modules.ALL + ALL_PROGRAMS), pip(), *checks(RELEASE), *map(RELEASE.module, modules.ALL), *scripts]
+    return [*RELEASE.compile(modules.ALL + ALL_PROGRAMS), pip(), *checks(RELEASE), *RELEASE.test_modules(modules.ALL), *scripts]
 
 
 def filtered(build: Build, names: list[str], pattern: str) -> list[Part]:
