@@ -122,7 +122,7 @@ def nightly_scripts() -> list[Part]:
     low_priority = shlex.join(LOW_PRIORITY)
     evm = conformance("evm", "--tests", "TEST_STARLING_ETHEREUM_TESTS", "--program {products}/conformance --quick --threads 1", 1)
     return [
-        RELEASE.script("dependent packages", f"{low_priority} Tests/Library/run releases first generated", MIXED),
+        RELEASE.script("dependent packages", "Tests/Library/run releases first generated", MIXED),
         replace(RELEASE.script("fuzzers build", f"{low_priority} Tools/fuzz --quick --list", MIXED), needs=()),
         RELEASE.package("conformance build", "Tools/Conformance", "conformance"),
         RELEASE.package("benchmarks build", "Tools/Benchmarks", "bench"),
