@@ -21,6 +21,7 @@ let package = Package(
                 .treatAllWarnings(as: .error),
                 .unsafeFlags(sanitizers),
             ],
-            linkerSettings: [.unsafeFlags(sanitizers + ["-use-ld=lld"])]),
+            // The linker must discard libFuzzer's own `main`, which SwiftPM requests only in release builds.
+            linkerSettings: [.unsafeFlags(sanitizers + ["-use-ld=lld", "-Xlinker", "--gc-sections"])]),
     ]
 )
