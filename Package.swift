@@ -344,7 +344,7 @@ let simulation = layer(
         module(
             "Scenarios",
             """
-            Primitives SansIO JSONText KeyValue EthCrypto Curves Chain Storage Execution NodeRecord DevP2P \
+            Primitives SansIO JSONText KeyValue RLP EthCrypto Curves Chain Storage Execution NodeRecord DevP2P \
             Discovery Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files StarlingAssets Networks Links \
             StarlingAdmission Sync Simulator Trials DequeModule
             """),

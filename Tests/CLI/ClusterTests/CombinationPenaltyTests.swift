@@ -42,6 +42,6 @@ struct CombinationPenaltyTests {
             Combination(seed: 1, features: "clique,star", onProcesses: true), executable: path)
         defer { try? FileManager.default.removeItem(atPath: run.directory) }
         let found = penalty(in: await run.run { !$0.isEmpty || Task.isCancelled })
-        #expect(found.contains("node5") && found.hasSuffix(" for wrongFork"), "\(found)")
+        #expect(found.contains("node5") && found.contains(" for wrongFork"), "\(found)")
     }
 }

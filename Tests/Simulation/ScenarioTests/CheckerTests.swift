@@ -71,7 +71,7 @@ struct CheckerTests {
     @Test func theVerdictNamesWhoChargesWhom() throws {
         let run = try ScenarioRun(
             try ScenarioFileTests.parse("{ \(ScenarioRunTests.steady) }"), seed: 1, crypto: .plain)
-        run.judge.blame = Self.blame([
+        run.checks.judge.blame = Self.blame([
             .offence(Self.id, .protocolBreach, score: 100), .disconnected(Self.id, .local(.subprotocolError)),
         ])
         try run.run()
@@ -150,7 +150,7 @@ struct CheckerTests {
 
     @Test func twoOfFiveSignersInTurnMayUndoFourBlocks() throws {
         let scenario = try ScenarioFileTests.parse("{ nodes: 5 }")
-        var agreement = Judge(scenario, scenario.roster).agreement
+        var agreement = ScenarioWatch(scenario, scenario.roster).judge.agreement
         agreement.compare(0, try Self.chain([9, 1, 2, 3, 4]), head: 4, at: 1)
         agreement.changed(0)
         agreement.compare(0, try Self.chain([9, 5, 6, 7, 8, 10, 11]), head: 6, at: 2)

@@ -93,7 +93,7 @@ struct PlaybookTests {
         var report = run.report(realSeconds: 1)
         #expect(!run.audit().unmined.isEmpty && report.exitCode == 0)
         try run.runOvertime(adding: &report)
-        #expect(report.verdicts.filter { !$0.holds }.map(\.name) == (isConnected ? [] : [Judge.inclusionName]))
+        #expect(report.verdicts.filter { !$0.holds }.map(\.name) == (isConnected ? [] : [ScenarioWatch.inclusionName]))
     }
 
     @Test func whatANodeAcknowledgesAndKeepsToItselfIsLost() throws {

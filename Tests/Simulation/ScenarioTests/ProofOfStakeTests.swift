@@ -52,12 +52,12 @@ import Testing
 
     @Test func theJudgeReportsAChainThatGrowsWithoutFinality() throws {
         let scenario = try scenario(validators: 1, "nodes: 1, seconds: 60")
-        var judge = Judge(scenario, scenario.roster)
+        var checks = ScenarioWatch(scenario, scenario.roster)
         for second: UInt64 in [5, 60] {
             var survey = Survey()
             survey.readings[0] = Survey.Reading(height: second, final: 0, peers: 0, pool: 0)
-            judge.observe(survey, at: Double(second))
+            checks.observe(survey, at: Double(second))
         }
-        #expect(judge.liveness.filter { $0.outcome == .fails }.map(\.name) == ["every node finalizes new blocks"])
+        #expect(checks.liveness.filter { $0.outcome == .fails }.map(\.name) == ["every node finalizes new blocks"])
     }
 }

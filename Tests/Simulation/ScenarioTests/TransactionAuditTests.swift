@@ -25,7 +25,7 @@ struct TransactionAuditTests {
     }
 
     private func holds(_ audit: TransactionAudit) -> Bool {
-        Judge(scenario, scenario.roster).inclusion(audit).map(\.holds) == [true]
+        ScenarioWatch(scenario, scenario.roster).inclusion(audit).map(\.holds) == [true]
     }
 
     @Test func aTransactionThatItsNodeNoLongerKnowsFailsTheRun() {

@@ -35,7 +35,7 @@ struct CombinationProbe: Sendable {
         var header = Header()
         header.mixHash = block["mixHash"]?.string.flatMap { Hash32(hex: $0) } ?? .zero
         header.extraData = block["extraData"]?.string.flatMap { [UInt8](hex: $0) } ?? []
-        reading.round = UInt64(header.bft?.round ?? 0)
+        reading.inspect(header)
         let calls: [[JSON]] = CombinationLoad.senders.map { [.string("\($0)"), .string(number)] }
         let nonces = (try? await client.batch("eth_getTransactionCount", calls))?.compactMap {
             quantity((try? $0?.get())?.string)

@@ -65,7 +65,22 @@ package struct ProcessCombination {
             try await call(node, layout.network.voteMethod, [.string("\(subject)"), .bool(adds)])
         case .setPeer(let node, let peer, let adds):
             try await call(node, adds ? "admin_addPeer" : "admin_removePeer", [.string(layout.nodes[peer].reference)])
+        case .backUp(let node): try await copyDatabase("backup", of: node)
+        case .restore(let node, let kind):
+            try FileManager.default.removeItem(atPath: layout.nodes[node].datadir + "/chain")
+            if kind != .emptyDirectory { try await copyDatabase("restore", of: node) }
+        case .misbehave: throw Misstatement("only simulated nodes can misbehave")
         }
+    }
+
+    /// Runs `db backup` or `db restore`.
+    private func copyDatabase(_ command: String, of node: Int) async throws {
+        let datadir = layout.nodes[node].datadir
+        let process = try NodeProcess(
+            executable: executable, arguments: ["db", command, "--datadir", datadir, datadir + "-backup"],
+            log: datadir + "-db.log")
+        while process.termination == nil { try? await Task.sleep(for: .milliseconds(20)) }
+        guard process.termination == .exit(0) else { throw Misstatement("db \(command) failed: \(process.lastLine)") }
     }
 
     private func call(_ node: Int, _ method: String, _ parameters: [JSON]) async throws {

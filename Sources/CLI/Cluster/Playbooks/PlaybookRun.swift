@@ -82,17 +82,17 @@ package final class PlaybookRun: Sendable {
         }
         let sending: Task<Void, Never> = Task { await users?.run() }
         defer { sending.cancel() }
-        var (judge, failures, audit) = try await watch(control, status, start, users)
+        var (checks, failures, audit) = try await watch(control, status, start, users)
         try await conducted
         let late: Report.Verdict? = try await playOvertime(control, status, start, users)
         let cases = status.nodes.flatMap { FaultReceiver.cases(in: "\(status.folder)/\($0.name)") }
         for var found in cases.sorted(by: { $0.at < $1.at }) {
             found.at -= date.timeIntervalSince1970
-            judge.blame.add(found)
+            checks.judge.blame.add(found)
         }
         return Outcome(
-            verdicts: judge.safety + [.noFailure(failures)] + judge.liveness + judge.inclusion(audit)
-                + judge.expectations + (late.map { [$0] } ?? []))
+            verdicts: checks.safety + [.noFailure(failures)] + checks.liveness + checks.inclusion(audit)
+                + checks.expectations + (late.map { [$0] } ?? []))
     }
 
     /// Waits until all nodes answer. The cluster itself has a time limit for that.
@@ -121,15 +121,15 @@ package final class PlaybookRun: Sendable {
         }
     }
 
-    /// Shows the judge a survey each second.
+    /// Checks a survey each second.
     private func watch(
         _ control: ControlServer, _ first: ControlReply, _ start: ContinuousClock.Instant, _ users: PlaybookUsers?
-    ) async throws -> (Judge, failures: [String], TransactionAudit) {
-        var judge = Judge(scenario, first.names)
+    ) async throws -> (ScenarioWatch, failures: [String], TransactionAudit) {
+        var checks = ScenarioWatch(scenario, first.names)
         let surveyor = Surveyor(first)
         var (second, failures) = (0.0, [String]())
         var audit: TransactionAudit = TransactionAudit()
-        while second < scenario.seconds, !judge.isSatisfied || !audit.unmined.isEmpty {
+        while second < scenario.seconds, !checks.isSatisfied || !audit.unmined.isEmpty {
             try await Task.sleep(until: start + .seconds(min(second.rounded(.down) + 1, scenario.seconds)))
             second = (ContinuousClock.now - start).inSeconds
             let status = try await control.reply(to: ControlRequest(.status))
@@ -137,22 +137,22 @@ package final class PlaybookRun: Sendable {
             let survey = await surveyor.survey(status)
             var wanted: [Int: [UInt64]] = [:]
             for (node, reading) in survey.readings {
-                let heights = judge.agreement.wanted(of: node, head: reading.height, final: reading.final)
+                let heights = checks.judge.agreement.wanted(of: node, head: reading.height, final: reading.final)
                 wanted[node] = Array(heights.prefix(Self.maxCompared))
             }
             for (node, blocks) in await surveyor.hashes(at: wanted).sorted(by: { $0.key < $1.key }) {
-                for (height, hash) in blocks { judge.agreement.note(hash, height: height, of: node, at: second) }
+                for (height, hash) in blocks { checks.judge.agreement.note(hash, height: height, of: node, at: second) }
             }
-            let before = judge.expectations
-            judge.observe(survey, at: second)
-            for (old, new) in zip(before, judge.expectations) where old.outcome != new.outcome {
+            let before = checks.expectations
+            checks.observe(survey, at: second)
+            for (old, new) in zip(before, checks.expectations) where old.outcome != new.outcome {
                 tell(.event((new.holds ? "holds   " : "BROKEN  ") + new.name, second: second))
             }
             tell(.survey(survey, second: second))
-            guard let users, judge.isSatisfied || second >= scenario.seconds else { continue }
+            guard let users, checks.isSatisfied || second >= scenario.seconds else { continue }
             audit = await users.audit(survey, isFinal: second >= scenario.seconds)
         }
-        return (judge, failures, audit)
+        return (checks, failures, audit)
     }
 
     /// Waits for the remaining transactions, and returns the verdict on them; nil if the playbook has no `Overtime`.

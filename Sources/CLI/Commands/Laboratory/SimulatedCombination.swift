@@ -33,6 +33,7 @@ final class SimulatedCombination {
     private let printsLogs: Bool
     private let refusals: Refusals = .init()
     private var monitors: [Int: SimulatedMonitor] = [:]
+    private var backups: [Int: any KeyValueReader] = [:]
 
     init(_ combination: Combination, printsLogs: Bool) throws {
         let slow = LinkModel(
@@ -74,6 +75,10 @@ final class SimulatedCombination {
     private func sample(at second: Int) -> CombinationSample {
         var sample = CombinationSample()
         sample.failures = refusals.texts.withLock { $0 }
+        for node in simulation.nodes {
+            sample.injected[node.index] =
+                (node.behaviour as? FaultyValidator)?.faultCount ?? (node.behaviour as? KeylessRelay)?.faultCount
+        }
         for node in simulation.nodes where node.isRunning {
             sample.readings[node.index] = monitor(of: node).read(now: simulation.now)
             for line in monitor(of: node).takeLines() {
@@ -112,6 +117,17 @@ final class SimulatedCombination {
         case .setPeer(let node, let peer, let adds):
             guard adds else { return removeStaticPeer(contact(peer).id, of: simulation.nodes[node]) }
             simulation.handle(.addPeer(.contact(contact(peer))), at: simulation.nodes[node])
+        case .backUp(let node): backups[node] = try simulation.nodes[node].store.snapshot()
+        case .restore(let node, let kind):
+            let backup = kind == .emptyDirectory ? nil : backups[node]
+            try simulation.nodes[node].store.restore(
+                NodeCore.columns + EthConfiguration.columns, from: backup ?? MemoryStore().snapshot())
+        case .misbehave(let node):
+            let seed = network.combination.seed
+            let validator: (any Behaviour)? = network.nodes[node].validatorKey.map {
+                FaultyValidator(key: $0, seed: seed)
+            }
+            simulation.setBehaviour(validator ?? KeylessRelay(seed: seed), of: simulation.nodes[node])
         }
     }
 

@@ -72,7 +72,7 @@ final class SimulatedMonitor {
         let head = chain.status.head
         var reading = CombinationSample.Reading(height: head.number, hash: head.hash)
         reading.parentHash = head.header.parentHash
-        reading.round = head.header.bft?.round ?? 0
+        reading.inspect(head.header)
         reading.validators = (try? rules.producers(after: head, chain: store))?.all ?? []
         reading.hasPendingTransactions = chain.status.pendingCount > 0
         reading.healthProblems = HealthCheck(snapshot, chain, now: snapshot.unixTime).reasons

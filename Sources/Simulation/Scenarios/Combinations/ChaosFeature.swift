@@ -17,14 +17,19 @@ package enum ChaosFeature: String, CaseIterable, Sendable {
     case crashes, partitions
     case peerReset = "peer-reset"
     case endlessTransaction = "endless-transaction"
+    case restores
+    case faultyValidator = "faulty-validator"
+    case keylessRelay = "keyless-relay"
 
     private static let exclusiveGroups: [[ChaosFeature]] = [
         [.clique, .qbft], [.sentries, .star], [.allowlist, .invitations],
     ]
 
-    /// The features that an environment supports. The simulator has no QUIC, and can't interrupt a job.
+    /// The features that an environment supports. The simulator has no QUIC, and can't interrupt a job. A process can't
+    /// be made to misbehave.
     package static func available(onProcesses: Bool) -> [ChaosFeature] {
-        allCases.filter { onProcesses || $0 != .quic && $0 != .endlessTransaction }
+        let missing: [ChaosFeature] = onProcesses ? [.faultyValidator, .keylessRelay] : [.quic, .endlessTransaction]
+        return allCases.filter { !missing.contains($0) }
     }
 
     /// Returns why no network can have exactly these features, apart from a missing consensus; nil if one can.
@@ -52,7 +57,9 @@ package enum ChaosFeature: String, CaseIterable, Sendable {
     /// The chance that a seed draws it. Faults are rarer, so that many runs have none, and so are the expensive features.
     var probability: Double {
         switch self {
-        case .crashes, .partitions, .peerReset, .endlessTransaction, .pruning: 0.12
+        case .crashes, .partitions, .peerReset, .endlessTransaction, .pruning, .restores, .faultyValidator,
+            .keylessRelay:
+            0.12
         case .largeBlocks: 0.25
         default: 0.35
         }

@@ -29,7 +29,8 @@ package struct Combination: Hashable, Sendable, CustomStringConvertible {
                     "'\(name)' is unknown; use " + ChaosFeature.allCases.map(\.rawValue).joined(separator: ", "))
             }
             guard ChaosFeature.available(onProcesses: onProcesses).contains(feature) else {
-                throw Misstatement("\(name) needs --processes")
+                throw Misstatement(
+                    onProcesses ? "\(name) needs the simulator; remove --processes" : "\(name) needs --processes")
             }
             features.insert(feature)
         }

@@ -10,7 +10,8 @@ package import StarlingAdmission
 
 /// The nodes and the genesis of a `Combination`, for the simulator and for processes.
 ///
-/// The nodes are, in order: four validators, a candidate if there are votes, the nodes without a validator key, and the newcomers.
+/// The nodes are, in order: four validators, a candidate if there are votes, the nodes without a validator key, a keyless relay
+/// if there is one, and the newcomers.
 package struct CombinationNetwork: Sendable {
     package struct Node: Sendable {
         package let key: PrivateKey
@@ -46,6 +47,7 @@ package struct CombinationNetwork: Sendable {
     let period: Int
     /// The first node without a validator key.
     let firstRelay: Int
+    let newcomers: Range<Int>
 
     /// - Parameter start: the Unix time of the genesis block.
     package init(_ combination: Combination, start: UInt64) throws {
@@ -58,7 +60,9 @@ package struct CombinationNetwork: Sendable {
         period = features.isDisjoint(with: [.pruning, .slowExecution]) ? drawnPeriod : 1
         firstRelay = Self.validatorCount + (features.contains(.votes) ? 1 : 0)
         gateway = firstRelay + (features.contains(.sentries) ? 3 : 1)
-        for index in 0...gateway + (features.contains(.newcomers) ? 3 : 1) {
+        let firstNewcomer = gateway + (features.contains(.keylessRelay) ? 2 : 1)
+        newcomers = firstNewcomer..<firstNewcomer + (features.contains(.newcomers) ? 3 : 1)
+        for index in 0..<newcomers.upperBound {
             let key = PrivateKey.generate(using: &random)
             let separate = PrivateKey.generate(using: &random)
             let validatorKey = features.contains(.validatorKeys) ? separate : key
@@ -108,11 +112,15 @@ package struct CombinationNetwork: Sendable {
             let earlier = newcomers.filter { $0 < index }
             nodes[index].staticPeers += earlier
         }
+        guard let keylessRelay else { return }
+        nodes[keylessRelay].staticPeers = (0...gateway).filter { !nodes[$0].isHidden }
+        for index in newcomers { nodes[index].staticPeers.append(keylessRelay) }
     }
 
     package func has(_ feature: ChaosFeature) -> Bool { combination.features.contains(feature) }
 
-    var newcomers: Range<Int> { gateway + 1..<nodes.count }
+    /// The node that tampers with what it relays. No other node depends on it.
+    var keylessRelay: Int? { has(.keylessRelay) ? gateway + 1 : nil }
 
     /// The genesis hash, for which invitations are valid.
     package func genesisHash() throws -> Hash32 { try GenesisState.block(of: genesis).hash }

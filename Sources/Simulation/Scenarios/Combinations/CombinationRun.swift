@@ -16,6 +16,17 @@ package struct CombinationRun {
         case vote(node: Int, subject: Address, adds: Bool)
         /// `admin_addPeer` or `admin_removePeer`.
         case setPeer(node: Int, peer: Int, adds: Bool)
+        case backUp(node: Int)
+        /// Replaces the database of a stopped node.
+        case restore(node: Int, Restoration)
+        /// Turns a node into a faulty validator, or into a keyless relay if it has no validator key.
+        case misbehave(node: Int)
+    }
+
+    package enum Restoration: Sendable {
+        case backup, emptyDirectory
+        /// A backup on another machine, which has nothing else but the keys.
+        case backupElsewhere
     }
 
     private enum Phase {
@@ -42,8 +53,8 @@ package struct CombinationRun {
 
     private let network: CombinationNetwork
     private var load: CombinationLoad
-    private var judge: CombinationJudge
-    private var state: CombinationJudge.Circumstances = .init()
+    private var watch: CombinationWatch
+    private var state: CombinationWatch.Circumstances = .init()
     private var phase: Phase = .startup
     private var phaseStart: Int = 0
     private var nextTransfer: Int = 0
@@ -58,24 +69,27 @@ package struct CombinationRun {
     /// The voters that have voted since their last start. Votes don't survive a restart.
     private var voted: Set<Int> = []
     private var holders: [Hash32: Set<Int>] = [:]
+    /// The last known height of each node.
+    private var heights: [Int: UInt64] = [:]
     private var actions: [Action] = []
 
     package init(_ network: CombinationNetwork, onProcesses: Bool) {
         self.network = network
         load = CombinationLoad(network, onProcesses: onProcesses)
-        judge = CombinationJudge(network)
+        watch = CombinationWatch(network)
         heavyBlocksLeft = network.has(.slowExecution) ? 4 : 0
         stages = FaultStage.stages(of: network, load)
     }
 
-    package var violations: [CombinationViolation] { judge.violations }
+    package var violations: [CombinationViolation] { watch.violations }
     package var isOver: Bool { phase == .finished || violations.contains(where: \.invariant.isFatal) }
 
     package mutating func step(_ sample: CombinationSample, at now: Int) -> [Action] {
         actions = []
         state.submitted = load.nonces
-        judge.observe(sample, state, at: now)
-        if now > Self.maxSeconds { judge.fail(.completion, "the \(phase) phase hasn't ended") }
+        heights.merge(sample.readings.mapValues(\.height)) { $1 }
+        watch.observe(sample, state, at: now)
+        if now > Self.maxSeconds { watch.fail(.completion, "the \(phase) phase hasn't ended") }
         if let next = advance(sample, at: now) {
             phase = next
             phaseStart = now
@@ -89,13 +103,13 @@ package struct CombinationRun {
 
     /// Returns the next phase if the current one has ended.
     private mutating func advance(_ sample: CombinationSample, at now: Int) -> Phase? {
-        let readings = (0...network.gateway).map { sample.readings[$0] }
+        let readings = (0...network.gateway).filter { !state.faulty.contains($0) }.map { sample.readings[$0] }
         let heights = readings.map { $0?.height ?? 0 }
         let lowest = heights.min() ?? 0
         let highest = heights.max() ?? 0
         switch phase {
         case .startup:
-            start(upTo: network.gateway + 1)
+            start(upTo: network.newcomers.lowerBound)
             guard lowest >= 5 else { return nil }
             submit(load.backlog())
             backlogNonces = load.nonces
@@ -104,27 +118,30 @@ package struct CombinationRun {
         case .load:
             vote(sample)
             if readings.allSatisfy({ $0?.hasMined(backlogNonces) == true }) { continueBacklog(at: highest) }
-            guard advanceFaults(height: highest, at: now), !state.hasBacklog, judge.haveVotesPassed,
+            guard advanceFaults(height: highest, at: now), !state.hasBacklog, watch.haveVotesPassed,
                 highest - lowest <= 2,
                 !network.has(.pruning) || lowest >= Self.prunedHeight
             else { return nil }
             start(upTo: network.nodes.count)
             return .joining
-        case .joining: return judge.synced.count == network.newcomers.count ? .idle : nil
+        case .joining: return watch.synced.count == network.newcomers.count ? .idle : nil
         case .idle:
             // Every run lasts long enough for the nodes' periodic checks to warn.
             guard now - (network.has(.emptyBlockPeriod) ? phaseStart : 0) >= Self.idleSeconds else { return nil }
             submit([load.transfer()])
             return .convergence
         case .convergence:
-            for (node, reading) in sample.readings where reading.hasMined(load.nonces) {
+            for (node, reading) in sample.readings where reading.hasMined(load.nonces) && !state.faulty.contains(node) {
                 // A proposer can be one block ahead of the others in every sample.
                 for case let hash? in [reading.hash, reading.parentHash] { holders[hash, default: []].insert(node) }
             }
-            if now - phaseStart > 2 * CombinationJudge.patience {
-                judge.fail(.agreement, "the nodes have no common head")
+            if now - phaseStart > 2 * CombinationWatch.patience {
+                watch.fail(.agreement, "the nodes have no common head")
             }
-            return holders.values.contains { $0.count == network.nodes.count } ? .finished : nil
+            for node in state.faulty.sorted() where sample.injected[node] ?? 0 == 0 {
+                watch.fail(.completion, "\(Roster.name(node)) has had no chance to misbehave")
+            }
+            return holders.values.contains { $0.count == state.honest.count } ? .finished : nil
         case .finished: return nil
         }
     }
@@ -132,6 +149,7 @@ package struct CombinationRun {
     private mutating func start(upTo count: Int) {
         actions += (state.started..<count).map { .start(node: $0) }
         state.started = count
+        if let relay = network.keylessRelay, !state.faulty.contains(relay) { inject([.misbehave(node: relay)]) }
     }
 
     private mutating func submit(_ transactions: [Transaction]) {
@@ -151,7 +169,8 @@ package struct CombinationRun {
 
     private mutating func vote(_ sample: CombinationSample) {
         voted.formIntersection(state.running)
-        for node in CombinationNetwork.voters where sample.readings[node] != nil && voted.insert(node).inserted {
+        for node in CombinationNetwork.voters
+        where sample.readings[node] != nil && !state.faulty.contains(node) && voted.insert(node).inserted {
             actions += network.ballots.map { .vote(node: node, subject: $0.subject, adds: $0.adds) }
         }
         state.hasVoted = true
@@ -159,15 +178,29 @@ package struct CombinationRun {
 
     /// Begins the next stage if the current one has ended. Returns whether all have ended.
     private mutating func advanceFaults(height: UInt64, at now: Int) -> Bool {
-        guard now >= stageEnd.second, height >= stageEnd.height || !judge.connected.contains(network.gateway) else {
+        guard now >= stageEnd.second, height >= stageEnd.height || !watch.connected.contains(network.gateway) else {
             return false
         }
         guard !stages.isEmpty else { return true }
+        // The voters are the smallest majority, so none of them may fail for good before the votes have passed.
+        if case .misbehave = stages[0].actions.first, !watch.haveVotesPassed { return false }
         let stage = stages.removeFirst()
-        stageEnd = (now + stage.seconds, stage.awaitsBlocks ? height + 3 : 0)
-        for case .disrupt(let disruptions) in stage.actions { state.disruptions = disruptions }
-        state.hadFault = state.hadFault || !stage.actions.isEmpty
-        actions += stage.actions
+        stageEnd = (now + stage.seconds, stage.awaitsBlocks ? height + stage.blocks : 0)
+        inject(stage.actions)
         return false
+    }
+
+    private mutating func inject(_ faults: [Action]) {
+        for fault in faults {
+            switch fault {
+            case .disrupt(let disruptions): state.disruptions = disruptions
+            case .misbehave(let node): state.faulty.insert(node)
+            // No software can bring back a block whose last copy is deleted.
+            case .restore(let node, _) where heights[node] ?? 0 > heights[network.gateway] ?? 0: continue
+            case .start, .submit, .vote, .setPeer, .backUp, .restore: break
+            }
+            state.hadFault = true
+            actions.append(fault)
+        }
     }
 }

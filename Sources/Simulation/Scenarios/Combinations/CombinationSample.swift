@@ -1,4 +1,6 @@
+package import Chain
 package import Primitives
+import RLP
 
 /// The state of a `CombinationNetwork` at one moment, as its operator sees it.
 package struct CombinationSample: Sendable {
@@ -7,7 +9,9 @@ package struct CombinationSample: Sendable {
         package var hash: Hash32
         package var parentHash: Hash32?
         /// The QBFT round that decided the head.
-        package var round: UInt64 = 0
+        var round: UInt64 = 0
+        /// The bytes of the head's extra data that neither its hash nor a seal covers.
+        var padding: Int = 0
         /// The validators of the next block; empty if the node doesn't know them.
         package var validators: [Address] = []
         /// The nonces of `CombinationLoad.senders`; empty while the node has no state.
@@ -23,6 +27,13 @@ package struct CombinationSample: Sendable {
             self.hash = hash
         }
 
+        /// Reads the consensus fields of the head.
+        package mutating func inspect(_ header: Header) {
+            guard let extra = header.bft else { return }
+            round = extra.round
+            padding = header.extraData.count - extra.rlp.count
+        }
+
         func hasMined(_ wanted: [UInt64]) -> Bool { nonces.elementsEqual(wanted, by: >=) }
     }
 
@@ -32,6 +43,9 @@ package struct CombinationSample: Sendable {
     package var warnings: [(node: Int, text: String)] = []
     /// Unexpected exits and refused calls.
     package var failures: [String] = []
+
+    /// The number of faults that each misbehaving node has injected.
+    package var injected: [Int: Int] = [:]
 
     package init() {}
 

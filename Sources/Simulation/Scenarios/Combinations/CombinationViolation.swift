@@ -4,6 +4,7 @@ package struct CombinationViolation: Equatable, Sendable, CustomStringConvertibl
     package enum Invariant: String, CaseIterable, Sendable {
         case completion = "the run completes, and no node fails"
         case agreement = "all chains agree"
+        case authenticity = "nodes store only authenticated bytes"
         case progress = "the chain advances whenever a quorum is connected"
         case following = "every connected node follows the chain"
         case inclusion = "every transaction is mined"

@@ -8,6 +8,8 @@ struct FaultStage {
     let seconds: Int
     /// Whether it also lasts until the chain has advanced, provided that a quorum is connected.
     var awaitsBlocks: Bool = false
+    /// The number of blocks that it then waits for.
+    var blocks: UInt64 = 3
 
     /// Draws the stages. The draws don't depend on the features, so removing a feature keeps the timing of the others.
     static func stages(of network: CombinationNetwork, _ load: CombinationLoad) -> [FaultStage] {
@@ -38,11 +40,44 @@ struct FaultStage {
             (.crashes, disrupt(.crash, then: [[victims[0], network.firstRelay]])),
             (.partitions, disrupt(.partition, then: victims.map { [$0] })),
             (.peerReset, reset),
+            (.restores, restores(&random)),
             (
                 .endlessTransaction,
                 [FaultStage(actions: [.submit(load.endless, mayBeRefused: true)], seconds: 10, awaitsBlocks: true)]
             ),
         ]
+        // The faulty validator comes last, because it never returns. It isn't the hub, and no vote retires it.
+        let faulty: Int = random.one(of: 1, 2)
+        let misbehaviour = [
+            FaultStage(actions: [.misbehave(node: faulty)], seconds: 0, awaitsBlocks: true, blocks: 16),
+            FaultStage(actions: [.disrupt([Disruption("faulty", .crash, [[faulty]])])], seconds: 0, awaitsBlocks: true),
+        ]
         return [delay] + all.shuffled(using: &random).filter { network.has($0.feature) }.flatMap(\.stages)
+            + (network.has(.faultyValidator) ? misbehaviour : [])
+    }
+
+    /// Restores any set of validators, and starts them in any order. They may reach only each other at first.
+    private static func restores(_ random: inout NodeRandom) -> [FaultStage] {
+        let order = (0..<CombinationNetwork.validatorCount).shuffled(using: &random)
+        let nodes = order.prefix(.random(in: 1...order.count, using: &random))
+        let cut = random.chance(0.6) ? [Disruption("apart", .partition, [Set(nodes)])] : []
+        func stop(_ down: ArraySlice<Int>) -> [Disruption] {
+            down.isEmpty ? [] : [Disruption("restore", .crash, [Set(down)])]
+        }
+        var stages = nodes.map { FaultStage(actions: [.backUp(node: $0)], seconds: random.one(of: 0, 3)) }
+        stages.append(FaultStage(actions: [], seconds: 0, awaitsBlocks: true))
+        stages.append(FaultStage(actions: [.disrupt(stop(nodes))], seconds: 5))
+        let restorations: [CombinationRun.Action] = nodes.map {
+            .restore(node: $0, random.one(of: .backup, .emptyDirectory, .backupElsewhere))
+        }
+        stages.append(FaultStage(actions: restorations, seconds: 0))
+        for count in 1...nodes.count {
+            let seconds: Int = count == nodes.count ? 20 : random.one(of: 0, 4)
+            stages.append(FaultStage(actions: [.disrupt(cut + stop(nodes.dropFirst(count)))], seconds: seconds))
+        }
+        // The judge needs a moment to see that the quorum is back.
+        return stages + [
+            FaultStage(actions: [.disrupt([])], seconds: 5), FaultStage(actions: [], seconds: 0, awaitsBlocks: true),
+        ]
     }
 }

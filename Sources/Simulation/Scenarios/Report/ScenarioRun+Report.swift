@@ -41,7 +41,7 @@ extension ScenarioRun {
             bans: tally.bans.map { ban in
                 Report.Ban(by: ban.by, of: ban.of, isOfHonest: isHonest(ban.of) && isHonest(ban.by), second: ban.at)
             },
-            offences: tally.offences, offencesAmongHonest: judge.blame.charges, scores: scores(running),
+            offences: tally.offences, offencesAmongHonest: checks.judge.blame.charges, scores: scores(running),
             regions: regions(),
             refusedSubmissions: users?.workload.refusals ?? [:], deepestReorganization: tally.deepestReorganization,
             failures: tally.failures, samples: samples, faults: windows(), verdicts: [])

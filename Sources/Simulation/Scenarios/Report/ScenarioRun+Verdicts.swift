@@ -12,12 +12,12 @@ extension ScenarioRun {
     typealias Verdict = Report.Verdict
 
     func verdicts(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
-        safety(report, running) + liveness(report, running) + judge.inclusion(audit()) + judge.expectations
+        safety(report, running) + liveness(report, running) + checks.inclusion(audit()) + checks.expectations
     }
 
     private func safety(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
         let limits = scenario.limits
-        var verdicts = judge.safety + [tables(running), hearsay()]
+        var verdicts = checks.safety + [tables(running), hearsay()]
         if let beacon { verdicts.append(.noRejection(beacon.firstRejection)) }
         let overfull = running.filter { $0.core.status.peerCount > scenario.maxPeers }.count
         verdicts.append(.safe("no node exceeds its maximum number of peers", overfull == 0, "\(overfull) do", "0"))
@@ -63,11 +63,11 @@ extension ScenarioRun {
 
     private func liveness(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
         let limits = scenario.limits
-        var verdicts = judge.liveness
+        var verdicts = checks.liveness
         if let limit = limits.blockSeconds {
             let p95 = report.blocks.p95
             verdicts.append(
-                judge.live(
+                checks.live(
                     "blocks spread fast", least: scenario.leastForBlocks,
                     found: report.blocks.count > 0 ? "p95 \(Text.short(p95)) s" : nil,
                     limit: "\(Text.short(limit)) s"
@@ -76,7 +76,7 @@ extension ScenarioRun {
         if let limit = limits.reachSeconds {
             let (judged, reached) = reach()
             verdicts.append(
-                judge.live(
+                checks.live(
                     "transactions reach \(Text.percent(limits.reachShare)) of the nodes in \(Text.short(limit)) s",
                     least: scenario.leastForReach, found: judged > 0 ? "\(reached) of \(judged)" : nil, limit: "all"
                 ) {
@@ -103,7 +103,7 @@ extension ScenarioRun {
         }
         let least = max(newcomers.at, scenario.livesFrom) + Self.settled
         let found = "\(complete) of \(newcomers.nodes), \(fetched) from peers"
-        let verdict = judge.live("newcomers have the state of the head", least: least, found: found, limit: "all") {
+        let verdict = checks.live("newcomers have the state of the head", least: least, found: found, limit: "all") {
             complete == newcomers.nodes
         }
         return [verdict]
@@ -114,7 +114,7 @@ extension ScenarioRun {
         let (seconds, node) = tally.longestOffline
         let found = seconds > 0 ? "\(Roster.name(node)) for \(seconds) s" : "none"
         let name = "no node is more than \(scenario.limits.lag ?? 2) blocks behind for long"
-        let verdict = judge.live(
+        let verdict = checks.live(
             name, least: scenario.leastForLag + limit, found: found, limit: "\(Text.short(limit)) s"
         ) {
             Double(seconds) <= limit
@@ -127,14 +127,14 @@ extension ScenarioRun {
         var verdicts: [Verdict] = []
         if let delivery = report.delivery {
             verdicts.append(
-                judge.live(
+                checks.live(
                     delivery.checker, least: scenario.leastForDelivery, found: delivery.pairs > 0 ? delivery.text : nil,
                     limit: Text.percent(limits.deliveryShare)
                 ) { delivery.share >= limits.deliveryShare })
         }
         if let flood = report.flood, let limit = limits.includedShare {
             verdicts.append(
-                judge.live(
+                checks.live(
                     "users' transactions get into blocks", least: scenario.leastForDelivery,
                     found: flood.users > 0 ? Text.finePercent(flood.includedShare) : nil, limit: Text.percent(limit)
                 ) { flood.includedShare >= limit })
@@ -142,7 +142,7 @@ extension ScenarioRun {
         if let recovery = report.recovery, let limit = limits.recoverySeconds {
             let isLong = recovery.pairs > 0 && Double(recovery.longest) >= limit
             verdicts.append(
-                judge.live(
+                checks.live(
                     "delivery recovers soon after nodes leave or join", least: scenario.leastForRecovery,
                     found: isLong || Double(recovery.seconds) > limit ? recovery.text : nil,
                     limit: "\(Text.short(limit)) s"

@@ -18,7 +18,7 @@ package struct Agreement {
     private let depth: UInt64
     private let names: [String]
     /// The final blocks by height, each with the node that had it first.
-    private var blocks: [(hash: Hash32, node: Int)] = []
+    private var blocks: [UInt64: (hash: Hash32, node: Int)] = [:]
     /// The height up to which each node has been compared, exclusive.
     private var compared: [Int]
     private(set) var conflict: Conflict?
@@ -37,10 +37,10 @@ package struct Agreement {
         return max(1, min(UInt64(compared[node]), end)) - 1..<end
     }
 
-    /// Compares the block of a node at one of the `wanted` heights, which come in their order.
+    /// Compares a final block of a node. Its heights come in ascending order.
     package mutating func note(_ hash: Hash32, height: UInt64, of node: Int, at second: Double) {
-        if height == blocks.count { blocks.append((hash, node)) }
-        let first = blocks[Int(height)]
+        let first = blocks[height] ?? (hash: hash, node: node)
+        blocks[height] = first
         if first.hash != hash {
             conflict = conflict ?? Conflict(height: height, node: names[node], other: names[first.node], at: second)
         }

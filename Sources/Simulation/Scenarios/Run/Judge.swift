@@ -1,53 +1,32 @@
-package import Faults
+import Faults
 
-/// The checkers that judge a scenario both in the simulator and on processes: one chain, no false blame, nothing acknowledged is lost,
-/// liveness after healing, and the file's own expectations.
+/// The safety invariants of every scenario, playbook and chaos profile: honest nodes have one chain, and don't penalize each other.
 package struct Judge {
-    package typealias Verdict = Report.Verdict
+    typealias Verdict = Report.Verdict
 
-    static let inclusionName: String = "nothing acknowledged is lost"
-
-    private let scenario: Scenario
     package var agreement: Agreement
-    package var blame = Blame()
-    private var watches: [AssertionWatch]
-    /// The highest block at the start of the liveness phase.
-    private var heightWhenHealed: UInt64?
-    private var last = Survey()
-    private var elapsed = 0.0
-    /// Before this second the run must go on.
-    private let earliestEnd: Double
+    package var blame: Blame = .init()
 
-    /// - Parameter roster: with other clients, if any take part.
-    package init(_ scenario: Scenario, _ roster: Roster) {
-        self.scenario = scenario
-        let ends = scenario.windows.map(\.time.upperBound) + [scenario.leastForInclusion]
-        earliestEnd = scenario.endsEarly ? ends.max() ?? 0 : .infinity
-        // With proof of stake, any block that isn't finalized can be reorganized.
-        agreement = Agreement(roster, depth: scenario.isProofOfStake ? .max : scenario.finalDepth)
-        watches = scenario.expectations.map { AssertionWatch($0.assertion, roster, from: $0.at, place: $0.place) }
+    /// - Parameter depth: the number of descendants that make a block final, if the consensus declares none so.
+    init(_ roster: Roster, depth: UInt64) { agreement = Agreement(roster, depth: depth) }
+
+    /// Checks that honest nodes have the same final blocks. It is inconclusive if none of `nodes` was compared.
+    ///
+    /// - Parameter excuse: the reason to report in that case.
+    func oneChain(among nodes: [Int], excuse: String? = nil) -> Verdict {
+        let name = "all chains agree"
+        if let conflict = agreement.conflict { return .safe(name, false, "\(conflict)", "no conflict") }
+        let (count, height) = agreement.count(of: nodes)
+        let found = "\(count) of \(nodes.count) nodes compared, up to block \(height)"
+        guard count == 0 else { return .safe(name, true, found, "no conflict") }
+        return Verdict(name: name, kind: .safety, outcome: .inconclusive, found: excuse ?? found, limit: "no conflict")
     }
 
-    /// Takes the state of the honest nodes, about once a second.
-    package mutating func observe(_ survey: Survey, at second: Double) {
-        (last, elapsed) = (survey, second)
-        if heightWhenHealed == nil, second >= scenario.livesFrom, !survey.readings.isEmpty {
-            heightWhenHealed = survey.highest
-        }
-        for index in watches.indices { watches[index].observe(survey, at: second) }
-    }
-
-    /// Whether the run may end now, if no transaction is still missing.
-    package var isSatisfied: Bool { elapsed > earliestEnd && (expectations + liveness + safety).allSatisfy(\.holds) }
-
-    package var expectations: [Verdict] { watches.map(\.verdict) }
-
-    package var safety: [Verdict] {
+    var noPenalties: [Verdict] {
         func found(_ count: Int, _ first: Blame.Case?, _ what: String) -> String {
             first.map { "\(count) \(what), the first: \($0)" } ?? "none"
         }
-        var verdicts = [
-            oneChain,
+        return [
             .safe(
                 "no honest node is charged with a fact by an honest one", blame.facts == 0,
                 found(blame.facts, blame.firstFact, "penalties"), "0"),
@@ -58,103 +37,6 @@ package struct Judge {
                 "no honest node ends a session with an honest one for an offence", blame.ended == 0,
                 found(blame.ended, blame.firstEnded, "sessions"), "0"),
         ]
-        if let limit = scenario.limits.bans {
-            let count = blame.banned.count
-            verdicts.append(.safe("no honest node is banned", count <= limit, "\(count) banned", "\(limit)"))
-        }
-        return verdicts
-    }
-
-    package var liveness: [Verdict] {
-        var verdicts: [Verdict] = []
-        if let limit = scenario.limits.progress {
-            let made = Double(last.highest) - Double(heightWhenHealed ?? 0)
-            let share = made * Double(scenario.period) / max(1, elapsed - scenario.livesFrom)
-            verdicts.append(
-                live(
-                    "blocks are produced", least: scenario.leastForProgress,
-                    found: Text.percent(share) + " of the slots", limit: Text.percent(limit)
-                ) { share >= limit })
-        }
-        if let limit = scenario.limits.lag {
-            let lag = last.highest - last.lowest
-            let found = "\(lag) blocks behind" + (last.silent.isEmpty ? "" : ", \(last.silent.count) don't respond")
-            verdicts.append(
-                live("every node keeps up", least: scenario.leastForLag, found: found, limit: "\(limit)") {
-                    lag <= limit && last.silent.isEmpty
-                })
-        }
-        return verdicts + finality
-    }
-
-    /// With proof of stake, every node must finalize a block from after the last fault.
-    private var finality: [Verdict] {
-        guard scenario.isProofOfStake, scenario.windows.allSatisfy({ $0.time.upperBound <= scenario.livesFrom }) else {
-            return []
-        }
-        let wanted = (heightWhenHealed ?? last.highest) + 1
-        let lowest = last.readings.values.map { $0.final ?? 0 }.min() ?? 0
-        let least =
-            lowest >= wanted ? 0 : scenario.livesFrom + Double(6 * Int(SlotSchedule.slotsPerEpoch) * scenario.period)
-        return [
-            live("every node finalizes new blocks", least: least, found: "block \(lowest)", limit: "\(wanted)") {
-                lowest >= wanted
-            }
-        ]
-    }
-
-    /// Judges what has become of the accepted transactions. None may vanish in any run; with the limit `lost`, they
-    /// must also be mined or replaced by the end, unless they were dropped for a true reason. See also `Overtime`.
-    package func inclusion(_ audit: TransactionAudit) -> [Verdict] {
-        guard scenario.load != nil else { return [] }
-        let vanished: String? = audit.vanished.first.map {
-            "\(audit.vanished.count) are unknown to their nodes, the first: \($0)"
-        }
-        let untrue: String? = audit.falseReasons.first.map {
-            "\(audit.falseReasons.count) have an incorrect drop reason, the first: \($0)"
-        }
-        let honest: Verdict = .safe(
-            "no accepted transaction is dropped without a valid reason", vanished == nil && untrue == nil,
-            vanished ?? untrue ?? "\(audit.dropped) of \(audit.accepted) were dropped", "0")
-        guard let limit = scenario.limits.lost else { return [honest] }
-        let found: String? = audit.accepted > 0 ? audit.summary : nil
-        let least: Double = scenario.leastForInclusion
-        return [
-            honest,
-            live(Self.inclusionName, least: least, found: found, limit: "\(limit)") { audit.unmined.count <= limit },
-        ]
-    }
-
-    /// A verdict that needs a minimum duration.
-    ///
-    /// - Parameters:
-    ///   - least: the minimum duration of the run; nil if no duration would be enough.
-    ///   - found: the measured value; nil if there was nothing to judge.
-    func live(_ name: String, least: Double?, found: String?, limit: String, _ holds: () -> Bool) -> Verdict {
-        if let found, elapsed >= least ?? 0 {
-            return Verdict(
-                name: name, kind: .liveness, outcome: holds() ? .holds : .fails, found: found, limit: limit)
-        }
-        if let least, elapsed >= least {
-            return Verdict(name: name, kind: .liveness, outcome: .fails, found: "no samples", limit: limit)
-        }
-        let why = least.map { "too short: needs at least \(Text.short($0.rounded(.up))) s" }
-        return Verdict(
-            name: name, kind: .liveness, outcome: .inconclusive, found: why ?? "no samples outside the fault windows",
-            limit: limit)
-    }
-
-    /// Honest nodes have the same blocks at all final heights; this is compared every second. A node with nothing to
-    /// compare is only counted: another checker tells whether it keeps up.
-    private var oneChain: Verdict {
-        let name = "all chains agree"
-        if let conflict = agreement.conflict { return .safe(name, false, "\(conflict)", "no conflict") }
-        let (count, height) = agreement.count(of: last.readings.keys.sorted())
-        let found = "\(count) of \(last.readings.count) nodes compared, up to block \(height)"
-        guard count == 0 else { return .safe(name, true, found, "no conflict") }
-        let least = scenario.leastForAgreement
-        let why = elapsed < least ? "too short: needs at least \(Text.short(least.rounded(.up))) s" : found
-        return Verdict(name: name, kind: .safety, outcome: .inconclusive, found: why, limit: "no conflict")
     }
 }
 

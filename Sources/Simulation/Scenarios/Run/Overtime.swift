@@ -29,7 +29,7 @@ package struct Overtime {
     /// The verdict on the last audit.
     package func verdict(_ audit: TransactionAudit) -> Report.Verdict {
         Report.Verdict(
-            name: Judge.inclusionName, kind: .liveness, outcome: audit.unmined.isEmpty ? .holds : .fails,
+            name: ScenarioWatch.inclusionName, kind: .liveness, outcome: audit.unmined.isEmpty ? .holds : .fails,
             found: audit.summary, limit: "0")
     }
 }

@@ -37,7 +37,7 @@ extension ScenarioRun {
     /// A node has started again, on what its disk has kept.
     private func started(_ index: Int) {
         uptimes[index].append(elapsed...Double.infinity)
-        judge.agreement.changed(index)
+        checks.judge.agreement.changed(index)
         tally.hearsay.restarted(index)
     }
 
@@ -63,7 +63,7 @@ extension ScenarioRun {
             blocks.arrived(hash, at: node, now: simulation.now)
         case .newHead(let head, let dropped):
             blocks.arrived(head.hash, at: node, now: simulation.now)
-            if dropped > 0 { judge.agreement.changed(node) }
+            if dropped > 0 { checks.judge.agreement.changed(node) }
             if isHonest(node) { tally.deepestReorganization = max(tally.deepestReorganization, dropped) }
         case .failed(let reason):
             if tally.failures.count < 100 { tally.failures.append("\(Roster.name(node)): \(reason)") }
@@ -74,7 +74,7 @@ extension ScenarioRun {
     private func observe(_ event: PeerEvent, by node: Int, of other: Int, at second: Double) {
         if case .banned = event { tally.bans.append(Tally.Ban(by: node, of: other, at: second)) }
         guard isHonest(node), isHonest(other) else { return }
-        judge.blame.note(event, by: node, of: other, simulation.nodes[node].configuration.reputation, at: second)
+        checks.judge.blame.note(event, by: node, of: other, simulation.nodes[node].configuration.reputation, at: second)
         // A validator dials its sentries before they have started.
         guard other < simulation.nodes.count else { return }
         tally.hearsay.note(event, by: node, of: other, at: simulation.nodes[other].endpoint, second)
@@ -123,12 +123,12 @@ extension ScenarioRun {
         // Paused nodes aren't in the survey.
         let heights = running.map { survey.readings[$0.index]?.height ?? $0.chain.status.head.number }
         for (node, head) in zip(running, heights) {
-            judge.agreement.compare(node.index, ChainStore(node.store), head: head, at: elapsed)
+            checks.judge.agreement.compare(node.index, ChainStore(node.store), head: head, at: elapsed)
         }
         noteOffline(zip(running, heights).map { ($0.index, $1) })
         let peers = running.map { survey.readings[$0.index]?.peers ?? $0.core.status.peerCount }
         tally.messages = simulation.nodes.reduce(0) { $0 + $1.messageCount }
-        judge.observe(survey, at: elapsed)
+        checks.observe(survey, at: elapsed)
         samples.append(
             Report.Sample(
                 second: elapsed, running: simulation.nodes.filter(\.isRunning).count, lowest: heights.min() ?? 0,

@@ -31,7 +31,7 @@ public final class ScenarioRun {
     var users: Users?
     /// Nil unless the consensus is proof of stake.
     let beacon: SimulatedBeacon?
-    var judge: Judge
+    var checks: ScenarioWatch
     let disturbances: [ClosedRange<Double>]
     var samples: [Report.Sample] = []
     /// The bytes that each node had sent at the last sample.
@@ -71,7 +71,7 @@ public final class ScenarioRun {
             [transactions] in
             Users($0, transactions)
         }
-        judge = Judge(scenario, scenario.roster)
+        checks = ScenarioWatch(scenario, scenario.roster)
         disturbances = scenario.disturbances(recovery: Self.recovery)
         sentBefore = [UInt64](repeating: 0, count: scenario.nodes)
         uptimes = [[ClosedRange<Double>]](repeating: [], count: scenario.nodes)
@@ -102,10 +102,10 @@ public final class ScenarioRun {
             if let failure = tally.pluginFailure { throw ScenarioError(failure) }
             guard case .sample = action else { continue }
             progress(self)
-            if judge.isSatisfied, report(realSeconds: 0).exitCode == 0 { return }
+            if checks.isSatisfied, report(realSeconds: 0).exitCode == 0 { return }
         }
         advance(to: scenario.seconds)
-        judge.observe(survey(), at: scenario.seconds)
+        checks.observe(survey(), at: scenario.seconds)
     }
 
     func advance(to second: Double) {

@@ -6,7 +6,7 @@ import Testing
 @testable import Scenarios
 
 @Suite("Invariants of random configurations")
-struct CombinationJudgeTests {
+struct CombinationWatchTests {
     /// Judges 200 s of a network with one block a second, and returns the violated invariants.
     private func violated(
         _ features: String = "qbft", faults: [Disruption] = [], warning: (node: Int, text: String)? = nil,
@@ -14,8 +14,8 @@ struct CombinationJudgeTests {
     ) throws -> [CombinationViolation.Invariant] {
         let network = try CombinationNetwork(Combination(seed: 1, features: features, onProcesses: false), start: 0)
         let validators = (0..<4).compactMap(network.validatorAddress)
-        var judge = CombinationJudge(network)
-        var state = CombinationJudge.Circumstances(
+        var judge = CombinationWatch(network)
+        var state = CombinationWatch.Circumstances(
             started: network.nodes.count, disruptions: faults, hadFault: !faults.isEmpty, hasVoted: true, submitted: [1]
         )
         for second in stride(from: 0, through: 200, by: 5) {

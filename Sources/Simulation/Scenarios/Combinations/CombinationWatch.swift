@@ -3,9 +3,9 @@ import EthNode
 import Faults
 import Primitives
 
-/// Checks the invariants of a `Combination`. It derives what to expect from the configuration and the faults, not from the
-/// connections that the nodes happen to have.
-struct CombinationJudge {
+/// Checks the liveness of a `Combination` and what its operator sees, and passes the rest to a `Judge`. It derives what to expect from
+/// the configuration and the faults, not from the connections that the nodes happen to have.
+struct CombinationWatch {
     typealias Invariant = CombinationViolation.Invariant
     typealias Reading = CombinationSample.Reading
 
@@ -19,8 +19,11 @@ struct CombinationJudge {
         var hasBacklog: Bool = false
         /// The number of transactions that each sender has submitted.
         var submitted: [UInt64] = []
+        /// The nodes that misbehave, or have done so. Nothing is expected of them.
+        var faulty: Set<Int> = []
 
-        var running: [Int] { (0..<started).filter { !disruptions.fault(of: $0).life.isDown } }
+        var honest: [Int] { (0..<started).filter { !faulty.contains($0) } }
+        var running: [Int] { honest.filter { !disruptions.fault(of: $0).life.isDown } }
     }
 
     private enum Timer: Hashable {
@@ -42,7 +45,7 @@ struct CombinationJudge {
     private var timers: [Timer: (value: UInt64, since: Int)] = [:]
     private var now: Int = 0
     private var heads: [Int: Hash32] = [:]
-    private var finalHashes: [UInt64: Hash32] = [:]
+    private var judge: Judge
     private var backlogRounds: [UInt64: UInt64] = [:]
     /// The state of the chain when the newcomers started.
     private var syncTarget: Reading?
@@ -51,7 +54,10 @@ struct CombinationJudge {
     private(set) var connected: [Int] = []
     private(set) var haveVotesPassed: Bool = false
 
-    init(_ network: CombinationNetwork) { self.network = network }
+    init(_ network: CombinationNetwork) {
+        self.network = network
+        judge = Judge(Roster(nodes: network.nodes.count, signers: 0), depth: .max)
+    }
 
     /// The first violation of each invariant.
     var violations: [CombinationViolation] {
@@ -73,9 +79,9 @@ struct CombinationJudge {
         checkRounds(sample, state)
         if state.started > network.newcomers.lowerBound { checkNewcomers(sample, best) }
         let running = state.running
-        for node in 0..<state.started {
+        checkSafety(sample, state)
+        for node in state.honest {
             let reading = sample.readings[node]
-            checkPenalties(by: node, reading)
             if age(.silent(node), while: reading == nil && running.contains(node)) > Self.patience {
                 fail(.completion, "\(Roster.name(node)) doesn't respond")
             }
@@ -85,12 +91,6 @@ struct CombinationJudge {
                 fail(.following, "\(Roster.name(node)) is stuck at block \(reading?.height ?? 0), \(lag) behind")
             }
             checkHealth(of: node, reading, isWorking: isMember && lag <= 2 && stalled < Self.recoverySeconds / 2)
-            guard let reading, network.has(.qbft),
-                let other = finalHashes.updateValue(reading.hash, forKey: reading.height)
-            else { continue }
-            if other != reading.hash {
-                fail(.agreement, "\(Roster.name(node)) has a different block \(reading.height)")
-            }
         }
     }
 
@@ -195,10 +195,28 @@ struct CombinationJudge {
         }
     }
 
-    private mutating func checkPenalties(by node: Int, _ reading: Reading?) {
-        guard let (peer, label) = reading?.offences.first else { return }
-        let name = network.nodes.firstIndex { $0.key.publicKey.nodeID == peer }.map { Roster.name($0) }
-        fail(.penalties, "\(Roster.name(node)) penalizes \(name ?? "an unknown peer") for \(label)")
+    private mutating func checkSafety(_ sample: CombinationSample, _ state: Circumstances) {
+        for node in state.honest {
+            guard let reading = sample.readings[node] else { continue }
+            if network.has(.qbft) {
+                judge.agreement.note(reading.hash, height: reading.height, of: node, at: Double(now))
+            }
+            if reading.padding > 0 {
+                fail(
+                    .authenticity,
+                    "\(Roster.name(node)) has \(reading.padding) unsigned bytes in block \(reading.height)")
+            }
+            for (peer, label) in reading.offences {
+                guard let other = network.nodes.firstIndex(where: { $0.key.publicKey.nodeID == peer }) else {
+                    fail(.penalties, "\(Roster.name(node)) penalizes an unknown peer for \(label)")
+                    continue
+                }
+                guard !state.faulty.contains(other) else { continue }
+                judge.blame.add(Blame.Case(kind: .judgement, by: node, of: other, offence: label, at: Double(now)))
+            }
+        }
+        if let conflict = judge.agreement.conflict { evidence[.agreement] = "\(conflict)" }
+        if let broken = judge.noPenalties.first(where: { !$0.holds }) { evidence[.penalties] = broken.found }
     }
 
     private mutating func checkWarning(_ text: String, of node: Int, _ state: Circumstances) {

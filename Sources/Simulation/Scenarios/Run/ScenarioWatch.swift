@@ -1,0 +1,133 @@
+package import Faults
+
+/// Checks a run against the limits and expectations of its scenario file, in the simulator and on processes.
+package struct ScenarioWatch {
+    package typealias Verdict = Report.Verdict
+
+    static let inclusionName: String = "nothing acknowledged is lost"
+
+    private let scenario: Scenario
+    package var judge: Judge
+    private var watches: [AssertionWatch]
+    /// The highest block at the start of the liveness phase.
+    private var heightWhenHealed: UInt64?
+    private var last: Survey = .init()
+    private var elapsed: Double = 0
+    /// Before this second the run must go on.
+    private let earliestEnd: Double
+
+    /// - Parameter roster: with other clients, if any take part.
+    package init(_ scenario: Scenario, _ roster: Roster) {
+        self.scenario = scenario
+        let ends = scenario.windows.map(\.time.upperBound) + [scenario.leastForInclusion]
+        earliestEnd = scenario.endsEarly ? ends.max() ?? 0 : .infinity
+        // With proof of stake, any block that isn't finalized can be reorganized.
+        judge = Judge(roster, depth: scenario.isProofOfStake ? .max : scenario.finalDepth)
+        watches = scenario.expectations.map { AssertionWatch($0.assertion, roster, from: $0.at, place: $0.place) }
+    }
+
+    /// Takes the state of the honest nodes, about once a second.
+    package mutating func observe(_ survey: Survey, at second: Double) {
+        last = survey
+        elapsed = second
+        if heightWhenHealed == nil, second >= scenario.livesFrom, !survey.readings.isEmpty {
+            heightWhenHealed = survey.highest
+        }
+        for index in watches.indices { watches[index].observe(survey, at: second) }
+    }
+
+    /// Whether the run may end now, if no transaction is still missing.
+    package var isSatisfied: Bool { elapsed > earliestEnd && (expectations + liveness + safety).allSatisfy(\.holds) }
+
+    package var expectations: [Verdict] { watches.map(\.verdict) }
+
+    package var safety: [Verdict] {
+        let least = scenario.leastForAgreement
+        let excuse = elapsed < least ? "too short: needs at least \(Text.short(least.rounded(.up))) s" : nil
+        var verdicts = [judge.oneChain(among: last.readings.keys.sorted(), excuse: excuse)] + judge.noPenalties
+        if let limit = scenario.limits.bans {
+            let count = judge.blame.banned.count
+            verdicts.append(.safe("no honest node is banned", count <= limit, "\(count) banned", "\(limit)"))
+        }
+        return verdicts
+    }
+
+    package var liveness: [Verdict] {
+        var verdicts: [Verdict] = []
+        if let limit = scenario.limits.progress {
+            let made = Double(last.highest) - Double(heightWhenHealed ?? 0)
+            let share = made * Double(scenario.period) / max(1, elapsed - scenario.livesFrom)
+            verdicts.append(
+                live(
+                    "blocks are produced", least: scenario.leastForProgress,
+                    found: Text.percent(share) + " of the slots", limit: Text.percent(limit)
+                ) { share >= limit })
+        }
+        if let limit = scenario.limits.lag {
+            let lag = last.highest - last.lowest
+            let found = "\(lag) blocks behind" + (last.silent.isEmpty ? "" : ", \(last.silent.count) don't respond")
+            verdicts.append(
+                live("every node keeps up", least: scenario.leastForLag, found: found, limit: "\(limit)") {
+                    lag <= limit && last.silent.isEmpty
+                })
+        }
+        return verdicts + finality
+    }
+
+    /// With proof of stake, every node must finalize a block from after the last fault.
+    private var finality: [Verdict] {
+        guard scenario.isProofOfStake, scenario.windows.allSatisfy({ $0.time.upperBound <= scenario.livesFrom }) else {
+            return []
+        }
+        let wanted = (heightWhenHealed ?? last.highest) + 1
+        let lowest = last.readings.values.map { $0.final ?? 0 }.min() ?? 0
+        let least =
+            lowest >= wanted ? 0 : scenario.livesFrom + Double(6 * Int(SlotSchedule.slotsPerEpoch) * scenario.period)
+        return [
+            live("every node finalizes new blocks", least: least, found: "block \(lowest)", limit: "\(wanted)") {
+                lowest >= wanted
+            }
+        ]
+    }
+
+    /// Judges what has become of the accepted transactions. None may vanish in any run; with the limit `lost`, they
+    /// must also be mined or replaced by the end, unless they were dropped for a true reason. See also `Overtime`.
+    package func inclusion(_ audit: TransactionAudit) -> [Verdict] {
+        guard scenario.load != nil else { return [] }
+        let vanished: String? = audit.vanished.first.map {
+            "\(audit.vanished.count) are unknown to their nodes, the first: \($0)"
+        }
+        let untrue: String? = audit.falseReasons.first.map {
+            "\(audit.falseReasons.count) have an incorrect drop reason, the first: \($0)"
+        }
+        let honest: Verdict = .safe(
+            "no accepted transaction is dropped without a valid reason", vanished == nil && untrue == nil,
+            vanished ?? untrue ?? "\(audit.dropped) of \(audit.accepted) were dropped", "0")
+        guard let limit = scenario.limits.lost else { return [honest] }
+        let found: String? = audit.accepted > 0 ? audit.summary : nil
+        let least: Double = scenario.leastForInclusion
+        return [
+            honest,
+            live(Self.inclusionName, least: least, found: found, limit: "\(limit)") { audit.unmined.count <= limit },
+        ]
+    }
+
+    /// A verdict that needs a minimum duration.
+    ///
+    /// - Parameters:
+    ///   - least: the minimum duration of the run; nil if no duration would be enough.
+    ///   - found: the measured value; nil if there was nothing to judge.
+    func live(_ name: String, least: Double?, found: String?, limit: String, _ holds: () -> Bool) -> Verdict {
+        if let found, elapsed >= least ?? 0 {
+            return Verdict(
+                name: name, kind: .liveness, outcome: holds() ? .holds : .fails, found: found, limit: limit)
+        }
+        if let least, elapsed >= least {
+            return Verdict(name: name, kind: .liveness, outcome: .fails, found: "no samples", limit: limit)
+        }
+        let why = least.map { "too short: needs at least \(Text.short($0.rounded(.up))) s" }
+        return Verdict(
+            name: name, kind: .liveness, outcome: .inconclusive, found: why ?? "no samples outside the fault windows",
+            limit: limit)
+    }
+}
