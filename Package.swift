@@ -478,7 +478,7 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
     ],
     "Client": [
         tests("BlockFilesTests", "BlockFiles Networks TestVectors"),
-        tests("EthNodeTests", "EthNode Networks TestVectors"),
+        tests("EthNodeTests", "EthNode Networks Simulator TestVectors"),
         tests("EthWireTests", "EthWire TestVectors"),
         tests("FormatTests", "Commands TestVectors"),
         tests("FuzzReplayTests", "FuzzTargets TestVectors"),

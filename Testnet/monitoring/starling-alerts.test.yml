@@ -85,6 +85,10 @@ tests:
         values: "8x30"
       - series: qbft_duplicate_key_blocks_total{job="starling", node="node1"}
         values: "0+1x30"
+      - series: consensus_conflicting_final_height{job="starling", node="node1"}
+        values: "641x30"
+      - series: consensus_signing_suspended{job="starling", node="node1"}
+        values: "1x30"
       - series: qbft_offences_total{job="starling", node="node1"}
         values: "0+1x30"
       - series: starling_credential_expiry_timestamp_seconds{job="starling", node="node1"}
@@ -118,6 +122,16 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: starling, fingerprint: "7"}
             exp_annotations: {summary: "2 nodes use the same validator key; compare their starling_validator_key_fingerprint"}
+      - eval_time: 20m
+        alertname: ConflictingFinalBlocks
+        exp_alerts:
+          - exp_labels: {severity: critical, job: starling, node: node1}
+            exp_annotations: {summary: "node1 has seen conflicting final blocks; its /health names the validators"}
+      - eval_time: 20m
+        alertname: ValidatorNotSigning
+        exp_alerts:
+          - exp_labels: {severity: warning, job: starling, node: node1}
+            exp_annotations: {summary: "node1 was restored and doesn't sign yet; its /health says what it waits for"}
       - eval_time: 20m
         alertname: ValidatorKeyUsedElsewhere
         exp_alerts:

@@ -108,6 +108,19 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.node }} reports equivocation or another protocol violation; qbft_status names the validator"
+      - alert: ConflictingFinalBlocks
+        expr: consensus_conflicting_final_height > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.node }} has seen conflicting final blocks; its /health names the validators"
+      - alert: ValidatorNotSigning
+        expr: consensus_signing_suspended > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.node }} was restored and doesn't sign yet; its /health says what it waits for"
       - alert: CredentialExpiring
         expr: starling_credential_expiry_timestamp_seconds - time() < 14 * 86400
         labels:

@@ -104,6 +104,14 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("curves", run + "curves.py {starling}", 1),
         RELEASE.script("package", "Tests/Package/run {starling}"),
         RELEASE.script("random configurations", "{starling} chaos --profile configurations --seeds 21..26 --jobs 1 --no-shrink"),
+        *(
+            RELEASE.script(
+                f"Byzantine {consensus}",
+                "{starling} chaos --profile configurations --seeds 1..4 --jobs 1 --no-shrink"
+                f" --features {consensus},restores,faulty-validator,keyless-relay",
+            )
+            for consensus in ["qbft", "clique"]
+        ),
         RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
         RELEASE.script("public network", "{starling} simulate public-network --nodes 20000 --seeds 1..3 --jobs 1"),
         interop("execution fixtures sample", "Tools/conformance fixtures --sample", 1),

@@ -71,7 +71,7 @@ public struct ApplicationExecutor: ContractExecutor {
         guard let run = run(of: transaction.transaction) else {
             return try blocks.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
         }
-        if let isLate, isLate() { throw .refused("the time limit for building the block has passed") }
+        if let isLate, isLate() { throw .blockTimeOver }
         return try run.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
     }
 
@@ -93,8 +93,20 @@ public struct ApplicationExecutor: ContractExecutor {
     }
 
     public func forNewBlock(within time: Duration) -> any BlockExecutor {
+        limited(to: time, contracts.forNewBlock(within: time))
+    }
+
+    package func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor {
+        // A plugin that hangs could use up a shorter time before any contract has its turn.
+        let hasPlugins = runs.values.contains { $0.application is any RemoteApplication }
+        return limited(
+            to: hasPlugins ? time : fillTime,
+            contracts.forFirstAttempt(within: time, fillTime: hasPlugins ? time : fillTime))
+    }
+
+    private func limited(to time: Duration, _ blocks: any BlockExecutor) -> any BlockExecutor {
         var executor = self
-        executor.blocks = contracts.forNewBlock(within: time)
+        executor.blocks = blocks
         executor.isLate = (contracts as? EVMExecutor)?.timer?(time)
         executor.runs = runs.mapValues { run in
             guard let remote = run.application as? any RemoteApplication else { return run }
@@ -111,3 +123,5 @@ public struct ApplicationExecutor: ContractExecutor {
         return transaction.to.flatMap { runs[$0] }
     }
 }
+
+extension ApplicationExecutor: TimedExecutor {}

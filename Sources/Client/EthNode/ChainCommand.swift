@@ -32,4 +32,7 @@ package enum ChainEvent: Sendable {
     case transactionTimedOut(Hash32, sender: Address, retryAfter: Duration)
     /// Logs and state history are being indexed in the background. The last event has no blocks left.
     case indexing(blocksLeft: Int)
+    case conflictingFinality(FinalityConflict)
+    /// A restored validator has the evidence that it is current.
+    case signingResumed(head: UInt64)
 }

@@ -54,6 +54,8 @@ public struct ChainSnapshot: Sendable {
     public package(set) var unknownFork: UnknownFork?
     /// The warning about a consensus client that is on another fork. The RPC server adds it.
     package var forkMismatch: String?
+    /// The error about conflicting final blocks; nil if the node has seen none.
+    var conflict: String?
     /// The peers with an open session of one of the chain's capabilities.
     public package(set) var peers: [ConnectionID: ChainPeerStatus] = [:]
     /// The progress of history backfill; nil if it is complete, as far as peers offer the blocks.
@@ -111,6 +113,7 @@ extension EthNode {
     public var snapshot: ChainSnapshot {
         var snapshot = ChainSnapshot(status: status)
         snapshot.finalized = chain.tip.finality.finalized
+        snapshot.conflict = chain.conflict?.description
         snapshot.isExecuting = configuration.executor != nil
         snapshot.stateBlock = chain.state.block?.number
         snapshot.activity = chain.activity
@@ -118,7 +121,7 @@ extension EthNode {
         for peer in node.members { snapshot.peers[peer.connection] = status(of: peer) }
         snapshot.bodies = sync.plan.status.history
         snapshot.sync = sync.plan.status
-        snapshot.behind = estimatedProgress
+        snapshot.behind = sync.estimatedProgress(downloads, head: chain.head, node)
         snapshot.phases = sync.report.phases(now: node.now)
         snapshot.unknownFork = node.unknownFork
         snapshot.transactions = TransactionActivity(transactions)

@@ -4,5 +4,7 @@ import Storage
 
 extension EthConfiguration {
     /// The block period in seconds that applies after a block; nil if the consensus has none.
-    func period(after head: ChainHead) -> UInt64? { genesis.config.period(after: head.number, initial: rules.period) }
+    func period(after head: ChainHead) -> UInt64? {
+        genesis.config.period(after: head.number, time: head.timestamp, initial: rules.period)
+    }
 }

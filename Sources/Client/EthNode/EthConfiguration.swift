@@ -55,6 +55,10 @@ public struct EthConfiguration: HostConfiguration {
     /// Whether blocks built for the consensus engine may include blob transactions. Their blobs aren't stored, so this
     /// is for development chains and test networks. All nodes of a network must agree on it.
     package var buildsWithBlobs: Bool = false
+    /// As `ChainUpdater.buildTime`.
+    package var buildTime: Duration?
+    /// Where a validator keeps its signed height. Call `SigningRecord.reconcile` before each start.
+    package var signedHeight: (any SignedHeightStore)?
 
     public init(
         genesis: Genesis, networkID: UInt64, consensus: any ConsensusDriver, executor: (any BlockExecutor)?
@@ -88,7 +92,8 @@ public struct EthConfiguration: HostConfiguration {
         _ node: NodeConfiguration, store: any KeyValueStore, random: inout NodeRandom, now: Instant
     ) throws(NodeError) -> EthNode {
         try EthNode(
-            self, localID: node.key.publicKey.nodeID, timeoutScale: node.timeoutScale, store: store, random: &random,
+            self, localID: node.key.publicKey.nodeID, timeoutScale: node.timeoutScale, peering: node, store: store,
+            random: &random,
             now: now)
     }
 }

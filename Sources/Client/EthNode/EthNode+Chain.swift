@@ -18,24 +18,6 @@ extension EthNode {
             || configuration.executor != nil && chain.state.isBehind(chain.head)
     }
 
-    /// The sync progress to show to the operator; nil if nothing indicates that the chain is behind.
-    ///
-    /// It has no effect on the node: a peer's unverified claim must not stop a validator from producing blocks.
-    var estimatedProgress: DownloadProgress? {
-        if let progress = sync.plan.status.progress { return progress }
-        let head = chain.head
-        if downloads.headers.unknownBlock(now: node.now) != nil || sync.plan.status.isBehind {
-            let latest = node.members.compactMap { downloads.blocks.head(of: $0)?.number }.max() ?? 0
-            return DownloadProgress(current: head.number, target: max(head.number + 1, latest))
-        }
-        guard let progress = downloads.blocks.claimedProgress else { return nil }
-        // With a period, the clock shows how many blocks can be missing at most.
-        let missing = progress.target - progress.current
-        let age = node.unixTime.unixSeconds - min(head.timestamp, node.unixTime.unixSeconds)
-        let (least, overflow) = (configuration.period(after: head) ?? 0).multipliedReportingOverflow(by: missing / 2)
-        return overflow || age < least ? nil : progress
-    }
-
     mutating func beginChainWork() {
         let postponed = postponedExecution()
         guard let work = chain.begin(isPostponed: postponed.execution) else { return }
@@ -48,10 +30,11 @@ extension EthNode {
         updater.transactions = transactions.recent.needed(for: work, head: chain.head, pool: transactions.pool)
         chain.slowTransactions.removePostponed(from: &updater.transactions, now: node.now)
         (updater.targetGasLimit, updater.includesBlobs) = (configuration.chosenGasLimit, configuration.buildsWithBlobs)
+        updater.buildTime = configuration.buildTime
         let job = ChainJob(
             updater: updater, genesis: configuration.genesis, networkID: configuration.networkID,
             senders: transactions.senders, unreadSenders: transactions.local.parked.unreadAddresses,
-            readsValidators: pieces != nil)
+            readsValidators: pieces != nil, signing: signing.activeRecord, signedHeight: configuration.signedHeight)
         node.run(work.name) { .chain(job.run(work)) }
     }
 
@@ -67,9 +50,8 @@ extension EthNode {
 
     mutating func chainJobCompleted(_ result: ChainJobResult) {
         guard let work = chain.finish() else { return }
-        chain.activity.record(work, result, node)
-        chain.badBlocks.record(work, result)
-        chain.slowTransactions.record(result.update, transactions.pool, &node)
+        chain.record(work, result, transactions.pool, &node)
+        if let height = result.signedHeight { signing.recorded(height: height) }
         if let gaps = result.gaps { sync.gaps = gaps }
         let former = chain.head.number
         chain.tip.apply(result.update, invalidatesState: work.invalidatesState)
@@ -160,6 +142,8 @@ extension EthNode {
 
     /// Propagates an imported block to peers.
     mutating func publish(_ block: Block, _ head: ChainHead, from peer: Peer? = nil, isOwn: Bool = false) {
+        // The stored header is the verified one. This copy may have other seals, or padding.
+        let block = block.header == head.header ? block : Block(header: head.header, body: block.body)
         if isOwn { pieces?.publish(block, totalDifficulty: head.totalDifficulty, &node) }
         relay.publish(
             block, totalDifficulty: head.totalDifficulty, from: peer, isOwn: isOwn, downloads.blocks, &node)

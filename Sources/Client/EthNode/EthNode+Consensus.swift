@@ -14,7 +14,9 @@ extension EthNode {
     ///
     /// - Returns: whether there were changes or requests.
     mutating func drainConsensus() -> Bool {
-        let hasChanged = node.updateConsensusView(to: chain.tip, isSyncing: isSyncing, transactions.pool)
+        signing.update(head: chain.head, downloads.blocks, &node)
+        let hasChanged = node.updateConsensusView(
+            to: chain.tip, isSyncing: isSyncing, maySign: signing.isOpen, transactions.pool)
         let requests = node.takeConsensusRequests()
         for request in requests { handle(request, from: .engine) }
         return hasChanged || !requests.isEmpty
@@ -24,6 +26,10 @@ extension EthNode {
         if case .reportFailure(let why) = request {
             if case .external(let receiver) = requester { node.reply(nil, to: receiver) }
             return node.emit(.sealingFailed(why))
+        }
+        // This also stops an engine that disregards `maySign`.
+        if let why = signing.warning(head: chain.head.number), let refusal = request.refusalToSign(.refused(why)) {
+            return respond(refusal, to: requester)
         }
         guard chain.enqueue(request, from: requester) else {
             if let refusal = request.refusal { respond(refusal, to: requester) }
@@ -80,6 +86,16 @@ extension EthNode {
 }
 
 extension ChainRequest {
+    /// The response that keeps an engine from signing the block; nil for a request that doesn't lead to a signature.
+    func refusalToSign(_ error: ExecutionError) -> ChainResponse? {
+        switch self {
+        case .build(let draft): .notBuilt(.execution(error), draft)
+        case .judge(let block):
+            .judged(block, ImportError(number: block.number, hash: block.hash, reason: .execution(error)))
+        case .commit, .insert, .setHead, .declare, .reportFailure: nil
+        }
+    }
+
     /// The response if too many requests are pending; nil for a request without a response.
     fileprivate var refusal: ChainResponse? {
         func error(_ hash: Hash32, _ number: UInt64 = 0) -> ImportError {

@@ -34,6 +34,7 @@ public struct EthNode: CapabilityHosting {
     var downloads: Downloads
     /// Plans the downloads, and prunes history.
     var sync: SyncCoordinator
+    var signing: SigningGate
 
     /// When `take` must be called with `deadlineReached`; nil for never.
     public private(set) var deadline: Instant?
@@ -42,7 +43,8 @@ public struct EthNode: CapabilityHosting {
     ///
     /// - Throws: if the store can't be read, or has another chain.
     init(
-        _ configuration: EthConfiguration, localID: NodeID, timeoutScale: Int = 1, store: any KeyValueStore,
+        _ configuration: EthConfiguration, localID: NodeID, timeoutScale: Int = 1, peering: NodeConfiguration? = nil,
+        store: any KeyValueStore,
         random: inout NodeRandom, now: Instant
     ) throws(NodeError) {
         var store = ChainStore(store)
@@ -55,15 +57,17 @@ public struct EthNode: CapabilityHosting {
                 random: random.fork())
             trusted.stallPatience *= timeoutScale
             sync = try SyncCoordinator(configuration, store, genesis: genesis.hash, head: head)
+            signing = try SigningGate(configuration, peering, store, head: head)
             let blocks = BlockDownloader(
                 genesis: genesis.hash, head: head, limits: .standard.scaled(by: timeoutScale), random: random.fork())
             downloads = Downloads(blocks: blocks, headers: trusted, states: StateSync())
-            let hosts = try ChainHosts(
+            var hosts = try ChainHosts(
                 configuration, store, genesis: genesis, head: head, unixTime: now.unixSeconds,
                 timeoutScale: timeoutScale)
             chain = ChainQueue(
                 store, head: head,
                 finality: Finalities(safe: hosts.consensus.chain.safe, finalized: hosts.consensus.chain.finalized))
+            signing.hold(&hosts.consensus, at: chain.tip)
             chain.state.isUnfinished = try store.stateProgress() != nil
             transactions = Transactions(
                 configuration, head: head, localID: localID, random: random.fork(), now: now)
@@ -86,7 +90,9 @@ public struct EthNode: CapabilityHosting {
     public var descriptors: [CapabilityDescriptor] { node.hosts.roster.descriptors }
     public var peerCounts: [Int] { node.hosts.all.flatMap(\.peerCounts) }
     public var metrics: [CapabilityMetrics] { node.hosts.all.flatMap(\.metrics) }
-    public var namedMetrics: [NamedMetric] { node.hosts.all.flatMap(\.namedMetrics) }
+    public var namedMetrics: [NamedMetric] {
+        node.hosts.all.flatMap(\.namedMetrics) + [signing.metric, chain.conflictMetric]
+    }
 
     public var index: Int {
         get { node.hosts.roster.firstIndex }
@@ -200,7 +206,7 @@ public struct EthNode: CapabilityHosting {
         let postponed = chain.state.isDue ? downloads.states.postponedUntil : nil
         return .earliest(
             .earliest(downloads.deadline, postponed, sync.deadline), chain.deadline.map(node.wall.moment),
-            relay.deadline)
+            .earliest(relay.deadline, signing.deadline))
     }
 
     private mutating func jobCompleted(_ result: EthJobResult) {

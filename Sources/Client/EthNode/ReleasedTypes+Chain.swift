@@ -63,7 +63,7 @@ extension ChainEvent {
         case .localTransactions(let report): report
         case .pluginFailed(let fault): fault
         case .engine(let payload): payload
-        case .unknownCommand, .transactionTimedOut, .indexing: self
+        case .unknownCommand, .transactionTimedOut, .indexing, .conflictingFinality, .signingResumed: self
         }
     }
 }

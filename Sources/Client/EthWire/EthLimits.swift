@@ -1,8 +1,10 @@
+import Chain
+
 /// The limits of the `eth` protocol, each with its source.
 public enum EthLimits {
     /// The maximum size of a message, decompressed, in bytes (go-ethereum eth/protocols/eth/protocol.go,
     /// `maxMessageSize`).
-    public static let maxMessageBytes = 10 << 20
+    public static let maxMessageBytes: Int = BlockLimits.maxMessageBytes
 
     /// The size in bytes at which a response ends; the item that exceeds it is still included
     /// (go-ethereum eth/protocols/eth/handler.go, `softResponseLimit`).
@@ -37,17 +39,17 @@ public enum EthLimits {
     /// The maximum number of transactions in a block, checked before they are decoded. Far above any gas limit in use:
     /// 65,536 transfers use 1.4 billion gas. Without it, 10 MiB of the shortest transactions would become 200 MB of
     /// values.
-    public static let maxBlockTransactions = 65_536
+    public static let maxBlockTransactions: Int = BlockLimits.maxTransactions
 
     /// The maximum size in bytes of a header in NewBlock, which is hashed immediately. go-ethereum allows 100 KiB of
     /// extra data (core/types/block.go, `SanityCheck`).
     public static let maxHeaderBytes = 101 << 10
 
     /// The maximum number of ommers in a block (Yellow Paper: two).
-    public static let maxBlockOmmers = 2
+    public static let maxBlockOmmers: Int = BlockLimits.maxOmmers
 
     /// The maximum number of withdrawals in a block: 16 on Ethereum's networks (EIP-4895), more on some test networks.
-    public static let maxBlockWithdrawals = 1024
+    public static let maxBlockWithdrawals: Int = BlockLimits.maxWithdrawals
 
     /// The maximum size in bytes of a transaction in the pool; those in blocks may be larger
     /// (go-ethereum core/txpool/legacypool, `txMaxSize`).

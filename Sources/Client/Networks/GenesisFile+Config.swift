@@ -25,6 +25,7 @@ extension GenesisFile {
         try parseBlobSchedule(try field.member("blobSchedule"), into: &config)
         try checkSettings(field, notes: &notes)
         config.sections = try sections(field)
+        notes += GenesisTransitions.notes(on: config)
         return config
     }
 

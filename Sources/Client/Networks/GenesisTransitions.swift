@@ -41,6 +41,17 @@ enum GenesisTransitions {
         return result
     }
 
+    /// Returns a warning for each transition whose `block` looks like a Unix time, but is read as a block number.
+    static func notes(on config: ChainConfig) -> [String] {
+        config.transitions.filter { $0.block >= ConsensusTransition.minTimestamp }.filter {
+            $0.consensus != "qbft" || !config.isTimestamp(transition: $0.block)
+                || $0.settings.others["validators"] != nil
+        }.map {
+            "config.transitions has a change that waits for block number \($0.block): only the periods and the timeout of "
+                + "QBFT can change at a Unix time, and only from shanghaiTime on; use a block number"
+        }
+    }
+
     private static func sections(
         of list: GenesisField, consensus: String
     ) throws(GenesisFileError) -> [String: ConfigSection] {

@@ -31,7 +31,7 @@ public struct BlockBuilder: Sendable {
     package var isCancelled: @Sendable () -> Bool = { false }
 
     /// The maximum size of all transactions in a block, in bytes. Drafts may only lower it.
-    public static let maxTransactionBytes = BlockDraft.transactionBytesLimit
+    public static let maxTransactionBytes = BlockLimits.maxBuiltTransactionBytes
 
     /// The gas of a transfer, the cheapest transaction. A block with less gas left is full.
     private static let minTransactionGas: UInt64 = 21_000
@@ -68,7 +68,7 @@ public struct BlockBuilder: Sendable {
     public func build(
         on parent: ChainHead, transactions: [RecoveredTransaction], draft: BlockDraft
     ) throws(BuildError) -> BuiltBlock {
-        var budget = BuildBudget(executor, time: transactionTime)
+        var budget = BuildBudget(executor, time: transactionTime, fillTime: draft.maxExecutionTime)
         return try build(on: parent, transactions: transactions, draft: draft, budget: &budget)
     }
 
@@ -169,7 +169,7 @@ public struct BlockBuilder: Sendable {
         {
             let gasUsed = content.outcome.gasUsed
             guard gasUsed <= context.gasLimit, context.gasLimit - gasUsed >= Self.minTransactionGas,
-                failures < Self.maxFailures, !isCancelled()
+                failures < Self.maxFailures, content.transactions.count < BlockLimits.maxTransactions, !isCancelled()
             else { break }
             guard let executor = budget.executor(for: candidate) else { continue }
             do throws(ExecutionError) {

@@ -16,10 +16,11 @@ struct BuildBudget {
     private var shortAttempts: (any BlockExecutor)?
     private var shortTimeouts: Int = 0
 
-    init(_ base: any BlockExecutor, time: Duration) {
+    /// - Parameter fillTime: `BlockDraft.maxExecutionTime`.
+    init(_ base: any BlockExecutor, time: Duration, fillTime: Duration? = nil) {
         self.base = base
         self.time = time
-        executor = base.forNewBlock(within: time)
+        executor = base.forFirstAttempt(within: time, fillTime: min(time, fillTime ?? time))
     }
 
     /// Returns the executor for a transaction; nil if it has to wait for another block.

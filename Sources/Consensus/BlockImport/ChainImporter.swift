@@ -71,7 +71,7 @@ public struct ChainImporter: Sendable {
         var run = ImportRun(importer: self, known: known, now: now)
         for (index, block) in blocks.enumerated() {
             do throws(ImportError.Reason) {
-                try run.add(block, durable: durable && index == blocks.count - 1)
+                try run.add(rules.stripped(block), durable: durable && index == blocks.count - 1)
             } catch {
                 let error = ImportError(number: block.number, hash: block.hash, reason: error)
                 run.outcome.failure = ImportFailure(index: index, error: error)
@@ -86,7 +86,7 @@ public struct ChainImporter: Sendable {
         var run: ImportRun = ImportRun(importer: self, known: ImportKnowledge(), now: now)
         for (index, header) in headers.enumerated() {
             do throws(ImportError.Reason) {
-                try run.add(header)
+                try run.add(rules.strippingUnsignedBytes(from: header))
             } catch {
                 let error: ImportError = ImportError(number: header.number, hash: header.hash, reason: error)
                 run.outcome.failure = ImportFailure(index: index, error: error)
@@ -109,7 +109,7 @@ public struct ChainImporter: Sendable {
         var run = ImportRun(importer: importer, known: known, movesHead: false, now: now)
         do throws(ImportError.Reason) {
             run.outcome.hasLedState = try lead.mapError { ImportError.Reason.execution(ExecutionError($0)) }.get()
-            try run.add(block, durable: false)
+            try run.add(rules.stripped(block), durable: false)
         } catch {
             let error = ImportError(number: block.number, hash: block.hash, reason: error)
             run.outcome.failure = ImportFailure(index: 0, error: error)
@@ -187,10 +187,11 @@ public struct ChainImporter: Sendable {
             throw .header(error)
         }
         if let broken = BodyRules.brokenRule(of: block.body, header: header) { throw .block(broken) }
+        guard block.isProposable else { throw .tooLargeToVote }
         guard let executor else { throw .execution(.notExecuting) }
         let context = BlockContext(block, author: author, config: config)
         if let done = known.executions.first(where: { $0.isOf(header, context: context) }) {
-            try check(done, of: header)
+            try done.check(against: header)
             return done
         }
         var state: WorldState
@@ -234,15 +235,17 @@ public struct ChainImporter: Sendable {
         } catch {
             throw .execution(error)
         }
-        try check(execution, of: block.header)
+        try execution.check(against: block.header)
         return execution
     }
+}
 
+extension BlockExecution {
     /// Compares the results with the header.
-    func check(_ execution: BlockExecution, of header: Header) throws(ImportError.Reason) {
-        if let broken = execution.brokenRule(of: header) { throw .block(broken) }
-        guard execution.hasAccessList(of: header) else { throw .header(.brokenRule(.accessListHash)) }
-        if execution.outcome.isAccessListTooLarge { throw .header(.brokenRule(.accessListSize)) }
+    func check(against header: Header) throws(ImportError.Reason) {
+        if let broken = brokenRule(of: header) { throw .block(broken) }
+        guard hasAccessList(of: header) else { throw .header(.brokenRule(.accessListHash)) }
+        if outcome.isAccessListTooLarge { throw .header(.brokenRule(.accessListSize)) }
     }
 }
 

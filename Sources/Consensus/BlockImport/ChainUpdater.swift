@@ -21,6 +21,8 @@ package struct ChainUpdater: Sendable {
     package var targetGasLimit: UInt64?
     /// Whether new blocks may include blob transactions.
     package var includesBlobs: Bool = false
+    /// The time limit for building a block; nil for half of the block period, and at least a second.
+    package var buildTime: Duration?
 
     package init(importer: ChainImporter, tip: ChainTip, now: Instant) {
         (self.importer, self.tip, self.now) = (importer, tip, now)
@@ -56,7 +58,7 @@ package struct ChainUpdater: Sendable {
             }
         case .judge(let block):
             do throws(ImportError.Reason) {
-                update.execution = try importer.judge(block, known: known)
+                update.execution = try judge(block)
                 update.response = .judged(block, nil)
             } catch {
                 update.response = .judged(block, ImportError(number: block.number, hash: block.hash, reason: error))
@@ -75,6 +77,9 @@ package struct ChainUpdater: Sendable {
                 update.response = .declared(finality, hash, nil)
             } catch {
                 update.response = .declared(finality, hash, importer.importError(error, for: hash))
+                if finality == .finalized, let header = try? store.header(hash) {
+                    update.outcome.conflict = try? FinalityConflict(header, in: store)
+                }
             }
         case .reportFailure: break
         }
@@ -97,6 +102,29 @@ package struct ChainUpdater: Sendable {
         return update
     }
 
+    /// Without a time limit, one proposal with an infinite loop would occupy every validator for good.
+    private func judge(_ block: Block) throws(ImportError.Reason) -> BlockExecution {
+        guard let executor = importer.executor as? any TimedExecutor,
+            block.header.gasLimit > RecoveredTransaction.maxBoundingGas
+        else {
+            return try importer.judge(block, known: known)
+        }
+        let timed = executor.forNewBlock(within: max(.seconds(20), timeLimit(after: tip.head) * 10))
+        do {
+            return try ChainImporter(chain: store, config: importer.config, rules: importer.rules, executor: timed)
+                .judge(block, known: known)
+        } catch {
+            if case .execution(let cause) = error, cause.isTimeLimit { throw .tooSlowToVote }
+            throw error
+        }
+    }
+
+    private func timeLimit(after parent: ChainHead) -> Duration {
+        let period =
+            importer.config.period(after: parent.number, time: parent.timestamp, initial: importer.rules.period) ?? 0
+        return buildTime ?? max(.seconds(1), .seconds(UInt32(clamping: period)) / 2)
+    }
+
     private func build(_ draft: BlockDraft, timedOut: inout RecoveredTransaction?) throws(BuildError) -> BuiltBlock {
         guard let executor = importer.executor else { throw .execution(.notExecuting) }
         var builder: BlockBuilder = BlockBuilder(
@@ -109,8 +137,7 @@ package struct ChainUpdater: Sendable {
             throw .execution(.storage(error))
         }
         guard let parent else { throw .unknownParent }
-        let period = importer.config.period(after: parent.number, initial: importer.rules.period) ?? 0
-        var budget = BuildBudget(executor, time: max(.seconds(1), .seconds(Int64(clamping: period)) / 2))
+        var budget = BuildBudget(executor, time: timeLimit(after: parent), fillTime: draft.maxExecutionTime)
         defer { timedOut = budget.timedOut }
         return try builder.build(on: parent, transactions: transactions, draft: draft, budget: &budget)
     }
@@ -120,7 +147,7 @@ package struct ChainUpdater: Sendable {
 package struct ChainUpdate: Sendable {
     package var outcome: ImportOutcome = ImportOutcome()
     /// The response, if the operation was a request of the consensus engine.
-    package fileprivate(set) var response: ChainResponse?
+    package var response: ChainResponse?
     /// The transaction that was abandoned because it exceeded the time limit for building a block.
     package fileprivate(set) var timedOut: RecoveredTransaction?
     /// The result of executing a block that was built or judged.

@@ -21,6 +21,8 @@ public struct ImportOutcome: Sendable {
     public var addedTransactions: [Transaction] = []
     /// The failure at which the import stopped; nil if all blocks were imported.
     public var failure: ImportFailure?
+    /// The conflict with a final block that has caused the failure.
+    package var conflict: FinalityConflict?
     /// The state after the last block, for the next import.
     package var state: KeptState?
     /// The state changes of the last block that was executed and didn't become the head.

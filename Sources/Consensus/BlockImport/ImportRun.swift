@@ -170,7 +170,7 @@ struct ImportRun {
         return try reading { () throws(StorageError) in try chain.head(header.parentHash) }
     }
 
-    private func verify(_ header: Header, hash: Hash32) throws(ImportError.Reason) -> (
+    private mutating func verify(_ header: Header, hash: Hash32) throws(ImportError.Reason) -> (
         parent: ChainHead, VerifiedHeader, totalDifficulty: UInt256
     ) {
         guard let parent = try parent(of: header) else { throw .unknownParent(header.parentHash) }
@@ -184,6 +184,11 @@ struct ImportRun {
             }
         } catch {
             throw .header(error)
+        }
+        if importer.rules.isFinalAtOnce, parent.hash != head?.hash {
+            outcome.conflict = try reading { () throws(StorageError) in try FinalityConflict(header, in: chain) }
+            // It isn't stored, so the conflict shows again after a restart, for as long as a peer has that branch.
+            if outcome.conflict != nil { throw .finalized }
         }
         guard let total = parent.totalDifficulty.adding(header.difficulty) else {
             throw .header(.brokenRule(.totalDifficulty))
@@ -201,7 +206,7 @@ struct ImportRun {
         (state, kept) = (nil, nil)
         let context = BlockContext(block, author: author, config: importer.config)
         if let done = known.executions.first(where: { $0.isOf(block.header, context: context) }) {
-            try importer.check(done, of: block.header)
+            try done.check(against: block.header)
             return done
         }
         let tables: Hash32? = try reading { () throws(StorageError) in try chain.stateHead()?.block.hash }

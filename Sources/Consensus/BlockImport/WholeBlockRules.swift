@@ -18,11 +18,13 @@ struct WholeBlockRules {
     private let config: ChainConfig
     private let rules: any ConsensusRules
 
+    private var hasOwnValidators: Bool { config.clique != nil || !config.initialSections.isEmpty }
+
     init(_ importer: ChainImporter) {
         (chain, config, rules) = (importer.chain, importer.config, importer.rules)
     }
 
-    /// - Complexity: O(1) for almost all blocks: only those near the limit are encoded, and only ommers need ancestors.
+    /// - Complexity: O(transactions). Only blocks near the limit are encoded, and only ommers need ancestors.
     func check(_ block: Block, on parent: ChainHead, now: Instant) throws(ImportError.Reason) {
         // As in Besu, validators of a chain of their own may decide on larger ones.
         if config.initialSections.isEmpty, config.isActive(.osaka, number: block.number, time: block.header.timestamp),
@@ -30,6 +32,8 @@ struct WholeBlockRules {
         {
             throw .header(.brokenRule(.blockSize))
         }
+        // A compact block or a proposal can be larger than any response, and would stop every node that syncs.
+        if hasOwnValidators, !block.isSyncable { throw .header(.brokenRule(.syncableSize)) }
         guard config.usesEthash, !block.body.ommers.isEmpty else { return }
         try checkOmmers(of: block, on: parent, now: now)
     }
@@ -71,6 +75,7 @@ struct WholeBlockRules {
 
 extension HeaderRule {
     static let blockSize = HeaderRule("a block must not exceed 8 MiB from Osaka on")
+    static let syncableSize: HeaderRule = .init("the header and the body must each fit into an eth message")
     static let ommers = HeaderRule(
         "a block may have at most two ommers, each a valid child of one of the six blocks before the parent, and not included before"
     )

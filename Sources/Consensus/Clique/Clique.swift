@@ -47,6 +47,7 @@ public struct Clique: ManifestSigner, ConsensusDriver {
     public static let versions: [UInt64] = []
     /// The delay before the next attempt if a block couldn't be built or committed.
     private static let retryDelay = Duration.seconds(1)
+    private static let maxLoadDelay: Duration = .seconds(5)
 
     public let rules: CliqueRules
     public var chain = ChainPort()
@@ -56,6 +57,9 @@ public struct Clique: ManifestSigner, ConsensusDriver {
     private let vanity: [UInt8]
     private(set) var proposals: [CliqueProposal] = []
     private var state = State.waiting
+    private var buildStart: Instant?
+    /// How long this signer's last block took to build.
+    private var buildTime: Duration = .zero
 
     /// The consensus of a chain; nil if its config has no `clique`.
     public init?(_ config: ChainConfig, key: PrivateKey? = nil, vanity: String = "starling") {
@@ -128,7 +132,12 @@ public struct Clique: ManifestSigner, ConsensusDriver {
     ) {
         guard case .planning = state, head == chain.head.hash else { return }
         switch plan {
-        case .success(let plan?): wait(for: plan, &node)
+        case .success(var plan?):
+            // The block in turn takes about as long to build, to arrive and to import. An earlier rival would only be executed in vain.
+            if plan.draft.difficulty == CliqueHeader.outOfTurnDifficulty, chain.hasTransactions {
+                plan.when = plan.when + min(buildTime * 3, Self.maxLoadDelay)
+            }
+            wait(for: plan, &node)
         case .success(nil): state = .waiting
         case .failure(let error):
             state = .waiting
@@ -159,10 +168,12 @@ public struct Clique: ManifestSigner, ConsensusDriver {
             plan.draft.timestamp = max(plan.draft.timestamp, node.unixTime.unixSeconds)
         }
         state = .building(plan)
+        buildStart = node.now
         chain.build(plan.draft)
     }
 
     public mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {
+        if case .built = response, let start = buildStart.take() { buildTime = node.now - start }
         guard case .building(let plan) = state, let key else { return }
         switch response {
         case .built(let built, plan.draft): chain.commit(CliqueHeader.sealed(built.block, with: key))

@@ -1,5 +1,6 @@
 public import Chain
 public import ConsensusPort
+import EthCrypto
 public import Primitives
 import SansIO
 public import Storage
@@ -57,7 +58,11 @@ public struct CliqueRules: ConsensusRules {
             return candidate.totalDifficulty > current.totalDifficulty
         }
         if candidate.number != current.number { return candidate.number < current.number }
-        return candidate.hash < current.hash
+        // Anybody can give a block another hash with the second form of its signature. Such a twin never wins.
+        let isOriginal = [candidate, current].map {
+            Signature($0.header.extraData.suffix(CliqueHeader.sealCount))?.hasLowS != false
+        }
+        return isOriginal[0] == isOriginal[1] ? candidate.hash < current.hash : isOriginal[0]
     }
 
     /// 0 if blocks come only with transactions.

@@ -62,6 +62,8 @@ struct HeightAgreement: Sendable {
         let digest: Hash32
         /// Whether the block was executed, and is valid.
         var isValid: Bool
+        /// Whether a quorum has prepared it in an earlier round.
+        let wasPrepared: Bool
     }
 
     private struct Round: Sendable {
@@ -92,6 +94,9 @@ struct HeightAgreement: Sendable {
     private var abandoned: UInt64?
     /// How often such a message has arrived: a validator that seemed absent was only slow.
     private(set) var lateArrivals: UInt64 = 0
+    /// While true, the validator only collects messages (`ChainPort.maySign`). Call `release`.
+    var isHeld: Bool = false
+    private var heldProposal: (statement: Statement, author: Address)?
     /// For the driver, which removes them.
     var actions: [Action] = []
 
@@ -142,13 +147,18 @@ struct HeightAgreement: Sendable {
 
     /// The block period is over.
     mutating func begin() {
-        guard case .waiting(let spent) = phase, isValidator else { return }
+        guard case .waiting(let spent) = phase, isValidator, !isHeld else { return }
         phase = .deciding
         if let spent { return change(to: spent + 1) }
         actions.append(.entered(round: 0))
         startTimer()
         if proposer == address { propose() }
         considerRoundChanges()
+    }
+
+    mutating func release() {
+        isHeld = false
+        if let (statement, author) = heldProposal.take() { received(statement, by: author) }
     }
 
     /// The time of a round is over.
@@ -243,8 +253,9 @@ struct HeightAgreement: Sendable {
                 signed: signed, roundChanges: round == 0 ? [] : changes.map(\.signed),
                 prepares: prepared?.prepares ?? []
             ).message)
-        current.candidate = Candidate(block: block, digest: digest, isValid: false)
-        judged(block.hash, isValid: true)
+        current.candidate = Candidate(block: block, digest: digest, isValid: false, wasPrepared: prepared != nil)
+        // The node records the signed height when it builds or judges a block, so every vote follows one of the two.
+        if prepared == nil { judged(block.hash, isValid: true) } else { actions.append(.judge(block)) }
     }
 
     /// A block was built, as `build` has asked for.
@@ -271,6 +282,11 @@ struct HeightAgreement: Sendable {
         count()
     }
 
+    /// A proposed block exceeds this node's limits. If a quorum has prepared it, it is valid, and no other block may take its place.
+    mutating func exceededLimits(_ block: Hash32) {
+        if current.candidate?.wasPrepared == true { judged(block, isValid: true) }
+    }
+
     // MARK: Votes
 
     /// Takes what another validator has said.
@@ -279,7 +295,9 @@ struct HeightAgreement: Sendable {
         if let last = abandoned, statement.round <= last { (abandoned, lateArrivals) = (nil, lateArrivals + 1) }
         guard statement.round >= round else { return inform(author) }
         switch statement {
-        case .proposal(let proposal, let digest): received(proposal.signed.content, digest, by: author)
+        case .proposal where isHeld:
+            if statement.round >= heldProposal?.statement.round ?? 0 { heldProposal = (statement, author) }
+        case .proposal(let proposal, let digest): received(proposal, digest, by: author)
         case .prepare(let prepare):
             add(author, prepare.content.round, \.prepare, prepare) { $0.content.digest == $1.content.digest }
         case .commit(let commit): add(author, commit.round, \.commit, commit) { $0.digest == $1.digest }
@@ -290,7 +308,8 @@ struct HeightAgreement: Sendable {
         }
     }
 
-    private mutating func received(_ proposal: Proposal, _ digest: Hash32, by author: Address) {
+    private mutating func received(_ justified: JustifiedProposal, _ digest: Hash32, by author: Address) {
+        let proposal = justified.signed.content
         guard isValidator else { return }
         if case .waiting(let spent) = phase {
             // The proposer's clock is a little ahead.
@@ -304,9 +323,11 @@ struct HeightAgreement: Sendable {
             if candidate.digest != digest { accuse(author, .twoProposals) }
             return
         }
-        current.candidate = Candidate(block: proposal.block, digest: digest, isValid: false)
+        let block = proposal.block.proposed(in: round)
+        current.candidate = Candidate(
+            block: block, digest: digest, isValid: false, wasPrepared: !justified.prepares.isEmpty)
         startTimer()
-        actions.append(.judge(proposal.block))
+        actions.append(.judge(block))
     }
 
     /// Keeps the first vote of each kind in a round.

@@ -1,6 +1,7 @@
 import BlockImport
 import Chain
 import ConsensusPort
+import DevP2P
 import EthCrypto
 import Primitives
 import RLP
@@ -29,6 +30,21 @@ struct MessageCheck: Sendable {
     let now: Instant
 
     private var height: UInt64 { parent.number + 1 }
+
+    /// Returns the verdict on a message, and the message with only the parts that were checked.
+    ///
+    /// - Parameter moment: the time on the node's monotonic clock.
+    func check(_ entry: MessageQueue.Entry, within bounds: inout VoteBounds, at moment: Instant) -> (
+        entry: MessageQueue.Entry, verdict: Verdict
+    ) {
+        let verdict = verdict(on: entry.message) { author in
+            let isOwn = entry.source.peer.publicKey.address == author
+            return bounds.admit(entry.message, by: author, isOwn: isOwn, maxFaulty: validators.maxFaulty, now: moment)
+        }
+        guard case .valid(let statement, _) = verdict, let message = statement.reencoded, message != entry.message
+        else { return (entry, verdict) }
+        return (MessageQueue.Entry(message: message, source: entry.source, step: entry.step, isStripped: true), verdict)
+    }
 
     /// - Parameter admits: whether to go on with a message of this validator. If not, it is useless.
     func verdict(on message: QBFTMessage, admits: (Address) -> Bool = { _ in true }) -> Verdict {
@@ -91,7 +107,8 @@ struct MessageCheck: Sendable {
             guard extra.round == round, extra.seals.isEmpty, let digest = header.bftDigest(round: round) else {
                 return .offence(.invalidBlock, by: author)
             }
-            try HeaderRules.checkTime(header, parent: parent, period: rules.settings(after: parent).period, now: now)
+            try HeaderRules.checkTime(
+                header, parent: parent, period: rules.minPeriod(of: header, parent: parent), now: now)
             guard isJustified(proposal, by: author) else { return .offence(.noProof, by: author) }
             return .valid(.proposal(proposal, digest: digest), by: author)
         } catch {

@@ -24,12 +24,16 @@ struct MessageQueue: Sendable {
         let source: Source
         /// The step of a message of a topic (`QBFT.validatorTopic`).
         var step: UInt8 = 0
+        /// Whether the check has removed unsigned bytes, so that the message as it arrived must not be forwarded.
+        var isStripped: Bool = false
     }
 
     /// A message of a topic with unsigned parts, of which anybody can make more.
     private struct Relayed: Hashable, Sendable {
         let signature: Signature
         let step: UInt8
+        /// A stripped copy doesn't stand for an intact one, which may already await its verdict under the same ID.
+        var isStripped: Bool = false
     }
 
     /// Proposals and round changes may have a block, of up to 10 MiB.
@@ -49,16 +53,20 @@ struct MessageQueue: Sendable {
     private var relayed = RecentSet<Relayed>(capacity: 1024)
     /// The number of messages that were dropped because a limit was reached.
     private(set) var droppedCount: UInt64 = 0
+    /// Those among them for which the topic awaits a verdict. The driver removes them.
+    var evicted: [TopicMessageID] = []
 
     var isEmpty: Bool { ready.isEmpty }
 
     /// Whether the same message was found to be valid before, byte for byte. A message with unsigned parts is never known: they may
     /// differ.
-    func isKnown(_ message: QBFTMessage) -> Bool { message.kind?.isWrapped == false && votes.contains(message.payload) }
+    func isKnown(_ message: QBFTMessage) -> Bool {
+        message.kind?.isWrapped == false && votes.contains([message.id] + message.payload)
+    }
 
     /// Whether the nodes of the topic have a valid copy of this message, for this step.
-    func isRelayed(_ message: QBFTMessage, step: UInt8) -> Bool {
-        message.signature.map { relayed.contains(Relayed(signature: $0, step: step)) } ?? false
+    func isRelayed(_ message: QBFTMessage, step: UInt8, isStripped: Bool = false) -> Bool {
+        message.signature.map { relayed.contains(Relayed(signature: $0, step: step, isStripped: isStripped)) } ?? false
     }
 
     /// Whether a message is for one of the next heights.
@@ -79,6 +87,7 @@ struct MessageQueue: Sendable {
             ? ready.append(entry, bytes: message.payload.count, of: owner)
             : early.append(entry, bytes: message.payload.count, of: owner)
         droppedCount += UInt64(dropped.count)
+        for case .topic(let id, _) in dropped.map(\.source) { evicted.append(id) }
         return !dropped.contains(entry)
     }
 
@@ -96,9 +105,9 @@ struct MessageQueue: Sendable {
     mutating func checked(_ entry: Entry, now: Instant) -> Bool {
         guard let signature = entry.message.signature else { return false }
         if entry.message.kind?.isWrapped == false {
-            votes.insert(entry.message.payload, now: now)
+            votes.insert([entry.message.id] + entry.message.payload, now: now)
         } else if entry.source.needsVerdict {
-            relayed.insert(Relayed(signature: signature, step: entry.step), now: now)
+            relayed.insert(Relayed(signature: signature, step: entry.step, isStripped: entry.isStripped), now: now)
         }
         return known.insert(signature, now: now)
     }

@@ -1,3 +1,4 @@
+import Chain
 import ConsensusPort
 import DevP2P
 import EthCrypto
@@ -11,20 +12,28 @@ struct MessageRoutes {
         let peers: [Peer]
         /// Whether it is also passed to `sendToValidators`.
         var isRelayed: Bool = false
+        /// Whether that happens later, if the block isn't decided by then.
+        var isDeferred: Bool = false
     }
 
     private let validators: [Peer]
     /// True if a validator isn't a peer, and after the first round, because a dead connection may have caused its failure.
     let needsRelays: Bool
+    /// Whether this validator and its peers can decide the first round among themselves. The others then get the sealed block.
+    private let reachesQuorum: Bool
 
     init(_ agreement: HeightAgreement, own: Address?, peers: [Peer]) {
         validators = peers.filter { agreement.validators.contains($0.publicKey.address) }
         let connected = Set(validators.map(\.publicKey.address))
         needsRelays =
             agreement.round > 0 || !agreement.validators.all.allSatisfy { $0 == own || connected.contains($0) }
+        reachesQuorum = agreement.round == 0 && connected.count { $0 != own } + 1 >= agreement.validators.quorum
     }
 
-    func route(ofOwn message: QBFTMessage) -> Route { route(of: message, to: validators) }
+    func route(ofOwn message: QBFTMessage) -> Route {
+        guard reachesQuorum, message.kind?.isWrapped == false else { return route(of: message, to: validators) }
+        return Route(peers: validators, isDeferred: needsRelays)
+    }
 
     /// The route for the first valid copy of another validator's message. Besu's validators rely on peers to pass messages on.
     func route(of entry: MessageQueue.Entry, by author: Address) -> Route {
@@ -40,6 +49,7 @@ struct MessageRoutes {
     }
 
     private func route(of message: QBFTMessage, to peers: [Peer]) -> Route {
+        if message.isOnlyForPeers { return Route(peers: peers) }
         let direct = peers.filter { !$0.fetches(message) }
         return Route(peers: direct, isRelayed: needsRelays || direct.count < peers.count)
     }
@@ -47,6 +57,11 @@ struct MessageRoutes {
 
 extension QBFTMessage {
     var isLarge: Bool { payload.count > QBFT.maxSmallMessageBytes }
+
+    /// Whether only `istanbul/100` can carry it, like a block that Besu or an earlier release has prepared above this node's limits.
+    var isOnlyForPeers: Bool {
+        payload.count < QBFT.limits.maxMessageBytes && !QBFT.canSend(byteCount: payload.count + 2, carrying: block)
+    }
 
     fileprivate var fitsTopic: Bool { payload.count + 2 <= 1 << 20 }
 }

@@ -37,7 +37,7 @@ struct Opening: Sendable {
                     // invalid, and no chain under the new rules has that block.
                     if let header = last.lock?.block.header,
                         header.bft?.validators != tally.validators
-                            || header.timestamp < head.timestamp + rules.settings(after: head).period
+                            || header.timestamp < head.timestamp + rules.minPeriod(of: header, parent: head)
                     {
                         last.lock = nil
                     }

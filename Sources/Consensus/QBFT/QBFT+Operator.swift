@@ -69,7 +69,7 @@ extension QBFT {
         _ call: ConsensusCall, _ node: inout CapabilityContext<Self>
     ) throws(ConsensusCallError) -> ConsensusValue? {
         switch call.method {
-        case "qbft_status": return status
+        case "qbft_status": return history.status(height: chain.head.number + 1, agreement, tally)
         case "qbft_getSignerMetrics":
             let metrics = try SignerMetrics(call, head: chain.head.number)
             node.run("count proposals") { [store = chain.store] in
@@ -129,13 +129,16 @@ extension QBFT {
             return JobResult(content: .answered(call, result))
         }
     }
+}
 
-    private var status: ConsensusValue {
+extension VotingHistory {
+    /// The result of `qbft_status`.
+    fileprivate func status(height: UInt64, _ agreement: HeightAgreement?, _ tally: ValidatorTally) -> ConsensusValue {
         let round = agreement.map(QBFTRound.init)
         let validators: [ConsensusValue] = (round?.validators ?? []).map {
             ["address": .data($0.validator), "round": $0.round.map { .quantity($0) } ?? .null]
         }
-        let offences: [ConsensusValue] = history.offences.map {
+        let offences: [ConsensusValue] = self.offences.map {
             [
                 "validator": .data($0.validator), "offence": .string("\($0.kind)"), "block": .quantity($0.height),
                 "round": .quantity($0.round),
@@ -145,10 +148,10 @@ extension QBFT {
             ["signer": .data($0.voter), "address": .data($0.subject), "authorize": .bool($0.adds)]
         }
         return [
-            "block": .quantity(chain.head.number + 1), "round": round.map { .quantity($0.round) } ?? .null,
+            "block": .quantity(height), "round": round.map { .quantity($0.round) } ?? .null,
             "proposer": round?.proposer.map { .data($0) } ?? .null,
             "quorum": .quantity(UInt64(round?.quorum ?? 0)), "validators": .list(validators),
-            "absent": .list(history.attendance.absent(round: agreement?.round ?? 0).map { .data($0) }),
+            "absent": .list(attendance.absent(round: agreement?.round ?? 0).map { .data($0) }),
             "offences": .list(offences), "votes": .list(votes),
         ]
     }

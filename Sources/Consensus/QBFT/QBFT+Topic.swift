@@ -29,15 +29,18 @@ extension QBFT {
         guard let step = parts.first, let id = parts.dropFirst().first,
             let decoded = try? QBFTMessage(id: id, payload: message.bytes.dropFirst(2))
         else { return .reject }
-        guard isTimely(step, at: node.unixTime) else { return .ignore }
-        guard decoded.height >= chain.head.number, !queue.isRelayed(decoded, step: step),
-            !useless.isExceeded(by: message.peer.connection, now: node.now)
-        else { return .ignore }
+        guard decoded.height >= chain.head.number, !queue.isRelayed(decoded, step: step) else { return .ignore }
+        // The same bytes may be needed from another peer, or at the time of their step.
+        guard isTimely(step, at: node.unixTime), !useless.isExceeded(by: message.peer.connection, now: node.now) else {
+            return discard(message.id)
+        }
         // This node may have it from its author. Others wait for it.
         if queue.isKnown(decoded) { return .accept }
         if queue.isEarly(decoded, at: chain.head.number + 1) { return postpone(message) }
         let entry = MessageQueue.Entry(message: decoded, source: .topic(message.id, message.peer), step: step)
-        guard queue.append(entry, at: chain.head.number + 1) else { return .ignore }
+        guard queue.append(entry, at: chain.head.number + 1) || queue.evicted.contains(message.id) else {
+            return .ignore
+        }
         check(&node)
         return .later
     }

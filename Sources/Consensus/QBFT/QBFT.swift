@@ -48,12 +48,15 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
         case unanswered
         /// Try again to read the chain.
         case open
+        /// The direct peers haven't decided the block by themselves.
+        case relay
     }
 
     public static let name = CapabilityName("istanbul", version: 100)
     public static let title = QBFTConfig.title
     public static let usesNodeKey = true
     private static let retryDelay = Duration.seconds(1)
+    private static let maxRelayDelay: Duration = .milliseconds(500)
 
     public let rules: QBFTRules
     public var chain = ChainPort()
@@ -70,6 +73,8 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
     private var proposalLimit = ProposalLimit()
     /// The votes and locks on disk, and the messages that wait for them.
     var journal = VotingJournal()
+    /// The own votes that only direct peers have got, and when they go to all validators.
+    private var deferred: (votes: [QBFTMessage], until: Instant)?
     /// The block that is being built.
     private var draft: BlockDraft?
     /// The validators and votes before the next block.
@@ -114,7 +119,11 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
 
     public mutating func chainChanged(_ node: inout CapabilityContext<Self>) {
         // While blocks are downloaded, the head moves. An agreement that has begun goes on until then.
-        if agreement?.parent.hash != chain.head.hash { open(&node) }
+        guard agreement?.parent.hash == chain.head.hash else { return open(&node) }
+        guard chain.maySign, agreement?.isHeld == true else { return }
+        agreement?.release()
+        setBeginning(&node)
+        carryOut(&node)
     }
 
     public mutating func stopping(_ node: inout CapabilityContext<Self>) {
@@ -129,7 +138,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
         draft = nil
         node.deadline = nil
         // One job at a time uses the record, so that none writes an old one over a newer one.
-        guard !chain.isSyncing, journal.begin() else { return }
+        guard !chain.isDownloading, journal.begin() else { return }
         let (rules, head, store, records) = (rules, chain.head, chain.store, node.records)
         let isVoting = key != nil
         node.run("read the validators") {
@@ -155,6 +164,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
             agreement = HeightAgreement(
                 parent: opening.parent, validators: ValidatorSet(tally.validators), key: key,
                 spent: state.isResumed ? state.record.round : nil, lock: state.isResumed ? state.record.lock : nil)
+            agreement?.isHeld = !chain.maySign
             queue.begin(opening.parent.number + 1)
             setBeginning(&node)
             check(&node)
@@ -188,6 +198,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
         case .expired(let round): agreement?.expired(round: round)
         case .unanswered: return repeatVotes(&node)
         case .open: return open(&node)
+        case .relay: for vote in deferred.take()?.votes ?? [] { relay(vote) }
         }
         carryOut(&node)
     }
@@ -208,6 +219,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
 
     /// Starts the job that checks the next messages.
     mutating func check(_ node: inout CapabilityContext<Self>) {
+        for id in exchange(&queue.evicted, with: []) { discard(id) }
         guard let agreement, !isChecking, !queue.isEmpty else { return }
         isChecking = true
         let batch = queue.takeBatch()
@@ -217,14 +229,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
         let (known, now) = (bounds, node.now)
         node.run("check votes") {
             var bounds = known
-            let checked = batch.map { entry in
-                let verdict = check.verdict(on: entry.message) { author in
-                    let isOwn = entry.source.peer.publicKey.address == author
-                    return bounds.admit(
-                        entry.message, by: author, isOwn: isOwn, maxFaulty: validators.maxFaulty, now: now)
-                }
-                return (entry, verdict)
-            }
+            let checked = batch.map { check.check($0, within: &bounds, at: now) }
             return JobResult(content: .checked(checked, bounds))
         }
     }
@@ -236,7 +241,11 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
         switch verdict {
         case .valid(let statement, let author):
             history.attendance.heard(author)
-            topicVerdict = queue.isRelayed(entry.message, step: entry.step) ? .ignore : .accept
+            if entry.source.needsVerdict,
+                !queue.isRelayed(entry.message, step: entry.step, isStripped: entry.isStripped)
+            {
+                if entry.isStripped { relay(entry.message, step: entry.step) } else { topicVerdict = .accept }
+            }
             if queue.checked(entry, now: node.now) { passOn(entry, by: author, &node) }
             if entry.message.height == agreement?.height { agreement?.received(statement, by: author) }
         case .useless: noteUseless(entry, now: node.now)
@@ -288,7 +297,9 @@ extension QBFT {
         guard let agreement else { return }
         roundTimer.isProposalUnderway = agreement.isProposalUnderway
         roundTimer.update(RoundObstacle(agreement), lateArrivals: agreement.lateArrivals, now: node.now)
-        if let deadline = roundTimer.deadline { setTimer(.expired(round: agreement.round), at: deadline, &node) }
+        guard let deadline = roundTimer.deadline else { return }
+        if let until = deferred?.until, until < deadline { return setTimer(.relay, at: until, &node) }
+        setTimer(.expired(round: agreement.round), at: deadline, &node)
     }
 
     private mutating func carryOut(_ action: HeightAgreement.Action, _ node: inout CapabilityContext<Self>) {
@@ -297,6 +308,7 @@ extension QBFT {
         case .entered(let round):
             roundTimer.stop(now: node.now)
             draft = nil
+            deferred = nil
             node.deadline = nil
             guard round > 0 else { break }
             proposalLimit.roundFailed()
@@ -333,6 +345,7 @@ extension QBFT {
             draft.maxTransactionBytes = maxProposalBytes(isRetry: agreement.round > 0)
         }
         draft.maxTransactionBytes = min(draft.maxTransactionBytes, proposalLimit.bytes)
+        draft.maxExecutionTime = proposalLimit.executionTime(settings)
         self.draft = draft
         chain.build(draft)
     }
@@ -348,6 +361,7 @@ extension QBFT {
         case .judged(let block, let error?):
             // If the error is this node's, the block may be valid.
             if case .sender = error.cause { agreement?.judged(block.hash, isValid: false) }
+            if error.exceedsVotingLimits { agreement?.exceededLimits(block.hash) }
             chain.reportFailure("\(error)")
         case .committed(let block, _?) where block.header.parentHash == agreement?.parent.hash:
             agreement?.commitFailed()
@@ -387,7 +401,13 @@ extension QBFT {
         let (newer, others) = (route.peers.filter(\.expectsAccessLists), route.peers.filter { !$0.expectsAccessLists })
         if !others.isEmpty { node.broadcast(message.withoutAccessList, to: others) }
         if !newer.isEmpty { node.broadcast(message.withAccessList, to: newer) }
-        guard route.isRelayed else { return }
+        if route.isRelayed { relay(message, step: step) }
+        guard route.isDeferred else { return }
+        let delay = min(.seconds(settings.requestTimeout) / 8, Self.maxRelayDelay)
+        deferred = ((deferred?.votes ?? []) + [message], deferred?.until ?? node.now + delay)
+    }
+
+    private mutating func relay(_ message: QBFTMessage, step: UInt8 = 0) {
         sendToValidators([step, message.id] + message.payload, carrying: message.isLarge ? message.block : nil)
     }
 
@@ -405,7 +425,9 @@ extension QBFT {
     /// Sends what this validator has said in the current round.
     private mutating func repeatAll(to peers: [Peer], _ node: inout CapabilityContext<Self>) {
         for message in agreement?.said ?? [] where !journal.holds(message) {
-            send(message, by: MessageRoutes.Route(peers: peers.filter { !$0.fetches(message) }), &node)
+            send(
+                message,
+                by: MessageRoutes.Route(peers: peers.filter { !$0.fetches(message) || message.isOnlyForPeers }), &node)
         }
     }
 

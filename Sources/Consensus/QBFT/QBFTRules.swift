@@ -28,8 +28,24 @@ public struct QBFTRules: ConsensusRules {
 
     /// The settings of the block after `parent`.
     func settings(after parent: ChainHead) -> QBFTConfig {
-        transitions.last { $0.block <= parent.number + 1 }?.config ?? config
+        settings(number: parent.number + 1, time: parent.timestamp)
     }
+
+    private func settings(number: UInt64, time: UInt64) -> QBFTConfig {
+        transitions.reduce(into: config) { config, transition in
+            if transition.block <= (transition.isTimestamp ? time : number) {
+                _ = config.readTimes(from: transition.section)
+            }
+        }
+    }
+
+    /// The minimum seconds between a block and its parent. A transition by timestamp can only lower it: earlier releases ignored
+    /// these, and their chains must stay valid.
+    func minPeriod(of header: Header, parent: ChainHead) -> UInt64 {
+        [0, parent.timestamp, header.timestamp].map { settings(number: header.number, time: $0).period }.min() ?? 0
+    }
+
+    public func strippingUnsignedBytes(from header: Header) -> Header { header.stripped }
 
     public var period: UInt64? { config.period }
     public var isFinalAtOnce: Bool { true }
@@ -68,7 +84,7 @@ public struct QBFTRules: ConsensusRules {
             validators.isQuorum(extra.seals.map { (try? $0.recover(digest))?.address })
         else { throw .brokenRule(.qbftSeals) }
         // Last, so that only sealed blocks are kept until their timestamp.
-        try HeaderRules.checkTime(header, parent: parent, period: settings(after: parent).period, now: now)
+        try HeaderRules.checkTime(header, parent: parent, period: minPeriod(of: header, parent: parent), now: now)
         tally.apply(extra.vote, by: header.beneficiary, number: header.number, epoch: config.epoch)
         var records = WriteBatch()
         if tally != ValidatorTally(validators: extra.validators) {
@@ -121,6 +137,26 @@ public struct QBFTRules: ConsensusRules {
             throw .storage(.malformedRecord(.consensus, key: head.hash.bytes, error))
         }
     }
+}
+
+extension Header {
+    /// The header with only the five elements of QBFT in its extra data. The hash and the seals cover no others.
+    fileprivate var stripped: Header {
+        guard number > 0, let extra = bft else { return self }
+        var known = BFTExtraData(validators: extra.validators)
+        known.vanity = extra.vanity
+        known.vote = extra.vote
+        known.round = extra.round
+        known.seals = extra.seals
+        var header = self
+        header.extraData = known.rlp
+        return header
+    }
+}
+
+extension Block {
+    /// The block as it is proposed in a round: with nothing that the round's digest doesn't cover.
+    func proposed(in round: UInt64) -> Block { Block(header: header.stripped, body: body).sealed(round: round, []) }
 }
 
 extension HeaderRule {

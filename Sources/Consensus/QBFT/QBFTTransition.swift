@@ -3,10 +3,11 @@ import Primitives
 
 /// A change of the settings or validators that the genesis file schedules: a section `qbft@BLOCK` of the config.
 struct QBFTTransition: Sendable {
-    /// The first block that it applies to.
+    /// The first block that it applies to, or the timestamp of that block's parent.
     let block: UInt64
-    /// All settings from that block on.
-    let config: QBFTConfig
+    let isTimestamp: Bool
+    /// The settings that change.
+    let section: ConfigSection
     /// The validators of that block in ascending order; nil if they follow from the votes.
     let validators: [Address]?
 
@@ -18,12 +19,15 @@ struct QBFTTransition: Sendable {
         }
         var transitions: [QBFTTransition] = []
         for (block, section) in sections.sorted(by: { $0.0 < $1.0 }) {
-            var config = transitions.last?.config ?? initial
+            var config = initial
             let validators = section.others["validators"]?.split(separator: "\"").compactMap {
                 Address(hex: String($0))
             }
             guard config.readTimes(from: section), validators != [] else { return nil }
-            transitions.append(QBFTTransition(block: block, config: config, validators: validators?.sorted()))
+            transitions.append(
+                QBFTTransition(
+                    block: block, isTimestamp: chain.isTimestamp(transition: block), section: section,
+                    validators: validators?.sorted()))
         }
         return transitions
     }

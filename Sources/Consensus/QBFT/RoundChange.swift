@@ -38,6 +38,8 @@ extension RoundChange {
         (height, round) = (try list.read(), try list.read())
         var fields = try list.readList()
         prepared = fields.isAtEnd ? nil : Prepared(round: try fields.read(), digest: try fields.read())
+        // The next proposal has to carry these bytes.
+        try fields.expectEnd()
         try list.expectEnd()
     }
 }
@@ -50,6 +52,13 @@ struct PreparedBlock: Hashable, Sendable {
     let round: UInt64
     let block: Block
     let prepares: [Signed<Prepare>]
+
+    /// Keeps only what the prepares cover. Padding from a relay, or in the record of an earlier release, could make it unsendable.
+    init(round: UInt64, block: Block, prepares: [Signed<Prepare>]) {
+        self.round = round
+        self.block = block.proposed(in: round)
+        self.prepares = prepares
+    }
 }
 
 extension PreparedBlock: RLPEncodable, RLPDecodable {
@@ -63,8 +72,7 @@ extension PreparedBlock: RLPEncodable, RLPDecodable {
 
     init(from reader: inout RLPReader) throws(RLPError) {
         var list = try reader.readList()
-        (round, block) = (try list.read(), try list.read())
-        prepares = try list.readList(of: Signed<Prepare>.self)
+        try self.init(round: list.read(), block: list.read(), prepares: list.readList(of: Signed<Prepare>.self))
         try list.expectEnd()
     }
 }

@@ -7,6 +7,15 @@ enum Statement: Hashable, Sendable {
     case commit(Commit)
     case roundChange(JustifiedRoundChange)
 
+    /// The message with only the parts that were checked; nil for a vote, which is signed as a whole.
+    var reencoded: QBFTMessage? {
+        switch self {
+        case .proposal(let proposal, _): proposal.message
+        case .roundChange(let change): change.message
+        case .prepare, .commit: nil
+        }
+    }
+
     var round: UInt64 {
         switch self {
         case .proposal(let proposal, _): proposal.signed.content.round

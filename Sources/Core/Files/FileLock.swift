@@ -13,4 +13,11 @@ package final class FileLock: Sendable {
         guard errno == EWOULDBLOCK else { throw FileError(errno, path) }
         return nil
     }
+
+    /// Replaces the beginning of the file, and returns once that is durable.
+    package func overwrite(with bytes: [UInt8], path: String) throws(FileError) {
+        guard pwrite(file.number, bytes, bytes.count, 0) == bytes.count, fsync(file.number) == 0 else {
+            throw FileError(errno, path)
+        }
+    }
 }

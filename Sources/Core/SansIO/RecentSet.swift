@@ -35,6 +35,9 @@ public struct RecentSet<Element: Hashable & Sendable>: Sendable {
         return true
     }
 
+    /// Removes an element in constant time. If it is inserted again, it keeps its first expiry.
+    package mutating func remove(_ element: Element) { members.remove(element) }
+
     /// Removes elements.
     ///
     /// - Complexity: O(count).

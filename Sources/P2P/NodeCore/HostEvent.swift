@@ -12,6 +12,8 @@ package indirect enum HostEvent: Sendable {
     case pieces(PieceEvent)
     case admission(AdmissionGate.Event)
     case pieceRequest(PieceRequest)
+    /// The host has dropped a message without checking it, so it must not count as seen.
+    case discard(TopicMessage)
     case socketRequest(SocketEffect)
     /// An event for the application, of a type that only the host knows.
     case application(any Sendable)

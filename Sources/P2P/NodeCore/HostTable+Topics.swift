@@ -48,6 +48,11 @@ extension HostTable {
         }
     }
 
+    mutating func discard(_ message: TopicMessage, _ node: inout HostContext<any Sendable>) {
+        if topics.capability.stores(message.id) { withTopics(&node) { $0.discard(message.id, &$1) } }
+        withTopics2(&node) { $0.discard(message, &$1) }
+    }
+
     /// Passes an event of `topics/2` to the topic's owner, or to `topics/1`.
     mutating func deliver(_ event: Topics2Capability.Event, _ node: inout HostContext<any Sendable>) {
         switch event {

@@ -108,6 +108,7 @@ extension NodeCore {
         case .admission(.notice(let text)): append(.notice(.admission(text)))
         case .admission(.storageFailed(let text)): append(.notice(.storageFailed(text)))
         case .pieceRequest(let request): withHosts { $0.perform(request, of: host, &$1) }
+        case .discard(let message): withHosts { $0.discard(message, &$1) }
         case .socketRequest(let effect):
             upload.handle(effect, now: now)
             if case .requestUpload = effect { drainUploads() } else { append(.socket(effect)) }

@@ -23,7 +23,7 @@ struct SlowTransactionTests {
     private let clock: Clock = .init()
 
     /// Returns a signer whose pool has some loops, and after them a transfer.
-    private func signer(loops: UInt8) throws -> HandWire {
+    private func signer(loops: UInt8, code: [UInt8]? = nil) throws -> HandWire {
         let start = Instant(unixSeconds: 1_760_000_000)
         let keys = try (0...loops).map { try PrivateKey([UInt8](repeating: $0 + 1, count: 32)) }
         var genesis = Genesis.devnet(signers: [keys[0].publicKey.address], period: 2, chainID: 7)
@@ -46,7 +46,7 @@ struct SlowTransactionTests {
         // JUMPDEST, SLOAD of slot 0, POP, JUMP to the start.
         let loop = LegacyTransaction(
             nonce: 0, gasPrice: 3_000_000_000, gasLimit: 100_000_000, to: nil,
-            data: [0x5b, 0x60, 0, 0x54, 0x50, 0x60, 0, 0x56])
+            data: code ?? [0x5b, 0x60, 0, 0x54, 0x50, 0x60, 0, 0x56])
         let transfer = LegacyTransaction(nonce: 0, gasPrice: 2_000_000_000, gasLimit: 21_000, to: .zero)
         for (index, key) in keys.enumerated() {
             let signed = (index == 0 ? transfer : loop).signed(by: key, chainID: 7)
@@ -73,5 +73,13 @@ struct SlowTransactionTests {
             if clock.now - before >= .seconds(1) { attempts.append(block) }
         }
         #expect(attempts == [1, 31])
+    }
+
+    @Test func aHighGasLimitAloneIsNoReasonToGiveUp() throws {
+        // Reads a slot until fewer than 50 of the 100 million gas are left.
+        var wire = try signer(
+            loops: 1, code: [0x5b, 0x60, 0, 0x54, 0x50, 0x5a, 0x63, 0x02, 0xfa, 0xf0, 0x80, 0x10, 0x60, 0, 0x57])
+        try wire.run(for: .seconds(3))
+        #expect(wire.nodes[0].ethNode.status.head.header.gasUsed > 50_000_000)
     }
 }

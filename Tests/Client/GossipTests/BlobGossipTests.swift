@@ -180,6 +180,17 @@ import Testing
         }
     }
 
+    @Test func falseProofsDoNotHideTheOtherAnnouncers() throws {
+        var rounds = rounds()
+        let transaction = try wallet.blobs(0)
+        let asked = try askedForCells(transaction, [peers[2]], &rounds)
+        rounds.receive(announcement(transaction, by: peers[3]), from: peers[3])
+        rounds.receive(.cells(requestID: asked.id, response(transaction)), from: peers[2])
+        rounds.gossip.validated(transaction.hash, error: .falseProofs, from: peers[2], now: rounds.now)
+        rounds.wait(.seconds(2))
+        #expect(rounds.actions().requests.map(\.peer) == [4])
+    }
+
     @Test func theyAreAnnouncedWithTheSizeOfEachVersionAndNeverPushed() throws {
         var rounds = rounds()
         let transaction = try wallet.blobs(0)

@@ -198,4 +198,15 @@ private struct Relay {
         }
         #expect(relay.sent.map { $0.message.body == .gone } == [true, false, false, false, true])
     }
+
+    @Test func aDiscardedMessageIsFetchedFromTheNextAnnouncer() {
+        var relay = Relay()
+        relay.receive(.have, about: id, from: 1)
+        relay.serve(proposal, as: 1)
+        relay.receive(.have, about: id, from: 2)
+        relay.run { $0.discard(id, &$1) }
+        relay.wait(.seconds(1))
+        relay.serve(proposal, as: 2)
+        #expect(relay.delivered.count == 2 && relay.offenders.isEmpty)
+    }
 }

@@ -78,7 +78,8 @@ struct ClusterMember {
         process?.kill()
         while isAlive { try? await Task.sleep(for: .milliseconds(5)) }
         (state, retryAt) = (.stopped, nil)
-        for path in [datadir + "/chain", datadir + "/transactions"] where wanted == .wiped && access(path, F_OK) == 0 {
+        let paths = [datadir + "/chain", datadir + "/transactions"] + DataDirectory.signedHeights(in: datadir)
+        for path in paths where wanted == .wiped && access(path, F_OK) == 0 {
             do { try FileManager.default.removeItem(atPath: path) } catch {
                 throw .folder("\(path) can't be removed: \(error.localizedDescription)")
             }

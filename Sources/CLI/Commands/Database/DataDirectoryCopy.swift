@@ -40,6 +40,8 @@ struct DataDirectoryCopy {
             }
         }
         let head = try head(at: partial)
+        // A backup has the marker too, because a node may be started on it directly.
+        try AtomicFile.write([], to: partial + SignedHeightFiles.rollbackMarker)
         for part in own where !files.fileExists(atPath: "\(target)/\(part.name)") { try part.copy(to: target) }
         guard rename(partial, target + "/chain") == 0 else { throw FileError(errno, target + "/chain") }
         try AtomicFile.sync(target + "/chain")

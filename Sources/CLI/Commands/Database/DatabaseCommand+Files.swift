@@ -173,6 +173,7 @@ extension DatabaseCommand {
                     try AtomicFile.write(settings, to: folder + "/dev.json")
                 }
                 try store.checkpoint(path: folder + "/chain")
+                try AtomicFile.write([], to: folder + "/chain" + SignedHeightFiles.rollbackMarker)
                 print("copied to \(path)")
             }
         }

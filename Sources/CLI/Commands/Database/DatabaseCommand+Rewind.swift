@@ -11,8 +11,8 @@ extension DatabaseCommand {
             usage: "\(StarlingProgram.name) db rewind [<options>] (<block> | --before <time>)",
             discussion: """
                 Finalized blocks are deleted too. The node then downloads the blocks from its peers, and executes \
-                them again. The new head's state must still be stored (--state-history). Start a validator without \
-                --mine until it has caught up, or it may sign conflicting blocks.
+                them again. The new head's state must still be stored (--state-history). A validator then signs nothing \
+                until it has caught up, or is started with --miner.resume-after.
                 """)
 
         @Argument(help: ArgumentHelp("Number of the last block to keep.", valueName: "block"))
@@ -51,6 +51,7 @@ extension DatabaseCommand {
                         "this would delete \(blocks) (\(finalized) finalized), which only other nodes or a backup "
                             + "can restore; add --force to proceed")
                 }
+                try AtomicFile.write([], to: target.network.folder + "/chain" + SignedHeightFiles.rollbackMarker)
                 try rewind(chain, from: head, to: last)
                 print("deleted \(blocks), which is now the head")
             }

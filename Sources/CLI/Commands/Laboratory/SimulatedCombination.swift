@@ -18,6 +18,7 @@ import SansIO
 import Scenarios
 import Simulator
 import StarlingAdmission
+import Storage
 import Synchronization
 
 /// Drives a `CombinationRun` in the simulator. It is part of the CLI because the node's log is.
@@ -26,14 +27,24 @@ final class SimulatedCombination {
         let texts: Mutex<[String]> = Mutex([])
     }
 
+    private final class SignedHeight: SignedHeightStore {
+        private let height: Mutex<UInt64> = Mutex(0)
+
+        func read() -> UInt64 { height.withLock { $0 } }
+        func write(_ new: UInt64) { height.withLock { $0 = new } }
+    }
+
     private static let port: UInt16 = 30303
 
     private let network: CombinationNetwork
     let simulation: Simulation
+    /// Changes a node's configuration without the knowledge of the invariant checks, to test them.
+    var adjustConfiguration: (_ node: Int, inout ChainNodeConfiguration) -> Void = { _, _ in }
     private let printsLogs: Bool
     private let refusals: Refusals = .init()
     private var monitors: [Int: SimulatedMonitor] = [:]
     private var backups: [Int: any KeyValueReader] = [:]
+    private let signedHeights: [SignedHeight]
 
     init(_ combination: Combination, printsLogs: Bool) throws {
         let slow = LinkModel(
@@ -44,6 +55,7 @@ final class SimulatedCombination {
             seed: combination.seed, crypto: .plain, links: combination.features.contains(.slowLinks) ? slow : fast)
         network = try CombinationNetwork(combination, start: simulation.now.unixSeconds)
         self.printsLogs = printsLogs
+        signedHeights = network.nodes.map { _ in SignedHeight() }
         simulation.tracesBytes = false
         simulation.eventObserver = { [unowned self] node, event in monitor(of: node).report(event, now: simulation.now)
         }
@@ -95,7 +107,9 @@ final class SimulatedCombination {
         switch action {
         case .start(let index):
             let executor = SlowExecutor()
-            let node = try simulation.add(configuration(of: index, executor: executor))
+            let store = MemoryStore()
+            try prepare(store, of: index)
+            let node = try simulation.add(configuration(of: index, executor: executor), store: store)
             node.eventLimit = 0
             node.computeTime = { executor.elapsed }
         case .disrupt(let disruptions): try simulation.disrupt(disruptions)
@@ -122,6 +136,12 @@ final class SimulatedCombination {
             let backup = kind == .emptyDirectory ? nil : backups[node]
             try simulation.nodes[node].store.restore(
                 NodeCore.columns + EthConfiguration.columns, from: backup ?? MemoryStore().snapshot())
+            if kind == .backupElsewhere { signedHeights[node].write(0) }
+            try prepare(simulation.nodes[node].store, of: node, isRestored: backup != nil)
+        case .resume(let node, let block):
+            simulation.crash(simulation.nodes[node])
+            try prepare(simulation.nodes[node].store, of: node, newestBlock: block)
+            try simulation.restart(simulation.nodes[node])
         case .misbehave(let node):
             let seed = network.combination.seed
             let validator: (any Behaviour)? = network.nodes[node].validatorKey.map {
@@ -129,6 +149,16 @@ final class SimulatedCombination {
             }
             simulation.setBehaviour(validator ?? KeylessRelay(seed: seed), of: simulation.nodes[node])
         }
+    }
+
+    /// As `SignedHeightFiles`, before a validator starts.
+    private func prepare(_ store: any KeyValueStore, of node: Int, isRestored: Bool = false, newestBlock: UInt64? = nil)
+        throws
+    {
+        guard network.nodes[node].validatorKey != nil else { return }
+        _ = try GenesisState.commit(network.genesis, into: ChainStore(store), networkID: network.genesis.config.chainID)
+        try SigningRecord.reconcile(
+            store, with: signedHeights[node], isRestored: isRestored, isAlone: false, newestBlock: newestBlock)
     }
 
     /// As `NodeService.removeStaticPeer`, which serves `admin_removePeer`.
@@ -167,8 +197,10 @@ final class SimulatedCombination {
         if network.has(.uploadLimit), let limit = UploadLimit(bytesPerSecond: CombinationNetwork.uploadLimit) {
             configuration.node.uploadLimits = [limit]
         }
+        configuration.chain.signedHeight = signedHeights[index]
         if network.has(.snapSync) { configuration.chain.sync = .snap }
         if network.has(.pruning) { configuration.chain.history = CombinationNetwork.history }
+        adjustConfiguration(index, &configuration)
         return configuration
     }
 

@@ -154,6 +154,9 @@ struct NodeLog {
                 .warning, "transaction timed out",
                 "transaction \(hash) from \(sender) exceeded the time limit for building a block; it is left out for \(delay.components.seconds) s"
             )
+        case .conflictingFinality(let conflict): line = .limited(.error, "conflicting finality", "\(conflict)")
+        case .signingResumed(let head):
+            line = .limited(.info, "signing resumed", "this validator has caught up to block \(head), and signs again")
         case .indexing(blocksLeft: 0): line = .limited(.info, "indexed", "logs and state history are indexed")
         case .indexing(let count):
             line = .limited(

@@ -2,10 +2,12 @@ import ArgumentParser
 import Chain
 import Cluster
 import EthNode
+import Faults
 import Files
 import Foundation
 import Networks
 import Primitives
+import SansIO
 import StarlingAssets
 import Storage
 
@@ -222,8 +224,44 @@ struct SealingOptions: ParsableArguments {
     )
     var gasLimit: UInt64?
 
+    @Option(
+        "miner.time-limit", value: "time",
+        help:
+            "Time limit for executing a new block's transactions, such as 5s. Default: half the block period, at least 1s."
+    )
+    var timeLimit: String?
+
+    @Option(
+        "miner.resume-after", value: "block",
+        help:
+            "Let a restored validator sign again if its head is this block. It forks the chain if any node has a later one."
+    )
+    var resumeBlock: UInt64?
+
+    @Option(
+        "miner.height-dir", value: "directory",
+        help:
+            "Directory for the highest signed height, which must survive a restore. Default: that of the validator's key file.",
+        completion: .directory)
+    var heightDirectory: String?
+
     @Flag(
         "miner.blobs",
         help: "Accept and mine blob transactions without a consensus client. For test networks; set it on every node.")
     var buildsWithBlobs: Bool = false
+
+    func apply(to chain: inout EthConfiguration) {
+        chain.chosenGasLimit = gasLimit
+        chain.buildsWithBlobs = buildsWithBlobs
+        chain.buildTime = buildTime
+    }
+
+    private var buildTime: Duration? { timeLimit.flatMap { Duration(goText: DurationArgument.withUnit($0)) } }
+
+    func validate() throws {
+        guard timeLimit == nil || (Duration.milliseconds(10)...Duration.seconds(3_600)).contains(buildTime ?? .zero)
+        else {
+            throw ValidationError("--miner.time-limit must be from 10ms to 1h, such as 5s")
+        }
+    }
 }

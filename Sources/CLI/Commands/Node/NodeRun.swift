@@ -21,6 +21,9 @@ import Storage
 /// A node with its database and its RPC server, from start to stop.
 struct NodeRun {
     private let setup: NodeSetup
+    private let sealing: SealingOptions
+    /// The file of the validator key; nil if it has none, or is the data directory's own.
+    private let signerPath: String?
     private let http: HTTPOptions
     private let webSocket: WebSocketOptions
     private let engine: EngineOptions
@@ -41,6 +44,9 @@ struct NodeRun {
 
     init(_ command: NodeCommand) throws {
         setup = try NodeSetup(command)
+        sealing = command.sealing
+        signerPath =
+            sealing.key ?? (setup.signer?.publicKey == setup.node.node.key.publicKey ? command.peers.nodekey : nil)
         http = command.http
         webSocket = command.webSocket
         (engine, transports) = (command.engine, command.transports)
@@ -79,7 +85,7 @@ struct NodeRun {
         let allowlists = Allowlists(setup, of: service, logger: log.logger)
         var reporting: Task<Void, Never>?
         do {
-            let content: TorrentNode? = try await start(service)
+            let content: TorrentNode? = try await start(service, store)
             faults?.attach(disk: store.limitRoom)
             let node: RunningNode = try await runningNode(service)
             let engine = try await startEngine(service, node)
@@ -120,8 +126,12 @@ struct NodeRun {
     }
 
     /// Registers the node's protocols, and starts it. Returns its BitTorrent client, if it has one.
-    private func start(_ service: NodeService) async throws -> TorrentNode? {
-        try await service.register(setup.chain)
+    private func start(_ service: NodeService, _ store: RocksStore) async throws -> TorrentNode? {
+        var chain = setup.chain
+        let files = try SignedHeightFiles(setup, sealing, keyPath: signerPath, store)
+        for warning in files?.warnings ?? [] { log.logger.warning("\(warning)") }
+        chain.signedHeight = files
+        try await service.register(chain)
         for capability in StarlingProgram.capabilities { try await service.register(capability) }
         for reservation in setup.reservations { try await service.register(reservation) }
         let content: TorrentNode? = try await registerTorrents(in: service)

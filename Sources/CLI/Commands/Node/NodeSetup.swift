@@ -89,8 +89,7 @@ struct NodeSetup {
         hasEngine = try command.engine.isWanted(chain.trust)
         (chain.pool, chain.hasPrivateTransactions) = (command.pool.limits, command.reach.hasPrivateTransactions)
         if let path = command.pool.blobVerifier { chain.blobVerifier = try Self.blobVerifier(path) }
-        chain.chosenGasLimit = command.sealing.gasLimit
-        chain.buildsWithBlobs = command.sealing.buildsWithBlobs
+        command.sealing.apply(to: &chain)
         accounts = try command.admission.accounts()
         allowlistKeys = command.admission.allowlistKeys
         chain.allowedSenders = accounts.map { Set($0.entries) }

@@ -3,7 +3,7 @@ extension Block {
     ///
     /// - Complexity: O(transactions).
     public var approximateBytes: Int {
-        let fixed = 700 * (1 + body.ommers.count) + 50 * (body.withdrawals?.count ?? 0)
+        let fixed = header.extraData.count + 700 * (1 + body.ommers.count) + 50 * (body.withdrawals?.count ?? 0)
         return transactions.reduce(fixed) { $0 + $1.size + 4 }
     }
 }

@@ -2,6 +2,8 @@
 ///
 /// A config holds it as the section `CONSENSUS@BLOCK`, such as `qbft@100`, so that an engine reads it like its initial settings.
 package struct ConsensusTransition: Hashable, Sendable {
+    package static let minTimestamp: UInt64 = 1_681_338_455
+
     /// The name of the consensus, in lower case.
     package let consensus: String
     /// The first block with the new settings.
@@ -58,15 +60,25 @@ extension ChainConfig {
         return sections
     }
 
+    /// Whether the `block` of a QBFT transition is a Unix time, as it is in Besu from Shanghai on. Values before mainnet's Shanghai,
+    /// in April 2023, are always block numbers.
+    public func isTimestamp(transition block: UInt64) -> Bool {
+        block >= ConsensusTransition.minTimestamp && shanghaiTime.map { $0 <= block } ?? false
+    }
+
     /// The value that the latest transition up to a block gives a setting; nil if none changes it.
-    package func transitioned(_ key: String, at number: UInt64) -> UInt64? {
-        transitions.last { $0.block <= number && $0.settings[key] != nil }?.settings[key]
+    package func transitioned(_ key: String, at number: UInt64, time: UInt64 = 0) -> UInt64? {
+        transitions.last {
+            $0.block <= ($0.consensus == "qbft" && isTimestamp(transition: $0.block) ? time : number)
+                && $0.settings[key] != nil
+        }?.settings[key]
     }
 
     /// The expected seconds between a block and its child.
     ///
     /// - Parameter initial: `ConsensusRules.period`, which applies until a transition changes it.
-    package func period(after number: UInt64, initial: UInt64?) -> UInt64? {
-        clique?.createsEmptyBlocks == false ? initial : transitioned("blockperiodseconds", at: number &+ 1) ?? initial
+    package func period(after number: UInt64, time: UInt64 = 0, initial: UInt64?) -> UInt64? {
+        clique?.createsEmptyBlocks == false
+            ? initial : transitioned("blockperiodseconds", at: number &+ 1, time: time) ?? initial
     }
 }

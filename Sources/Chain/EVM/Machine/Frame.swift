@@ -75,6 +75,8 @@ struct Frame {
     var gasLimit: UInt64 = 0
     /// The remaining gas below which the interpreter polls for cancellation; 0 if the run can't be cancelled.
     var pollThreshold: UInt64 = 0
+    /// The gas that the frames below have kept; 0 if the run can't be cancelled.
+    var gasBelow: UInt64 = 0
 
     /// Room for a frame above another one.
     static func allocate(above below: FramePointer?) -> FramePointer {

@@ -150,7 +150,8 @@ extension Interpreter {
             guard cost <= maxPrecompileGas else { throw .interrupted(.cancelled) }
             // It counts as read once it is paid (EIP-7928).
             if fork >= .amsterdam { _ = try journal.load(call.codeAccount) }
-            if let output = cost > Self.maxGasAtOnce ? try runInSteps(precompile, input) : precompile.run(input) {
+            let isCancellable = cost > Self.maxGasAtOnce && callersGas &+ (gas - cost) <= cancellableGas
+            if let output = isCancellable ? try runInSteps(precompile, input) : precompile.run(input) {
                 output.withUnsafeBytes { returnData.replace(with: $0) }
                 ended.gas = gas - cost
             } else {

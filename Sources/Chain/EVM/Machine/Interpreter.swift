@@ -7,6 +7,9 @@ final class Interpreter {
     let journal: Journal
     let tracer: (any Tracer)?
     let isOver: (() -> Bool)?
+    private let guaranteedGas: UInt64
+    /// The remaining gas of all frames from which on the run may be cancelled.
+    private(set) var cancellableGas: UInt64 = .max
     let maxPrecompileGas: UInt64
     let costs: Costs
     let instructions: UnsafePointer<Instruction>
@@ -33,6 +36,7 @@ final class Interpreter {
         journal = machine.journal
         tracer = machine.tracer
         (isOver, maxPrecompileGas) = (machine.isOver, machine.maxPrecompileGas)
+        guaranteedGas = machine.guaranteedGas
         costs = Costs(at: environment.fork, hasFirstNetStores: environment.hasFirstNetStores)
         instructions = InstructionSet.at(environment.fork)
     }
@@ -45,6 +49,7 @@ final class Interpreter {
     var frame: FramePointer { top.unsafelyUnwrapped }
 
     func run(_ message: Message) throws(Interruption) -> Outcome {
+        if guaranteedGas > 0 { cancellableGas = message.gas - min(message.gas, guaranteedGas) }
         do throws(Stop) { try begin(message) } catch { try giveUp(error) }
         while depth > 0 {
             do throws(Stop) {
@@ -70,15 +75,21 @@ final class Interpreter {
     /// - Parameter gas: the frame's remaining gas.
     @inline(never)
     func poll(_ frame: FramePointer, gas: UInt64) throws(Stop) {
-        if let isOver, isOver() { throw .interrupted(.cancelled) }
+        if let isOver, frame.pointee.gasBelow &+ gas <= cancellableGas, isOver() { throw .interrupted(.cancelled) }
         frame.pointee.pollThreshold = gas - min(gas, Self.gasPerPoll)
     }
+
+    /// The gas that the running frames keep during a call.
+    var callersGas: UInt64 { top.map { $0.pointee.gasBelow &+ $0.pointee.registers.gas } ?? 0 }
 
     /// Adds a frame above the running one.
     func push(_ call: Call, _ code: ContractCode, gas: UInt64, _ stateGas: StateGas, checkpoint: Int) throws(Stop) {
         let frame = makeFrame()
         // Each frame starts a new interval, so nested calls would otherwise never reach a poll.
-        if isOver != nil { try poll(frame, gas: gas) }
+        if isOver != nil {
+            frame.pointee.gasBelow = callersGas
+            try poll(frame, gas: gas)
+        }
         let memoryStart =
             top.map { $0.pointee.memoryStart + Int($0.pointee.registers.memorySize) } ?? call.input.count
         frame.pointee.registers = Registers(

@@ -6,6 +6,8 @@ package struct Machine {
     package var tracer: (any Tracer)?
     /// Polled at each call, and after about 100,000 gas, also within precompiles. Once it returns true, the run throws `cancelled`.
     package var isOver: (() -> Bool)?
+    /// The gas that a message may use before `isOver` is polled.
+    package var guaranteedGas: UInt64 = 0
     /// The run throws `cancelled` instead of computing a precompile that costs more. For callers that can't wait for the next poll.
     package var maxPrecompileGas: UInt64 = .max
 

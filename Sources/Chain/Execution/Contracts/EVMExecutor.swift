@@ -14,6 +14,8 @@ public struct EVMExecutor: ContractExecutor {
     private var isLate: (@Sendable () -> Bool)?
     /// The time after which a transaction of a new block is abandoned, if its gas doesn't bound it (`mayRunLong`).
     private var transactionTimeout: Duration?
+    /// The gas that such a transaction may use in any case.
+    private var guaranteedGas: UInt64 = 0
 
     public init() {}
 
@@ -28,8 +30,9 @@ public struct EVMExecutor: ContractExecutor {
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
         gasUsed: UInt64, config: ChainConfig
     ) throws(ExecutionError) -> Receipt {
-        if let isLate, isLate() { throw .refused("the time limit for building the block has passed") }
+        if let isLate, isLate() { throw .blockTimeOver }
         var options = Options()
+        options.guaranteedGas = guaranteedGas
         if let transactionTimeout, transaction.mayRunLong { options.isOver = timer?(transactionTimeout) }
         do throws(ExecutionError) {
             return try apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config, options: options)
@@ -92,6 +95,8 @@ public struct EVMExecutor: ContractExecutor {
         package var tracer: (any Tracer)?
         /// Asked from time to time whether the run shall end; then `executorFailed` is thrown.
         package var isOver: (() -> Bool)?
+        /// As `Machine.guaranteedGas`.
+        var guaranteedGas: UInt64 = 0
         /// As `Machine.maxPrecompileGas`.
         package var maxPrecompileGas: UInt64 = .max
         /// eth_call and its like: nobody has signed it, so neither the nonce nor the sender's code nor limits of gas count. Fees are paid as
@@ -115,6 +120,16 @@ public struct EVMExecutor: ContractExecutor {
         config: ChainConfig, options: Options
     ) throws(ExecutionError) -> TransactionResult {
         TransactionResult(try TransactionRun(transaction, in: context, config: config, options).run(on: &state))
+    }
+}
+
+extension EVMExecutor: TimedExecutor {
+    package func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor {
+        var executor = self
+        executor.isLate = timer?(fillTime)
+        executor.transactionTimeout = time
+        executor.guaranteedGas = RecoveredTransaction.maxBoundingGas
+        return executor
     }
 }
 

@@ -2,7 +2,7 @@ import Chain
 
 extension RecoveredTransaction {
     /// The most gas that bounds the execution time by itself, to a few seconds: about a block of a public network.
-    private static let maxBoundingGas: UInt64 = 60_000_000
+    package static let maxBoundingGas: UInt64 = 60_000_000
 
     /// Whether the gas limit is too high to end an infinite loop soon, as is common on free-gas networks. Any execution of
     /// such a transaction that no block requires needs another limit.
@@ -15,4 +15,28 @@ extension ExecutionError {
         .refused("MODEXP operands too long: one byte of the exponent may cost at most 100 million gas in a call")
     /// A transaction was abandoned while a block was being built.
     package static let timedOut: ExecutionError = .refused("it runs longer than the time limit for building a block")
+    package static let blockTimeOver: ExecutionError = .refused("the time limit for building the block has passed")
+
+    /// Whether a time limit of `EVMExecutor.forNewBlock` has caused the error.
+    package var isTimeLimit: Bool {
+        if case .inTransaction(_, let error) = self {
+            error.isTimeLimit
+        } else {
+            self == .timedOut || self == .blockTimeOver
+        }
+    }
+}
+
+/// An executor that limits the time of a new block and that of a single transaction separately.
+package protocol TimedExecutor: BlockExecutor {
+    /// Returns the executor for a block in which no transaction starts after `fillTime`. A transaction is abandoned after `time`,
+    /// but not before it has used `RecoveredTransaction.maxBoundingGas`.
+    func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor
+}
+
+extension BlockExecutor {
+    /// As `TimedExecutor.forNewBlock`. Any other executor has the whole time.
+    package func forFirstAttempt(within time: Duration, fillTime: Duration) -> any BlockExecutor {
+        (self as? any TimedExecutor)?.forNewBlock(within: time, fillTime: fillTime) ?? forNewBlock(within: time)
+    }
 }

@@ -72,6 +72,7 @@ struct TransactionRun {
         if fork >= .berlin { warm(journal) }
         var machine = Machine(environment, journal)
         (machine.tracer, machine.isOver) = (options.tracer, options.isOver)
+        machine.guaranteedGas = options.guaranteedGas
         machine.maxPrecompileGas = options.maxPrecompileGas
         let message = Message(
             from: sender, to: transaction.to, value: transaction.value, input: Array(transaction.data),
@@ -143,7 +144,7 @@ extension TransactionRun {
     /// The account that has signed an authorization; nil if it is invalid. Then only this one has no effect.
     func valid(_ authorization: Authorization, on journal: Journal) throws(Interruption) -> Address? {
         // Thousands of signature recoveries may precede the first instruction.
-        if let isOver = options.isOver, isOver() { throw .cancelled }
+        if options.guaranteedGas == 0, let isOver = options.isOver, isOver() { throw .cancelled }
         guard authorization.chainID.isZero || authorization.chainID == UInt256(environment.chainID),
             authorization.nonce < .max, let authority = try? authorization.authority()
         else { return nil }

@@ -5,6 +5,7 @@ import DevP2P
 import EthWire
 import Execution
 import Gossip
+import NodeCore
 import NodeRecord
 import Primitives
 import SansIO
@@ -218,11 +219,12 @@ struct ChainContext: Sendable {
     /// Updates the engine's view of the chain and the pool, and notifies the engine if the chain has changed.
     ///
     /// - Returns: whether the chain has changed, or the engine had messages for validators.
-    mutating func updateConsensusView(to tip: ChainTip, isSyncing: Bool, _ pool: TransactionPool) -> Bool {
+    mutating func updateConsensusView(to tip: ChainTip, isSyncing: Bool, maySign: Bool, _ pool: TransactionPool) -> Bool
+    {
         updateConsensusView(of: pool)
         // Messages that were postponed under the old view must be resumed under the new one.
         let hadRequests = hosts.performValidatorRequests(&kernel)
-        guard hosts.consensus.updateView(to: tip, isSyncing: isSyncing) else { return hadRequests }
+        guard hosts.consensus.updateView(to: tip, isSyncing: isSyncing, maySign: maySign) else { return hadRequests }
         notifyConsensus(.chainChanged, pool)
         hosts.withValidators(&kernel) {
             $0.chainChanged(head: tip.head.hash, finalized: tip.finality.finalized?.number ?? 0, &$1)
@@ -244,9 +246,10 @@ struct ChainContext: Sendable {
         switch event {
         case .message(let message): call(.consensus, .topicMessage(message))
         case .refused(let reason): emit(.sealingFailed(reason))
+        case .discarded(let message): emit(.kernel(.discard(message)))
         case .proposed(let bodies): hosts.blocks.capability.proposed = bodies
         case .needsPool:
-            let (blocks, isSyncing) = (hosts.blocks.capability, hosts.consensus.chain.isSyncing)
+            let (blocks, isSyncing) = (hosts.blocks.capability, hosts.consensus.chain.isDownloading)
             hosts.withValidators(&kernel) { $0.advance(pool: pool, blocks: blocks, isSyncing: isSyncing, &$1) }
         }
     }

@@ -53,7 +53,8 @@ struct ChainHosts: Sendable {
         let view = EthView(networkID: configuration.networkID, genesisHash: genesis.hash, forks: forks, head: head)
         eth = CapabilityHost(
             EthSessions(
-                chain: view, server: ChainServer(store), withCells: configuration.blobVerifier != nil,
+                chain: view, server: ChainServer(store, rules: configuration.rules),
+                withCells: configuration.blobVerifier != nil,
                 newest: configuration.newestEth))
         blocks = CapabilityHost(BlockGossip(mesh: TopicLimits().scaled(by: timeoutScale)))
         blocks.capability.headNumber = head.number

@@ -33,13 +33,17 @@ extension ConsensusHosting {
     /// Updates the engine's view of the chain.
     ///
     /// - Returns: whether the view has changed. The caller must then send `chainChanged`.
-    package mutating func updateView(to tip: ChainTip, isSyncing: Bool) -> Bool {
+    package mutating func updateView(to tip: ChainTip, isSyncing: Bool, maySign: Bool = true) -> Bool {
         var port = chain
         guard
-            port.head.hash != tip.head.hash || port.isSyncing != isSyncing
+            port.head.hash != tip.head.hash || port.isDownloading != isSyncing || port.maySign != maySign
                 || port.finalized?.hash != tip.finality.finalized?.hash || port.safe?.hash != tip.finality.safe?.hash
         else { return false }
-        (port.head, port.isSyncing) = (tip.head, isSyncing)
+        port.head = tip.head
+        port.isSyncing = isSyncing || !maySign
+        port.maySign = maySign
+        if maySign { port.isRecovering = false }
+        port.onlyAwaitsEvidence = !isSyncing && !maySign
         (port.safe, port.finalized) = (tip.finality.safe, tip.finality.finalized)
         chain = port
         return true

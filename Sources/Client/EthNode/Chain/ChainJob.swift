@@ -21,6 +21,9 @@ struct ChainJob: Sendable {
     let unreadSenders: [Address]
     /// Whether to read the validators after a new head, for `PieceRelay`.
     var readsValidators: Bool = false
+    /// As `SigningGate.activeRecord`.
+    var signing: SigningRecord?
+    var signedHeight: (any SignedHeightStore)?
 
     var importer: ChainImporter { updater.importer }
     var store: ChainStore { importer.chain }
@@ -59,6 +62,7 @@ struct ChainJob: Sendable {
                 result.missingBodies = (try? blocksWithoutBodies(after: block.number)) ?? []
             }
         }
+        recordSignedHeight(after: work, &result)
         result.state = try? importer.executedBlock()
         if importer.mayLeaveState || executor == nil { result.gaps = try? ChainHistory(store).gaps() }
         if let head = result.outcome.newHead ?? (result.stateEnd == .atHead ? head : nil) {
@@ -68,6 +72,27 @@ struct ChainJob: Sendable {
             result.validators = PieceRelay.readValidators(after: head, importer.rules, store)
         }
         return result
+    }
+
+    /// Records the height of a block before the engine sees it: one that was built or judged, or the new head.
+    private func recordSignedHeight(after work: ChainQueue.Work, _ result: inout ChainJobResult) {
+        let height: UInt64? =
+            switch result.update.response {
+            case .built(let built, _): built.block.number
+            case .judged(let block, let error): error?.exceedsVotingLimits == false ? nil : block.number
+            default: result.outcome.newHead?.number
+            }
+        guard let signing, let height, height > signing.height else { return }
+        do throws(StorageError) {
+            try SigningRecord(height: height).write(to: store.store, and: signedHeight)
+            result.signedHeight = height
+        } catch {
+            // A new head stays. The next request repeats the write, and reports the error.
+            guard case .request(let request, _) = work, let refusal = request.refusalToSign(.storage(error)) else {
+                return
+            }
+            result.update.response = refusal
+        }
     }
 
     private func closeGap(_ numbers: Range<UInt64>, _ result: inout ChainJobResult) {
@@ -130,6 +155,8 @@ struct ChainJobResult: Sendable {
     var accounts: [Address: PoolAccount] = [:]
     /// The validators after the new head, if they were read.
     var validators: [Address]?
+    /// The height that the job has added to the `SigningRecord`.
+    var signedHeight: UInt64?
     /// The block of the current state; nil if there is no state.
     var state: BlockID?
     /// The result of `ChainQueue.Work.change`.

@@ -3,6 +3,7 @@ import Consensus
 import DequeModule
 import DevP2P
 import Execution
+import Gossip
 import Primitives
 import SansIO
 import Storage
@@ -67,6 +68,8 @@ struct ChainQueue: Sendable {
     var indexing: BackgroundIndexing = .init()
     var badBlocks = BadBlocks()
     var slowTransactions = SlowTransactions()
+    /// The first conflict since the node started.
+    private(set) var conflict: FinalityConflict?
     /// Whether the node is stopping, and therefore rejects external requests.
     private(set) var isClosed = false
     private(set) var running: Work?
@@ -133,7 +136,7 @@ struct ChainQueue: Sendable {
     ///   needed.
     mutating func enqueue(_ checked: CheckedBlock) -> [CheckedBlock] {
         let dropped = pushed.append(checked, bytes: checked.block.heldBytes, of: checked.source.peer.connection)
-        pending.insert(checked.block.hash)
+        if checked.standsForAllCopies { pending.insert(checked.block.hash) }
         for other in dropped { pending.remove(other.block.hash) }
         return dropped
     }
@@ -149,6 +152,22 @@ struct ChainQueue: Sendable {
         if isStatesTurn { state.begin() }
         lastAdvancedState = isStatesTurn
         return running
+    }
+
+    /// Records the statistics and the failures of a job.
+    mutating func record(_ work: Work, _ result: ChainJobResult, _ pool: TransactionPool, _ node: inout ChainContext) {
+        activity.record(work, result, node)
+        badBlocks.record(work, result)
+        slowTransactions.record(result.update, pool, &node)
+        guard node.configuration.trust == nil, let found = result.outcome.conflict else { return }
+        conflict = conflict ?? found
+        node.emit(.conflictingFinality(found))
+    }
+
+    var conflictMetric: NamedMetric {
+        .gauge(
+            "consensus_conflicting_final_height", "Height of two conflicting final blocks; 0 for none.",
+            Double(conflict?.number ?? 0))
     }
 
     mutating func scheduleIndexing(after work: Work, _ result: ChainJobResult) {

@@ -60,7 +60,8 @@ struct BlockCheck: Sendable {
                 importer.rules.isBetter($0, than: head, chain: importer.chain, choice: importer.forkChoice)
             } ?? false
         return CheckedBlock(
-            block: try decoded(), author: author, verified: verified, isBetter: isBetter, totalDifficulty: total,
+            block: importer.rules.stripped(try decoded()), author: author, verified: verified, isBetter: isBetter,
+            totalDifficulty: total,
             source: block.source)
     }
 

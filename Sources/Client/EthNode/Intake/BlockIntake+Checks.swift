@@ -71,14 +71,17 @@ extension BlockIntake {
         finish(block.hash)
         switch result.verdict {
         case .valid(let checked) where admits(checked, now: node.now):
-            checked.report(.verified(checked), &node)
+            checked.report(checked.block.isSyncable ? .verified(checked) : .dropped, &node)
             return checked
         // The parent may be in the chain queue. Then it is imported first.
-        case .orphan(let checked) where admits(checked, now: node.now): return checked
+        case .orphan(let checked) where admits(checked, now: node.now):
+            if !checked.standsForAllCopies { checked.report(.dropped, &node) }
+            return checked
         case .early(let checked, let until) where admits(checked, now: node.now):
             delay(checked, until: until, &chain, &node)
-        case .valid, .orphan, .early, .known: block.report(.ignored, &node)
-        case .unknownAuthor: block.report(.dropped, &node)
+        case .known: block.report(.ignored, &node)
+        // The sender may only have used up its own quota.
+        case .valid, .orphan, .early, .unknownAuthor: block.report(.dropped, &node)
         case .fault(.bodyMismatch): block.report(.bodyMismatch, &node)
         case .fault(.undecodable(let error)):
             node.report(error.offence, by: block.source.peer)
@@ -121,20 +124,23 @@ extension BlockIntake {
             let head = PeerHead(hash: block.hash, number: block.number)
             downloader.headChanged(of: peer, to: head, isWanted: true, now: node.now)
         case (_, .clock(let moment)): delay(checked, until: moment, &chain, &node)
-        default: reject(checked.source, block.header, failure.error, &node)
+        default:
+            reject(checked.source, block.header, failure.error, isHeaderValid: checked.totalDifficulty != nil, &node)
         }
         return nil
     }
 
     /// Handles a block that is invalid or can't be verified.
     private mutating func reject(
-        _ source: BlockSource, _ header: Header, _ error: ImportError, _ node: inout ChainContext
+        _ source: BlockSource, _ header: Header, _ error: ImportError, isHeaderValid: Bool = false,
+        _ node: inout ChainContext
     ) {
         node.emit(.blockRejected(number: error.number, hash: error.hash, why: "\(error)"))
         guard case .sender = error.cause else { return source.report(.dropped, of: error.hash, &node) }
-        guard !header.hashOmitsSeals else { return source.report(.invalidCopy, of: error.hash, &node) }
-        recordRejected(error.hash, now: node.now)
-        let isHeader = if case .header = error.reason { true } else { false }
+        // Honest peers forward a block once its header is valid, so only its author answers for later failures.
+        let isHeader = if case .header = error.reason { !isHeaderValid } else { false }
+        if header.hashOmitsSeals, isHeader { return source.report(.invalidCopy, of: error.hash, &node) }
+        if !header.hashOmitsSeals { recordRejected(error.hash, now: node.now) }
         source.report(.invalid(isHeader: isHeader), of: error.hash, &node)
     }
 }

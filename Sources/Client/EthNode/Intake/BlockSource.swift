@@ -46,14 +46,17 @@ struct BlockSource: Sendable {
         // go-ethereum pushed blocks after checking only the header, so this is no provable violation.
         case (.eth, .invalidCopy), (.eth, .invalid): node.report(.invalidBlock, by: peer)
 
-        case (.gossip, .verified): node.withBlocks { $0.verified(hash, &$1) }
+        case (.gossip, .verified(let checked)):
+            guard let total = checked.totalDifficulty else { return }
+            node.withBlocks { $0.relay(checked.block, totalDifficulty: total, lack: nil, &$1) }
         case (.gossip, .dropped): node.withBlocks { $0.forget(hash, isForGood: false, &$1) }
         case (.gossip, .ignored): node.withBlocks { $0.forget(hash, isForGood: true, &$1) }
         // The compact block may have been assembled wrongly.
         case (.gossip, .bodyMismatch): node.withBlocks { $0.bodyMismatched(hash, &$1) }
         case (.gossip, .invalidCopy):
             node.report(.invalidBlock, by: peer)
-            report(.dropped, of: hash, &node)
+            // The other peers' copies are assembled next.
+            report(.bodyMismatch, of: hash, &node)
         // Honest peers forward blocks before executing them, so only an invalid header is an offence.
         case (.gossip, .invalid(let isHeader)):
             node.withBlocks { $0.blockRejected(hash, offence: isHeader ? .invalidHeader : nil, from: peer, &$1) }

@@ -51,6 +51,9 @@ struct CheckedBlock: Sendable {
     var totalDifficulty: UInt256?
     let source: BlockSource
 
+    /// False if another copy may have better seals: those of an orphan can't be verified yet.
+    var standsForAllCopies: Bool { totalDifficulty != nil || !block.header.hashOmitsSeals }
+
     func report(_ outcome: BlockSource.Outcome, _ node: inout ChainContext) {
         source.report(outcome, of: block.hash, &node)
     }
@@ -58,5 +61,5 @@ struct CheckedBlock: Sendable {
 
 extension Block {
     /// The approximate size in memory, in bytes.
-    var heldBytes: Int { transactions.reduce(1024) { $0 + 200 + $1.size } }
+    var heldBytes: Int { transactions.reduce(1024 + header.extraData.count) { $0 + 200 + $1.size } }
 }

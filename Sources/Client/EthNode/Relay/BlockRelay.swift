@@ -3,6 +3,7 @@ import DevP2P
 import EthWire
 import Gossip
 import Primitives
+import RLP
 import SansIO
 import Storage
 import Sync
@@ -44,7 +45,10 @@ struct BlockRelay: Sendable {
         let tabs = lacking.filter(\.connection.isBrowser)
         let others = lacking.filter { !$0.connection.isBrowser }
         // Nobody else has this node's own block.
-        let wanted = isOwn ? others.count : Int(Double(others.count).squareRoot().rounded(.up))
+        let fanout = isOwn ? others.count : Int(Double(others.count).squareRoot().rounded(.up))
+        let fitsMessage =
+            block.approximateBytes <= BlockLimits.maxItemBytes && block.header.rlp.count <= EthLimits.maxHeaderBytes
+        let wanted = fitsMessage ? fanout : 0
         let affordable = min(wanted, node.kernel.availableUploadBytes / max(1, block.approximateBytes))
         if affordable < wanted { node.emit(.heldBack) }
         node.send(.newBlock(block, totalDifficulty: totalDifficulty), to: Array(others.prefix(affordable)))

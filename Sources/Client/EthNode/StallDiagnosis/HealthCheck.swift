@@ -55,6 +55,7 @@ package struct HealthCheck: Sendable {
     /// The problems, a sentence each; empty if the node is healthy.
     package var reasons: [String] {
         var reasons = chain.stallFacts.storeFailure.map { ["\($0)"] } ?? []
+        reasons += [chain.conflict, chain.stallFacts.awaitedEvidence].compactMap(\.self)
         if let forkchoiceAge, forkchoiceAge >= Self.maxForkchoiceAge {
             reasons.append(
                 "no consensus client has set the head for \(forkchoiceAge.components.seconds) s: "

@@ -41,6 +41,7 @@ extension Standstill.Facts {
         sealer = host.configuration.consensus.producer
         storeFailure = host.node.store.store.failure
         stalledTransactions = TransactionActivity(host.transactions).stallWarning
+        awaitedEvidence = host.signing.warning(head: headNumber)
         stalledSync = host.sync.plan.status.warning
     }
 

@@ -54,6 +54,8 @@ public struct Standstill: Sendable {
         package var stalledTransactions: String?
         /// The warning about a stage of the sync without progress; nil if there is none.
         package var stalledSync: String?
+        /// What a restored validator waits for before it signs; nil if it doesn't wait.
+        package var awaitedEvidence: String?
         /// The only enabled discovery version, such as `discv5`; nil if all or none are enabled.
         public var onlyDiscovery: String?
         /// Why the database can't be written; nil if it can.
@@ -85,7 +87,7 @@ public struct Standstill: Sendable {
 
     private enum Cause: CaseIterable {
         case storeFailure, unknownFork, noPeers, unknownBlock, noSigner, futureHead, noBlocks, unreachableAddress,
-            stalledTransactions, stalledSync, credentialExpiring, credentialExpired
+            stalledTransactions, stalledSync, credentialExpiring, credentialExpired, awaitedEvidence
     }
 
     private struct State {
@@ -95,6 +97,8 @@ public struct Standstill: Sendable {
 
     /// Part of the warning of a node whose key isn't in the validator set. `chaos` expects it during a key rotation.
     package static let awaitsVote: String = "so this node seals nothing until they vote it in"
+    /// The option that the warning of a restored validator names.
+    package static let resumeOption: String = "--miner.resume-after"
     private static let gracePeriod = Duration.seconds(60)
     private static let repeatInterval = Duration.seconds(300)
     /// The maximum difference between a valid timestamp and the clock, in seconds.
@@ -142,7 +146,7 @@ public struct Standstill: Sendable {
         // The first peer may have it.
         case .unknownBlock: .seconds(30)
         case .storeFailure, .unknownFork, .noSigner, .futureHead, .noBlocks, .unreachableAddress, .stalledTransactions,
-            .stalledSync, .credentialExpiring, .credentialExpired:
+            .stalledSync, .credentialExpiring, .credentialExpired, .awaitedEvidence:
             .zero
         }
     }
@@ -152,6 +156,7 @@ public struct Standstill: Sendable {
         case .storeFailure:
             facts.storeFailure.map { "the chain has stalled because the database can't be written: \($0)" }
         case .unknownFork: facts.forkWarning
+        case .awaitedEvidence: facts.awaitedEvidence
         case .noPeers: noPeers(facts)
         case .unknownBlock: unknownBlock(facts)
         case .noSigner: noSigner(facts)

@@ -11,13 +11,14 @@ extension BlockGossip {
         carryOut(&node)
     }
 
-    /// Relays a reconstructed block whose header and body are valid, like `verified`.
+    /// Like `verified`, with the block as it was checked. A held copy may have padding, or an invented total difficulty.
     package mutating func relay(
         _ block: Block, totalDifficulty: UInt256, lack: RepairSize?, _ node: inout CapabilityContext<Self>
     ) {
         guard held[block.hash]?.isPushed != true else { return }
         if let lack { demand.note(lack) }
-        hold(GossipBlock(block: block, totalDifficulty: totalDifficulty), &node)
+        let checked = GossipBlock(block: block, totalDifficulty: totalDifficulty)
+        if held[block.hash]?.block.block.body == block.body { held.replace(checked) } else { hold(checked, &node) }
         verified(block.hash, &node)
     }
 }

@@ -75,8 +75,7 @@ extension BlockGossip {
     /// which forms were false. If it arrived whole, its sender has made up the body. Other peers that sent the same
     /// header are innocent.
     public mutating func bodyMismatched(_ hash: Hash32, _ node: inout CapabilityContext<Self>) {
-        guard let block = held[hash], !block.isPushed else { return }
-        held.remove(hash)
+        guard let block = held.removeUnrelayed(hash) else { return }
         mesh.lost(TopicMessageID(prefixOf: hash), now: node.now)
         if block.origin?.form == nil, let liar = block.senders.first, states[liar.connection] != nil {
             // The block arrived in a response: its sender has chosen every byte.
@@ -128,8 +127,7 @@ extension BlockGossip {
     /// - Parameter isForGood: whether other copies of the block are to be ignored as well.
     public mutating func forget(_ hash: Hash32, isForGood: Bool, _ node: inout CapabilityContext<Self>) {
         if isForGood { seen.insert(hash, now: node.now) }
-        guard let block = held[hash], !block.isPushed else { return }
-        held.remove(hash)
+        guard held.removeUnrelayed(hash) != nil else { return }
         let id = TopicMessageID(prefixOf: hash)
         if isForGood { mesh.validated(id, .ignore) } else { mesh.lost(id, now: node.now) }
         carryOut(&node)

@@ -13,7 +13,7 @@ struct HeldBlocks: Sendable {
     }
 
     struct Held: Sendable {
-        let block: GossipBlock
+        var block: GossipBlock
         /// The size in memory, including the compact form once there is one.
         var bytes: Int
         /// The size on the wire as a compact block.
@@ -100,6 +100,11 @@ struct HeldBlocks: Sendable {
         blocks[hash]?.bytes += size
         bytes += size
     }
+
+    /// Replaces a copy that has the same body, and hasn't been relayed.
+    mutating func replace(_ block: GossipBlock) { blocks[block.block.hash]?.block = block }
+
+    mutating func removeUnrelayed(_ hash: Hash32) -> Held? { blocks[hash]?.isPushed == false ? remove(hash) : nil }
 
     mutating func setPushed(_ hash: Hash32) { blocks[hash]?.isPushed = true }
 

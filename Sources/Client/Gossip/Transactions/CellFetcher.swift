@@ -40,6 +40,8 @@ struct CellFetcher: Sendable {
     private var requests: RequestTable<Hash32>
     /// The peers that sent the proofs of transactions that are being validated.
     private var provers: [Hash32: Peer] = [:]
+    /// Their other announcers, which may have better proofs.
+    private var alternatives: [Hash32: (transaction: Transaction, peers: [Peer])] = [:]
 
     init(limits: TransactionGossipLimits) {
         self.limits = limits
@@ -78,7 +80,13 @@ struct CellFetcher: Sendable {
     }
 
     /// Removes and returns the peer that sent the proofs of a transaction whose validation has ended.
-    mutating func takeProver(of hash: Hash32) -> Peer? { contains(hash) ? nil : provers.removeValue(forKey: hash) }
+    mutating func takeProver(of hash: Hash32) -> Peer? {
+        alternatives[hash] = nil
+        return contains(hash) ? nil : provers.removeValue(forKey: hash)
+    }
+
+    /// Returns the other announcers of a transaction that is being validated.
+    func otherAnnouncers(of hash: Hash32) -> (transaction: Transaction, peers: [Peer])? { alternatives[hash] }
 
     /// Ends the validation of a transaction, and returns the peer that sent false blobs or proofs, if any. The proofs come
     /// with the transaction, and the blobs from any peer that has them. Proofs of the wrong version are no offence: the peer
@@ -141,6 +149,7 @@ struct CellFetcher: Sendable {
         }
         let encoded = entry.transaction.encoded(replacingBlobsBy: blobs)
         guard let complete = try? PooledTransaction(encoded: encoded[...]) else { return .breach }
+        alternatives[hash] = (complete.transaction, ([peer] + entry.sources).filter { $0.connection != entry.sender })
         remove(hash)
         return .complete(complete)
     }

@@ -1,5 +1,7 @@
+import Chain
 import DequeModule
 import DevP2P
+import EthWire
 import Primitives
 import SansIO
 
@@ -13,6 +15,8 @@ struct GossipPeers: Sendable {
     var states: [GossipPeer] = []
     var knowledge: PeerKnowledge = PeerKnowledge()
     var shortIDs: ShortIDExchange
+    /// When to look at the backlogs and the deferred transactions again.
+    var retryDue: Instant?
 
     init(shortIDs: ShortIDExchange) { self.shortIDs = shortIDs }
 
@@ -73,10 +77,19 @@ struct GossipPeers: Sendable {
     }
 
     /// Appends an offer to a peer's backlog. Beyond the peer's share, the oldest offers are dropped.
-    mutating func appendToBacklog(_ offer: GossipPeer.Offer, of index: Int) {
+    mutating func postpone(_ offer: GossipPeer.Offer, of index: Int, now: Instant) {
+        retryDue = retryDue ?? now + TransactionGossip.retryInterval
         let limit: Int = min(Self.maxBacklog.perPeer, Self.maxBacklog.total / ids.count)
         states[index].backlog.append(offer)
         states[index].backlog.removeFirst(max(0, states[index].backlog.count - limit))
+    }
+
+    /// Adds a transaction whose copy wasn't used to the backlogs of the peers that have it.
+    mutating func fetchAgain(_ transaction: Transaction, from holders: [Peer], now: Instant) {
+        for peer in holders {
+            guard let index = index(of: peer) else { continue }
+            postpone(GossipPeer.Offer(entry: .init(transaction), isStated: false), of: index, now: now)
+        }
     }
 
     private func lowerBound(_ connection: ConnectionID) -> Int {

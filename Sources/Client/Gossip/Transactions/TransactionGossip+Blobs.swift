@@ -18,6 +18,9 @@ extension TransactionGossip {
                 (try? pool.check(transaction.transaction)) != nil
             else { continue }
             cells.add(transaction, from: peer, others: others)
+            if !cells.contains(transaction.hash) {
+                peers.fetchAgain(transaction.transaction, from: others.filter { $0 != peer }, now: now)
+            }
         }
         cells.advance(peers, &actions, now: now)
     }

@@ -36,7 +36,7 @@ extension TransactionGossip {
                 !deferred.absorbs(entry.hash, announcedBy: peer.connection, now: now)
             else { continue }
             if !peers.states[index].backlog.isEmpty || !takesOffers(of: index, now: now) || !fetcher.hasRoom(peer) {
-                postpone(GossipPeer.Offer(entry: entry, isStated: true), of: index, now: now)
+                peers.postpone(GossipPeer.Offer(entry: entry, isStated: true), of: index, now: now)
             } else if fetcher.announced(entry, by: peer, isOverdue: peers.shortIDs.wasExpanded(entry.hash), now: now) {
                 isQueued = true
             }
@@ -107,7 +107,7 @@ extension TransactionGossip {
                 validating[transaction.hash] = (transaction.size, head)
                 fresh.append(transaction)
             } else {
-                postpone(GossipPeer.Offer(entry: .init(transaction.transaction), isStated: false), of: index, now: now)
+                peers.fetchAgain(transaction.transaction, from: [peer], now: now)
             }
         }
         guard !fresh.isEmpty else { return }

@@ -7,7 +7,7 @@ package import SansIO
 
 // Recovery from temporary refusals here, and from losses at other nodes.
 extension TransactionGossip {
-    private static let retryInterval: Duration = .milliseconds(250)
+    static let retryInterval: Duration = .milliseconds(250)
 
     // MARK: The chain
 
@@ -65,14 +65,14 @@ extension TransactionGossip {
             TransactionSummary(candidate.pooled), sender: candidate.sender, account: candidate.account,
             sources: sources,
             now: now)
-        retryDue = retryDue ?? now + Self.retryInterval
+        peers.retryDue = peers.retryDue ?? now + Self.retryInterval
     }
 
     /// Has a transaction fetched again later that couldn't even be queued for validation.
     package mutating func postpone(_ transaction: Transaction, from peer: Peer, now: Instant) {
         guard let index = peers.index(of: peer) else { return }
         peers.states[index].throttledUntil = now + .seconds(1)
-        postpone(GossipPeer.Offer(entry: .init(transaction), isStated: false), of: index, now: now)
+        peers.fetchAgain(transaction, from: [peer], now: now)
     }
 
     /// Keeps a transaction from being fetched again that fails a setting of this node, such as its minimum tip.
@@ -87,11 +87,6 @@ extension TransactionGossip {
 
     /// Whether the offers of a peer can be fetched and validated now.
     func takesOffers(of index: Int, now: Instant) -> Bool { isAccepting && !peers.states[index].isThrottled(now: now) }
-
-    mutating func postpone(_ offer: GossipPeer.Offer, of index: Int, now: Instant) {
-        peers.appendToBacklog(offer, of: index)
-        retryDue = retryDue ?? now + Self.retryInterval
-    }
 
     /// Passes backlogs and deferred transactions to the fetcher, as far as it and the pool have capacity.
     mutating func retry(pool: TransactionPool, now: Instant) {
@@ -114,7 +109,7 @@ extension TransactionGossip {
             }
         }
         let isWaiting: Bool = !deferred.isEmpty || peers.states.contains { !$0.backlog.isEmpty }
-        retryDue = isWaiting ? now + Self.retryInterval : nil
+        peers.retryDue = isWaiting ? now + Self.retryInterval : nil
     }
 }
 

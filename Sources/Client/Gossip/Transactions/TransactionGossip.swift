@@ -54,8 +54,6 @@ public struct TransactionGossip: Sendable {
     var refused: RecentSet<Hash32>
     /// Transactions in blocks.
     var included: RecentSet<Hash32>
-    /// When to look at the backlogs and the deferred transactions again.
-    var retryDue: Instant?
     var actions = Outbox<TransactionGossipAction>()
     var flowChanges: Outbox<(peer: Peer, isPaused: Bool)> = Outbox()
 
@@ -81,12 +79,12 @@ public struct TransactionGossip: Sendable {
     /// When to call `deadlineReached` next; nil for never.
     public var deadline: Instant? {
         let fetch: Instant? = .earliest(fetcher.deadline, cells.deadline, peers.shortIDs.deadline)
-        return .earliest(.earliest(fetch, egress.deadline), retryDue, rebroadcast?.deadline)
+        return .earliest(.earliest(fetch, egress.deadline), peers.retryDue, rebroadcast?.deadline)
     }
 
     /// Sends waiting transactions and announcements, requests what is due, and handles timeouts.
     public mutating func deadlineReached(pool: TransactionPool, now: Instant) {
-        if let due = retryDue, due <= now { retry(pool: pool, now: now) }
+        if let due = peers.retryDue, due <= now { retry(pool: pool, now: now) }
         peers.shortIDs.deadlineReached(now: now)
         fetcher.advance(&actions, now: now)
         cells.advance(peers, &actions, now: now)
@@ -149,6 +147,9 @@ public struct TransactionGossip: Sendable {
         let check: (bytes: Int, head: Hash32?)? = validating.removeValue(forKey: hash)
         if !(error?.isTemporary ?? false) { deferred.remove(hash, now: now) }
         if let error, !error.isTemporary, !error.allowsOtherCopy { refused.insert(hash, now: now) }
+        if error?.allowsOtherCopy == true, let (transaction, others) = cells.otherAnnouncers(of: hash) {
+            peers.fetchAgain(transaction, from: others, now: now)
+        }
         if let liar = cells.culprit(of: hash, error, sender: peer) {
             actions.append(.offence(.protocolBreach, by: liar))
         }

@@ -99,6 +99,12 @@ struct MessageDownloads: Sendable {
     /// Ends the download from one peer.
     mutating func end(_ id: TopicMessageID, from peer: Peer) { downloads.removeAll { $0.id == id && $0.peer == peer } }
 
+    /// The peers that have announced a message that hasn't arrived.
+    func announcers(of id: TopicMessageID) -> [Peer] {
+        downloads.filter { $0.id == id }.map(\.peer)
+            + sources.filter { $0.announced.contains { $0.id == id } }.map(\.peer)
+    }
+
     /// Forgets a message that has arrived.
     mutating func cancel(_ id: TopicMessageID) {
         downloads.removeAll { $0.id == id }

@@ -7,8 +7,8 @@ package import RLP
 /// A consensus message whose block's transactions are replaced by the short IDs of compact blocks.
 package struct MessageOutline: Hashable, Sendable {
     /// The limit of `prefix` and `suffix` together.
-    static let maxLiteralBytes: Int = 1 << 20
-    static let maxTransactionBytes: Int = 8 << 20
+    static let maxLiteralBytes: Int = BlockLimits.maxEnvelopeBytes
+    static let maxTransactionBytes: Int = BlockLimits.maxProposedTransactionBytes
 
     /// The number of the block, as the sender claims it; 0 without a block.
     var number: UInt64
@@ -32,12 +32,24 @@ package struct MessageOutline: Hashable, Sendable {
         let encoded = EncodedList(transactions).payload
         let literalBytes = bytes.count - encoded.count
         guard (0...Self.maxLiteralBytes).contains(literalBytes),
-            let start = (0...literalBytes).first(where: { bytes[$0..<$0 + encoded.count] == encoded })
+            let start = Self.position(of: encoded, in: bytes)
         else { return nil }
         prefix = Array(bytes[..<start])
         suffix = Array(bytes[(start + encoded.count)...])
         digest = Self.digest(of: transactions)
         ids = ShortIDHash(block: digest, nonce: 0).packedIDs(of: transactions)
+    }
+
+    /// Searches in linear time. It gives up on padding that repeats long parts of the transactions.
+    private static func position(of part: ArraySlice<UInt8>, in bytes: [UInt8]) -> Int? {
+        var budget = 16 * bytes.count
+        for start in 0...bytes.count - part.count where budget >= 0 {
+            var length = 0
+            while length < part.count, bytes[start + length] == part[part.startIndex + length] { length += 1 }
+            if length == part.count { return start }
+            budget -= length
+        }
+        return nil
     }
 
     var transactionCount: Int { ids.count / ShortIDHash.byteCount }

@@ -9,6 +9,8 @@ struct UnjudgedMessages: Sendable {
         var outlined: OutlinedMessage?
         /// Whether the engine gets it again when the chain changes.
         var isPostponed: Bool = false
+        /// The other peers that have announced it over `st.bft/1`.
+        var announcers: [Peer] = []
 
         /// The minimum also bounds the number of messages.
         fileprivate var cost: Int { max(message.bytes.count, 16 << 10) }
@@ -28,6 +30,8 @@ struct UnjudgedMessages: Sendable {
     private var cost: Int = 0
     private var expiries = DeadlineHeap<TopicMessageID>()
     private(set) var droppedCount: UInt64 = 0
+    /// The messages that a limit has removed. The owner takes them.
+    var evicted: [Entry] = []
 
     var deadline: Instant? { expiries.next }
 
@@ -44,7 +48,7 @@ struct UnjudgedMessages: Sendable {
         while cost > Self.maxCost || shares[connection]?.cost ?? 0 > Self.maxShare,
             let oldest = shares.max(by: { ($0.value.cost, $0.key) < ($1.value.cost, $1.key) })?.value.ids.first
         {
-            drop(oldest)
+            if let entry = drop(oldest) { evicted.append(entry) }
         }
     }
 
@@ -59,6 +63,12 @@ struct UnjudgedMessages: Sendable {
         return entry
     }
 
+    /// - Parameter peers: the connected peers, which bound the list.
+    mutating func addAnnouncer(_ peer: Peer, of id: TopicMessageID, among peers: [Peer]) {
+        guard let entry = entries[id], entry.message.peer != peer, !entry.announcers.contains(peer) else { return }
+        entries[id]?.announcers = entry.announcers.filter(peers.contains) + [peer]
+    }
+
     mutating func postpone(_ id: TopicMessageID) { entries[id]?.isPostponed = true }
 
     /// Returns the postponed messages, each peer's in order. They await a verdict again.
@@ -70,8 +80,11 @@ struct UnjudgedMessages: Sendable {
     }
 
     mutating func expire(now: Instant) {
-        while let id = expiries.popDue(now) { drop(id) }
+        while let id = expiries.popDue(now) { _ = drop(id) }
     }
 
-    private mutating func drop(_ id: TopicMessageID) { if remove(id) != nil { droppedCount += 1 } }
+    private mutating func drop(_ id: TopicMessageID) -> Entry? {
+        if contains(id) { droppedCount += 1 }
+        return remove(id)
+    }
 }

@@ -7,13 +7,13 @@ import Topics
 /// Carries a consensus engine's messages to all validators (docs/specs/bft-1.md). It stands between the engine and its topic.
 ///
 /// Small messages travel on the topic. Large ones are announced over `st.bft/1`, and rebuilt from each receiver's pool. So are those
-/// whose verdict came too late for the topic. The engine sees each message once, whichever way it came.
+/// whose verdict came too late for the topic. The engine judges each message once, whichever way it came.
 package struct ValidatorRelay: Capability {
     package typealias Message = BFTMessage
     package typealias Context = CapabilityContext<Self>
 
     package enum Event: Sendable {
-        /// A message for the engine. Call `judge` or `postpone`.
+        /// A message for the engine. Call `judge`, `postpone` or `discard`.
         case message(TopicMessage)
         /// Call `advance`.
         case needsPool
@@ -21,6 +21,8 @@ package struct ValidatorRelay: Capability {
         case proposed([[Transaction]])
         /// Why a message of the engine wasn't sent.
         case refused(String)
+        /// A message was dropped unchecked. The topic must not count it as seen.
+        case discarded(TopicMessage)
     }
 
     /// A rebuilt message.
@@ -75,12 +77,14 @@ package struct ValidatorRelay: Capability {
 
     package mutating func send(_ bytes: [UInt8], carrying block: Block?, _ node: inout Context) {
         guard let channel else { return }
+        let id = TopicsCapability.messageID(bytes, channel.topic)
+        // A peer's copy would make the topic drop this one as a duplicate.
+        guard !unjudged.contains(id) else { return judge(id, .accept, &node) }
         guard bytes.count > channel.maxSmallBytes else { return node.publish(bytes, on: channel.topic) }
         guard let message = OutlinedMessage(bytes, carrying: block) ?? OutlinedMessage(bytes) else {
             let limit = "1 MiB, plus 8 MiB for the transactions of the block that it carries"
             return node.emit(.refused("can't send \(bytes.count) bytes to the validators: the limit is \(limit)"))
         }
-        let id = TopicsCapability.messageID(bytes, channel.topic)
         judged.insert(id, now: node.now)
         downloads.cancel(id)
         offer(message, id: id, except: nil, &node)
@@ -108,6 +112,19 @@ package struct ValidatorRelay: Capability {
 
     package mutating func postpone(_ id: TopicMessageID) { unjudged.postpone(id) }
 
+    /// Drops a message without a verdict. It is fetched again from the other peers that have it.
+    package mutating func discard(_ id: TopicMessageID, _ node: inout Context) {
+        if let entry = unjudged.remove(id) { discarded(entry, &node) }
+        updateDeadline(&node)
+    }
+
+    private mutating func discarded(_ entry: UnjudgedMessages.Entry, _ node: inout Context) {
+        let id = entry.message.id
+        topicVerdicts.set(id, to: nil)
+        node.emit(.discarded(entry.message))
+        for peer in entry.announcers { downloads.announced(id, by: peer, now: node.now) }
+    }
+
     /// Call this after the engine has seen the change.
     package mutating func chainChanged(head: Hash32, finalized: UInt64, _ node: inout Context) {
         downloads.finalized = finalized
@@ -128,10 +145,14 @@ package struct ValidatorRelay: Capability {
     }
 
     private mutating func deliver(_ entry: UnjudgedMessages.Entry, _ node: inout Context) {
-        downloads.cancel(entry.message.id)
-        guard !isKnown(entry.message.id) else { return }
-        unjudged.insert(entry, now: node.now)
-        node.emit(.message(entry.message))
+        let id = entry.message.id
+        if !isKnown(id) {
+            unjudged.insert(entry, now: node.now)
+            node.emit(.message(entry.message))
+        }
+        for peer in downloads.announcers(of: id) { unjudged.addAnnouncer(peer, of: id, among: node.peers) }
+        downloads.cancel(id)
+        for evicted in exchange(&unjudged.evicted, with: []) { discarded(evicted, &node) }
     }
 
     private func isKnown(_ id: TopicMessageID) -> Bool { judged.contains(id) || unjudged.contains(id) }
@@ -180,6 +201,7 @@ package struct ValidatorRelay: Capability {
             return node.send(BFTMessage(response, about: id), to: peer)
         case .have:
             judged.expire(node.now)
+            unjudged.addAnnouncer(peer, of: id, among: node.peers)
             if !isKnown(id) { downloads.announced(id, by: peer, now: node.now) }
         case .outline(let outline): downloads.received(outline, of: id, from: peer, now: node.now)
         case .transactions(let list): downloads.received(list, of: id, from: peer, now: node.now)

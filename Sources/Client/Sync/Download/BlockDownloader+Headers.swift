@@ -78,25 +78,14 @@ extension BlockDownloader {
 
     /// Whether a response ends the headers: the peer has no more, or no more are wanted.
     private func isLast(_ headers: [Header], of request: HeadersRequest) -> Bool {
-        headers.count < Int(clamping: request.limit) || headers.last.map { $0.number >= limits.lastBlock } ?? true
+        // Large headers fill a response before it has the requested number.
+        let isFull = headers.reduce(0) { $0 + 700 + $1.extraData.count } >= EthLimits.softResponseBytes
+        return headers.count < Int(clamping: request.limit) && !isFull
+            || headers.last.map { $0.number >= limits.lastBlock } ?? true
     }
 
     private func reference(_ headers: [Header], _ hashes: [Hash32]) -> BlockID {
         BlockID(number: headers.first?.number ?? 0, hash: hashes.first ?? .zero)
-    }
-
-    /// Whether headers follow a block and each other.
-    private func isContinuation(
-        _ headers: some Sequence<Header>, _ hashes: some Sequence<Hash32>, of block: BlockID
-    ) -> Bool {
-        var last = block
-        for (header, hash) in zip(headers, hashes) {
-            guard header.parentHash == last.hash, last.number < .max, header.number == last.number + 1 else {
-                return false
-            }
-            last = BlockID(number: header.number, hash: hash)
-        }
-        return true
     }
 
     private mutating func take(_ received: [Header], _ receivedHashes: ArraySlice<Hash32>) {
@@ -115,4 +104,18 @@ extension BlockDownloader {
 
 extension AncestorSearch.Probe {
     var request: HeadersRequest { HeadersRequest(from: .number(start), limit: UInt64(limit), skip: step - 1) }
+}
+
+/// Whether headers follow a block and each other.
+private func isContinuation(
+    _ headers: some Sequence<Header>, _ hashes: some Sequence<Hash32>, of block: BlockID
+) -> Bool {
+    var last = block
+    for (header, hash) in zip(headers, hashes) {
+        guard header.parentHash == last.hash, last.number < .max, header.number == last.number + 1 else {
+            return false
+        }
+        last = BlockID(number: header.number, hash: hash)
+    }
+    return true
 }

@@ -73,6 +73,11 @@ extension BlockDownloader {
     /// The head of a peer's chain as announced; nil for an unknown peer.
     public func head(of peer: Peer) -> PeerHead? { peers[peer.connection]?.head }
 
+    /// Whether a peer claims a better chain than the local one.
+    package func claimsBetterChain(_ peer: Peer) -> Bool {
+        peers[peer.connection]?.promise(over: local, slack: 0) ?? .zero > .zero
+    }
+
     /// Marks a peer that doesn't announce new blocks. It is asked for them whenever the local head stays the same for
     /// `DownloadLimits.probeInterval`.
     package mutating func poll(_ peer: Peer) { polled.append(peer.connection) }

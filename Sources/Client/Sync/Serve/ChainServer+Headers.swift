@@ -30,7 +30,7 @@ extension ChainServer {
                 try appendAncestors(of: hash, number, step: overflow ? nil : step, &answer)
             } else if try chain.canonicalHash(number) == hash {
                 try appendCanonical(from: number, step: overflow ? nil : step, false, &answer)
-            } else if let header = try chain.encodedHeader(hash), answer.hasRoom {
+            } else if let header = try encodedHeader(of: BlockID(number: number, hash: hash)), answer.hasRoom {
                 _ = answer.append(header)
             }
         }
@@ -43,13 +43,13 @@ extension ChainServer {
     ) throws(StorageError) {
         if step == 1, !isReverse, answer.hasRoom, answer.left > Self.maxLookups {
             return try chain.visitCanonicalHeaders(from: start, limit: answer.left) { _, encoded in
-                answer.append(encoded) && answer.hasRoom
+                (stripped(header: encoded).map { answer.append($0) } ?? answer.append(encoded)) && answer.hasRoom
             }
         }
         var number = start
         while answer.hasRoom {
             guard let hash = try chain.canonicalHash(number),
-                let header = try chain.encodedHeader(of: BlockID(number: number, hash: hash)),
+                let header = try encodedHeader(of: BlockID(number: number, hash: hash)),
                 answer.append(header), let step
             else { return }
             let next = isReverse ? number.subtractingReportingOverflow(step) : number.addingReportingOverflow(step)
@@ -66,7 +66,7 @@ extension ChainServer {
         var number = startNumber
         var branchSteps = Self.maxBranchSteps
         while answer.hasRoom {
-            guard let header = try chain.encodedHeader(of: BlockID(number: number, hash: hash)), answer.append(header),
+            guard let header = try encodedHeader(of: BlockID(number: number, hash: hash)), answer.append(header),
                 let step, step <= number,
                 let ancestor = try ancestor(of: hash, number, distance: step, &branchSteps)
             else { return }

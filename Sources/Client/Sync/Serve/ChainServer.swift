@@ -1,4 +1,5 @@
 public import Chain
+package import Consensus
 public import EthWire
 public import KeyValue
 public import Primitives
@@ -11,8 +12,24 @@ public import Storage
 /// requested, and send records as stored. The limits are go-ethereum's.
 public struct ChainServer: Sendable {
     let chain: ChainStore
+    private var rules: (any ConsensusRules)?
 
     public init(_ chain: ChainStore) { self.chain = chain }
+
+    package init(_ chain: ChainStore, rules: any ConsensusRules) {
+        self.chain = chain
+        self.rules = rules
+    }
+
+    /// Returns a large stored header without the padding that an earlier release may have accepted; nil to serve it as it is.
+    func stripped(header encoded: some Collection<UInt8>) -> [UInt8]? {
+        guard encoded.count > 8 << 10, let rules, let header = try? Header(rlp: Array(encoded)) else { return nil }
+        return rules.strippingUnsignedBytes(from: header).rlp
+    }
+
+    func encodedHeader(of block: BlockID) throws(StorageError) -> [UInt8]? {
+        try chain.encodedHeader(of: block).map { stripped(header: $0) ?? $0 }
+    }
 
     /// Returns the response to a request; nil for a message that isn't one of these requests.
     ///
@@ -149,9 +166,6 @@ struct Answer {
     private(set) var payload: [UInt8] = []
     private(set) var count = 0
 
-    /// The size of the list header, the request id and their framing, in bytes.
-    private static let envelope = 32
-
     init(maxCount: Int, maxBytes: Int) {
         self.maxCount = maxCount
         self.maxBytes = min(maxBytes, EthLimits.softResponseBytes)
@@ -161,7 +175,7 @@ struct Answer {
     var left: Int { maxCount - count }
 
     /// The size of the largest item that fits, in bytes.
-    var room: Int { EthLimits.maxMessageBytes - Self.envelope - payload.count }
+    var room: Int { BlockLimits.maxItemBytes - payload.count }
 
     /// Whether another item is wanted. The item that exceeds the soft limit is still sent.
     var hasRoom: Bool { left > 0 && payload.count < maxBytes }

@@ -132,7 +132,7 @@ extension RecentHeaders {
             var room = bytes
             for depth in 0...min(top.number - start, Self.maxRun - 1) {
                 let block = BlockID(number: top.number - depth, hash: run.below)
-                guard let encoded = try server.chain.encodedHeader(of: block), encoded.count <= room else { break }
+                guard let encoded = try server.encodedHeader(of: block), encoded.count <= room else { break }
                 var reader = RLPReader(encoded)
                 guard var fields = try? reader.readList(), let parent = try? fields.read(Hash32.self) else { break }
                 run.entries.append((block.hash, encoded))

@@ -10,7 +10,11 @@ struct MessageRates: Sendable {
         var newest: UInt64 = 0
         var fresh: TokenBucket
         var late: TokenBucket
+        var old: TokenBucket
     }
+
+    /// In microseconds. A replay of older messages must not use up the budget of those that were merely overtaken.
+    private static let maxReordering: UInt64 = 10_000_000
 
     /// The callers give validators only.
     private var authors: [Address: Author] = [:]
@@ -19,10 +23,13 @@ struct MessageRates: Sendable {
     /// more.
     mutating func admits(stamp: UInt64, bytes: Int, quotes: Int, by address: Address, now: Instant) -> Bool {
         let full = TokenBucket(burst: 256, perSecond: 64, now: now)
-        var author = authors[address] ?? Author(fresh: full, late: full)
+        var author = authors[address] ?? Author(fresh: full, late: full, old: full)
         defer { authors[address] = author }
         let cost = Double(1 + bytes >> 14 + quotes / 8)
-        guard stamp > author.newest else { return author.late.take(cost, now: now) }
+        guard stamp > author.newest else {
+            return author.newest - stamp < Self.maxReordering
+                ? author.late.take(cost, now: now) : author.old.take(cost, now: now)
+        }
         author.newest = stamp
         return author.fresh.take(cost, now: now)
     }

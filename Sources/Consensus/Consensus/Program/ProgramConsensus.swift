@@ -137,7 +137,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
 
     package mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
         defer { advance(&node) }
-        do { return try take(message.bytes, now: node.now) ? .accept : .ignore } catch { return .reject }
+        do { return try take(message.bytes, now: node.now) ? .accept : discard(message.id) } catch { return .reject }
     }
 
     /// Checks a message, this node's own too, and keeps it for the program.

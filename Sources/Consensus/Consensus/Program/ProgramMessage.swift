@@ -57,8 +57,8 @@ struct ProgramMessage: Sendable {
     }
 
     /// The limit apart from the block body.
-    private static let maxBytes: Int = 1 << 20
-    private static let maxBodyBytes: Int = 8 << 20
+    private static let maxBytes: Int = BlockLimits.maxEnvelopeBytes
+    private static let maxBodyBytes: Int = BlockLimits.maxProposedTransactionBytes
     /// Earlier releases penalize a peer that relays a larger body.
     private static let maxLegacyBodyBytes: Int = 640 << 10
 

@@ -1,3 +1,4 @@
+import Chain
 public import Execution
 public import KeyValue
 public import Primitives
@@ -46,6 +47,10 @@ public struct ImportError: Error, Hashable, Sendable {
         self.reason = reason
     }
 
+    /// Whether `ChainPort.judge` has refused a block that may be valid, because it is too large to relay or too slow to check.
+    /// Vote for it only if a quorum has already done so, since it may be final.
+    public var exceedsVotingLimits: Bool { reason == .tooLargeToVote || reason == .tooSlowToVote }
+
     /// Where the failure comes from.
     public var cause: Cause {
         switch reason {
@@ -57,6 +62,14 @@ public struct ImportError: Error, Hashable, Sendable {
         case .execution(let error): error.isLocal ? .local : .sender
         }
     }
+}
+
+extension ImportError.Reason {
+    package static let tooLargeToVote: Self = .execution(
+        .refused(
+            "a proposal may have at most \(BlockLimits.maxProposedTransactionBytes >> 20) MiB of transactions, and "
+                + "\(BlockLimits.maxProposedHeaderBytes >> 10) KiB besides them"))
+    package static let tooSlowToVote: Self = .execution(.refused("checking the proposal exceeded the time limit"))
 }
 
 extension ExecutionError {

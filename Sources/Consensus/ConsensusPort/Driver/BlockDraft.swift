@@ -28,13 +28,12 @@ public struct BlockDraft: Hashable, Sendable {
     /// The header's extra data, including room for the seal if the consensus needs one.
     public var extraData: [UInt8] = []
     /// The maximum size of all transactions in bytes. The default is the most that a block may have.
-    public var maxTransactionBytes = Self.transactionBytesLimit
+    public var maxTransactionBytes = BlockLimits.maxBuiltTransactionBytes
     /// Whether to build a block without transactions.
     public var allowsEmptyBlock = true
-
-    /// The maximum size of all transactions in any block, in bytes. EIP-7934 limits a whole block to 8 MiB, and a block must fit
-    /// into a message of 10 MiB.
-    package static let transactionBytesLimit = 7 << 20
+    /// The time after which no further transaction is started, if that is less than the node's own limit. Set it to a fraction of a
+    /// round, because the other validators need as long to check the block. External executors keep the node's limit.
+    public var maxExecutionTime: Duration?
 
     public init(parent: Hash32, timestamp: UInt64, author: Address) {
         self.parent = parent

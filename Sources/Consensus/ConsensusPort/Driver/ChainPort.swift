@@ -14,8 +14,16 @@ public struct ChainPort: Sendable {
     public package(set) var safe: ChainHead?
     /// The newest block that was declared finalized; nil if none was.
     public package(set) var finalized: ChainHead?
-    /// Whether the node downloads missing blocks. It makes no blocks meanwhile.
+    /// Whether the node downloads missing blocks, or `maySign` is false. Make no blocks meanwhile.
     public package(set) var isSyncing = false
+    /// False while a validator checks after its start that it is current. After a restore that can take any time, and `build` and
+    /// `judge` fail. Sign nothing meanwhile, but keep relaying. Once true, it stays true.
+    public package(set) var maySign: Bool = true
+    /// Whether the node downloads missing blocks.
+    public var isDownloading: Bool { isSyncing && !onlyAwaitsEvidence }
+    package var onlyAwaitsEvidence: Bool = false
+    /// Whether `maySign` is false because of a restore.
+    package var isRecovering: Bool = false
     /// Whether the pool has transactions that can be executed.
     public package(set) var hasTransactions = false
     /// The store with blocks and states, to be read in jobs.
@@ -42,7 +50,7 @@ public struct ChainPort: Sendable {
     public mutating func build(_ draft: BlockDraft) { requests.append(.build(draft)) }
 
     /// Requests a check whether a block is valid apart from its seal: whether the body matches the header, and
-    /// execution gives the header's roots. The block isn't stored.
+    /// execution gives the header's roots. The block isn't stored. See also `ImportError.exceedsVotingLimits`.
     public mutating func judge(_ block: Block) { requests.append(.judge(block)) }
 
     /// Adds a sealed block to the chain and sends it to the peers. It becomes the head if the rules prefer it. A

@@ -26,7 +26,7 @@ public protocol ConsensusDriver: Capability {
     /// The account by which this node makes blocks; nil if it makes none, which is the default.
     var producer: Address? { get }
 
-    /// Called when `chain.head`, `chain.finalized` or `chain.isSyncing` has changed.
+    /// Called when `chain.head`, `chain.finalized`, `chain.isSyncing` or `chain.maySign` has changed.
     mutating func chainChanged(_ node: inout CapabilityContext<Self>)
 
     /// Called with the response to a request that was made through `chain`. Every driver needs it: without it the compiler warns.

@@ -38,13 +38,30 @@ extension ValidatorMessaging {
         return .later
     }
 
+    /// Drops a message that wasn't checked, for example because its sender has exceeded a quota. Return the result as the verdict.
+    ///
+    /// After `ignore`, the message would count as seen, and its sender could hide it. After this, other peers' copies still arrive.
+    @discardableResult
+    public mutating func discard(_ id: TopicMessageID) -> TopicVerdict {
+        chain.validatorRequests.append(.discard(id))
+        return .later
+    }
+
+    /// Whether `sendToValidators` takes a message of this size. It does for a block that `ChainPort.judge` has accepted, with up
+    /// to 256 KiB of further data.
+    public static func canSend(byteCount: Int, carrying block: @autoclosure () -> Block?) -> Bool {
+        guard byteCount > BlockLimits.maxEnvelopeBytes else { return true }
+        guard let block = block(), block.isProposable else { return false }
+        return block.transactions.reduce(byteCount) { $0 - $1.size } <= BlockLimits.maxEnvelopeBytes
+    }
+
     /// The value for `BlockDraft.maxTransactionBytes` of a block that is sent to the validators.
     ///
     /// Earlier releases relay at most 1 MiB. So it is 512 KiB if one of them is a neighbour, or may have stopped the last proposal.
     ///
     /// - Parameter isRetry: whether an earlier proposal for this height has failed.
     public func maxProposalBytes(isRetry: Bool) -> Int {
-        isRetry || chain.hasLegacyPeers ? 512 << 10 : BlockDraft.transactionBytesLimit
+        isRetry || chain.hasLegacyPeers ? 512 << 10 : BlockLimits.maxBuiltTransactionBytes
     }
 }
 
@@ -57,4 +74,5 @@ extension Peer {
 package indirect enum ValidatorRequest: Sendable {
     case send([UInt8], Block?)
     case postpone(TopicMessage)
+    case discard(TopicMessageID)
 }

@@ -14,6 +14,12 @@ extension ConsensusRules {
         return try verify(header, parent: parent, chain: chain, now: now)
     }
 
+    /// `strippingUnsignedBytes`, for a block.
+    package func stripped(_ block: Block) -> Block {
+        let header = strippingUnsignedBytes(from: block.header)
+        return header == block.header ? block : Block(header: header, body: block.body)
+    }
+
     /// `plausibleAuthor`, for a header that can follow some parent; nil for others.
     package func checkedAuthor(ofOrphan header: Header, head: ChainHead, chain: ChainStore) -> Address? {
         guard (1...HeaderRules.maxNumber).contains(header.number), header.timestamp <= HeaderRules.maxNumber,

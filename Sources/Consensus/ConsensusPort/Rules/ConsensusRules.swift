@@ -24,6 +24,10 @@ public protocol ConsensusRules: Sendable {
         _ header: Header, parent: ChainHead, chain: ChainStore, now: Instant
     ) throws(ConsensusError) -> VerifiedHeader
 
+    /// Returns the header without the bytes that neither its hash nor `verify` covers, which anybody can add. The node stores and
+    /// relays only the result, which must have the same hash. By default nothing is removed; `SealedHeader` refuses such bytes.
+    func strippingUnsignedBytes(from header: Header) -> Header
+
     /// The author of the block, who gets its fees, according to the header. It may be zero for a genesis header.
     func author(of header: Header) throws(ConsensusError) -> Address
 
@@ -89,6 +93,7 @@ extension ConsensusRules {
             && (candidate.header.parentHash == current.hash || choice.allows(candidate, chain: chain))
     }
 
+    public func strippingUnsignedBytes(from header: Header) -> Header { header }
     public var isFinalAtOnce: Bool { false }
     public var period: UInt64? { nil }
     public func blockInterval(after head: ChainHead, hasTransactions: Bool) -> UInt64? { period }

@@ -22,6 +22,9 @@ extension TopicMesh {
         for slot in message.announcers { noteAnnouncer(slot, of: id, now: now) }
     }
 
+    /// Whether another copy of a message is wanted after `lost`.
+    func isLost(_ id: TopicMessageID) -> Bool { cache[id]?.isLost == true }
+
     /// The peers that pull and are told that a message has arrived. They judge by this how far it has spread.
     mutating func takeNoticed(_ topic: Int) -> PeerSet {
         guard pulling.noticeCount < limits.maxNotices else { return PeerSet() }

@@ -69,6 +69,12 @@ extension TopicsCapability {
         carryOut(&node)
     }
 
+    /// Lets further copies of a message arrive, because its owner couldn't check this one.
+    package mutating func discard(_ id: TopicMessageID, _ node: inout CapabilityContext<Self>) {
+        mesh.lost(id, now: node.now)
+        carryOut(&node)
+    }
+
     /// The first 16 bytes of the Keccak-256 hash of name, zero byte and content.
     package static func messageID(_ bytes: some Collection<UInt8>, _ topic: Topic) -> TopicMessageID {
         TopicMessageID(prefixOf: Keccak256.hash(topic.bytes + [0] + bytes))

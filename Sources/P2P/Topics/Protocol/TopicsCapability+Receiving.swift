@@ -55,9 +55,9 @@ extension TopicsCapability {
         }
         guard let ours = meaning(of: number, from: peer, &node), let open = topics[ours] else { return }
         let id = Self.messageID(bytes, open.topic)
-        guard mesh.received(id, bytes: bytes.count, topic: ours, from: peer.connection, now: node.now) == .new else {
-            return
-        }
+        let wasDiscarded = mesh.isLost(id)
+        let reception = mesh.received(id, bytes: bytes.count, topic: ours, from: peer.connection, now: node.now)
+        guard reception == .new || reception == .duplicate && wasDiscarded else { return }
         let copy = Array(bytes)
         contents[id] = Content(topic: ours, bytes: copy[...])
         node.emit(.message(TopicMessage(topic: open.topic, id: id, bytes: copy, from: peer), owner: open.owner))

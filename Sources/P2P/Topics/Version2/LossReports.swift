@@ -32,9 +32,13 @@ struct LossReports: Sendable {
         } else if hasRoom {
             queue.append(report)
         } else {
-            omitted = min(omitted + report.amount, Int(UInt32.max))
-            lastOmission = context.now
+            omit(report.amount, now: context.now)
         }
+    }
+
+    mutating func omit(_ count: Int, now: Instant) {
+        omitted = min(omitted + count, Int(UInt32.max))
+        lastOmission = now
     }
 
     /// Omits the reports beyond `count`, and returns whether any are omitted.

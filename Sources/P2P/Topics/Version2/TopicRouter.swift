@@ -33,6 +33,7 @@ struct TopicRouter: Sendable {
     private var batchDeadline: Instant?
     /// Limits the covers that are forwarded, because nothing validates them.
     private var covers: TokenBucket
+    private var forwardedLosses: ForwardedLosses
     /// Whether a neighbour's omitted reports wait for a gap ID.
     private var needsGap: Bool = false
     /// The position after this node's last own message.
@@ -50,6 +51,7 @@ struct TopicRouter: Sendable {
         since = now
         fetcher = MessageFetcher(timeoutScale: timeoutScale)
         covers = TokenBucket(burst: 1_024, perSecond: 256, now: now)
+        forwardedLosses = ForwardedLosses(now: now)
     }
 
     var storedCost: Int { log.cost + pending.cost }
@@ -57,7 +59,7 @@ struct TopicRouter: Sendable {
     var deadline: Instant? {
         // A second late, so that messages expire in batches.
         let expiry = Instant?.earliest(logExpiry, verdictExpiry).map { $0 + .seconds(1) }
-        return .earliest(expiry, batchDeadline, fetcher.deadline)
+        return .earliest(.earliest(expiry, batchDeadline), fetcher.deadline, forwardedLosses.deadline)
     }
 
     private var logExpiry: Instant? { log.oldest.map { $0 + Self.messageLifetime * timeoutScale } }
@@ -92,6 +94,7 @@ struct TopicRouter: Sendable {
         guard let index = index(of: connection) else { return }
         emit(.neighbourDown(feeds.remove(at: index).neighbour.peer), &context)
         pushers.remove(connection)
+        forwardedLosses.remove(connection)
         fetcher.remove(connection, &context)
         for item in lost {
             fetcher.suspect(item, from: nil, &context)
@@ -112,6 +115,8 @@ struct TopicRouter: Sendable {
 
     /// Ends the subscription, and returns what each neighbour will miss.
     mutating func close(random: inout NodeRandom, _ context: inout RouterContext) -> [ConnectionID: [Item]] {
+        forwardedLosses.isPaced = false
+        forward(losses: [], context)
         flushFeeds(&context)
         var hasGap = false
         for index in feeds.indices {
@@ -243,9 +248,25 @@ struct TopicRouter: Sendable {
             }
         }
         entry.isValidated = verdict == .accept
+        if verdict == nil { forwardedLosses.isPaced = false }
         entry.time = context.now
         forward(entry, holders: message.holders, &context)
         return message
+    }
+
+    /// Takes back a message that the owner couldn't check. It is delivered again in the name of another neighbour that has it, or else
+    /// no longer counts as seen.
+    mutating func discard(_ id: TopicMessageID, from sender: ConnectionID, _ context: inout RouterContext) {
+        guard log.position(of: id) == nil else { return }
+        let message = pending.remove(id)
+        let others = message?.holders.filter { $0 != sender } ?? []
+        guard var entry = message?.entry, let next = others.compactMap(index(of:)).first.map({ feeds[$0].neighbour })
+        else {
+            return context.seen.remove(id)
+        }
+        // The first sender's word must not count against the next one.
+        entry.isValidated = false
+        deliver(.init(entry: entry, source: next.connection, wasRequested: false, holders: others), next.peer, &context)
     }
 
     /// Returns false for a duplicate.
@@ -295,8 +316,10 @@ struct TopicRouter: Sendable {
 
     private mutating func scheduleBatch(now: Instant) { batchDeadline = batchDeadline ?? now + Self.batchDelay }
 
-    // MARK: Losses
+}
 
+// Losses, timers and events.
+extension TopicRouter {
     /// Drops the oldest message of the log or of those without a verdict, whichever takes more memory.
     mutating func evict(_ context: RouterContext) {
         if pending.cost > log.cost { evictPending(context) } else { evictLogged(context) }
@@ -309,7 +332,8 @@ struct TopicRouter: Sendable {
     }
 
     private mutating func evictPending(_ context: RouterContext) {
-        if let message = pending.popFirst() { report(Item(message.entry.id, 1), except: message.holders, context) }
+        guard let message = pending.popFirst() else { return }
+        forward(losses: [MessageFetcher.Loss(report: Item(message.entry.id, 1), informed: message.holders)], context)
     }
 
     private mutating func report(_ item: Item, except informed: [ConnectionID], _ context: RouterContext) {
@@ -319,14 +343,22 @@ struct TopicRouter: Sendable {
         scheduleBatch(now: context.now)
     }
 
+    private mutating func forward(losses: [MessageFetcher.Loss], _ context: RouterContext) {
+        let neighbours = losses.isEmpty ? [] : feeds.map(\.neighbour.connection)
+        for loss in losses { forwardedLosses.append(loss, neighbours: neighbours) }
+        let (due, omitted) = forwardedLosses.takeDue(now: context.now)
+        for loss in due { report(loss.report, except: loss.informed, context) }
+        for (connection, count) in omitted {
+            if let index = index(of: connection) { feeds[index].reports.omit(count, now: context.now) }
+        }
+    }
+
     private mutating func insertGap(random: inout NodeRandom, _ context: inout RouterContext) {
         let id = TopicMessageID(gapUsing: &random)
         context.settled.insert(id, now: context.now)
         for index in feeds.indices { feeds[index].reports.insertGap(id, context) }
         scheduleBatch(now: context.now)
     }
-
-    // MARK: Timers and events
 
     mutating func deadlineReached(_ context: inout RouterContext) {
         while logExpiry ?? .distantFuture <= context.now { evictLogged(context) }
@@ -341,7 +373,7 @@ struct TopicRouter: Sendable {
     mutating func finishInput(isBridgeBusy: Bool, random: inout NodeRandom, _ context: inout RouterContext) {
         fetcher.flush(&context)
         let losses = fetcher.takeLosses()
-        for loss in losses { report(loss.report, except: loss.informed, context) }
+        forward(losses: losses, context)
         if !losses.isEmpty { emit(.lagged(losses.reduce(0) { $0 + $1.report.amount }), &context) }
         if exchange(&needsGap, with: false) { insertGap(random: &random, &context) }
 

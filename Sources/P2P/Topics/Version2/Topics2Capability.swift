@@ -131,6 +131,10 @@ package struct Topics2Capability: Capability {
         finish(&node)
     }
 
+    package mutating func discard(_ message: TopicMessage, _ node: inout Context) {
+        withRouter(of: message.topic, &node) { $0.discard(message.id, from: message.peer.connection, &$1) }
+    }
+
     private mutating func apply(_ verdict: TopicVerdict?, to id: TopicMessageID, at index: Int) {
         guard let message = routers[index].judge(id, verdict, &context) else { return }
         if let source = message.source { scheduleCredit(for: source) }

@@ -47,7 +47,7 @@ extension CallSite {
         case .mined(let selector): try self.init(at: selector, chain, limits)
         case .expected(let now, let initial):
             let head: ChainHead = try chain.head()
-            let period = chain.config.period(after: head.number, initial: initial) ?? initial
+            let period = chain.config.period(after: head.number, time: head.timestamp, initial: initial) ?? initial
             try self.init(after: head.header, chain, limits)
             let time: UInt64 = max(now, head.timestamp + min(max(1, period), .max - head.timestamp))
             try begin(BlockOverrides(after: head, time: time, config: chain.config))

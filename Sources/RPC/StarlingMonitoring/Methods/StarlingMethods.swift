@@ -36,7 +36,10 @@ extension RPCMethod {
                 "queued": .quantity(status.queuedCount), "syncing": .bool(status.sync != nil),
                 "network": .optional(profile.networkName) { .string($0) },
                 "sealing": .bool(profile.isSealing),
-                "period": .optional(profile.config.period(after: status.head.number, initial: profile.period)) {
+                "period": .optional(
+                    profile.config.period(
+                        after: status.head.number, time: status.head.timestamp, initial: profile.period)
+                ) {
                     .quantity($0)
                 },
                 "emptyBlockPeriod": .optional(chain.stallFacts.emptyBlockPeriod) { .quantity($0) },

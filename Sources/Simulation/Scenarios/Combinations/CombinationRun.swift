@@ -19,6 +19,8 @@ package struct CombinationRun {
         case backUp(node: Int)
         /// Replaces the database of a stopped node.
         case restore(node: Int, Restoration)
+        /// Restarts a validator with `--miner.resume-after`.
+        case resume(node: Int, after: UInt64)
         /// Turns a node into a faulty validator, or into a keyless relay if it has no validator key.
         case misbehave(node: Int)
     }
@@ -44,6 +46,8 @@ package struct CombinationRun {
     }
 
     private static let maxSeconds: Int = 1_800
+    /// How long the chain stalls before the operator steps in.
+    private static let operatorSeconds: Int = 40
     /// The interval between transfers, unless each block needs one.
     private static let transferSeconds: Int = 4
     /// Longer than the minute after which nodes suspect a stall.
@@ -98,6 +102,7 @@ package struct CombinationRun {
             submit([load.transfer()])
             nextTransfer = now + (network.has(.emptyBlockPeriod) ? network.period : Self.transferSeconds)
         }
+        resumeValidators(sample)
         return actions
     }
 
@@ -143,6 +148,17 @@ package struct CombinationRun {
             }
             return holders.values.contains { $0.count == state.honest.count } ? .finished : nil
         case .finished: return nil
+        }
+    }
+
+    /// Follows the runbook when restored validators have halted the chain: those that have the newest block of all nodes may sign again.
+    private mutating func resumeValidators(_ sample: CombinationSample) {
+        guard watch.stalledSeconds >= Self.operatorSeconds, state.disruptions.isEmpty, let newest = heights.values.max()
+        else { return }
+        for node in state.honest {
+            guard let reading = sample.readings[node], reading.height == newest, reading.isSuspended else { continue }
+            actions.append(.resume(node: node, after: newest))
+            voted.remove(node)
         }
     }
 
@@ -197,7 +213,7 @@ package struct CombinationRun {
             case .misbehave(let node): state.faulty.insert(node)
             // No software can bring back a block whose last copy is deleted.
             case .restore(let node, _) where heights[node] ?? 0 > heights[network.gateway] ?? 0: continue
-            case .start, .submit, .vote, .setPeer, .backUp, .restore: break
+            case .start, .submit, .vote, .setPeer, .backUp, .restore, .resume: break
             }
             state.hadFault = true
             actions.append(fault)

@@ -1,4 +1,5 @@
 package import Chain
+import EthNode
 package import Primitives
 import RLP
 
@@ -33,6 +34,9 @@ package struct CombinationSample: Sendable {
             round = extra.round
             padding = header.extraData.count - extra.rlp.count
         }
+
+        /// Whether the node asks its operator for permission to sign.
+        var isSuspended: Bool { healthProblems.contains { $0.contains(Standstill.resumeOption) } }
 
         func hasMined(_ wanted: [UInt64]) -> Bool { nonces.elementsEqual(wanted, by: >=) }
     }

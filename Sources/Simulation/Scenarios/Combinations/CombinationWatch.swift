@@ -52,6 +52,8 @@ struct CombinationWatch {
     private(set) var synced: Set<Int> = []
     /// The nodes that are connected to a quorum of validators by any path.
     private(set) var connected: [Int] = []
+    /// For how long a block has been due.
+    private(set) var stalledSeconds: Int = 0
     private(set) var haveVotesPassed: Bool = false
 
     init(_ network: CombinationNetwork) {
@@ -74,7 +76,7 @@ struct CombinationWatch {
         for (node, text) in sample.warnings { checkWarning(text, of: node, state) }
         connected = quorumComponent(sample, state)
         let best = sample.best(of: connected)
-        let stalled = checkChain(best, state)
+        stalledSeconds = checkChain(best, state)
         checkVotes(best, state)
         checkRounds(sample, state)
         if state.started > network.newcomers.lowerBound { checkNewcomers(sample, best) }
@@ -90,7 +92,7 @@ struct CombinationWatch {
             if age(.behind(node), of: reading?.height, while: isMember && lag > 0) > Self.patience {
                 fail(.following, "\(Roster.name(node)) is stuck at block \(reading?.height ?? 0), \(lag) behind")
             }
-            checkHealth(of: node, reading, isWorking: isMember && lag <= 2 && stalled < Self.recoverySeconds / 2)
+            checkHealth(of: node, reading, isWorking: isMember && lag <= 2 && stalledSeconds < Self.recoverySeconds / 2)
         }
     }
 

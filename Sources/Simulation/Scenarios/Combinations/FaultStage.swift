@@ -59,7 +59,7 @@ struct FaultStage {
     /// Restores any set of validators, and starts them in any order. They may reach only each other at first.
     private static func restores(_ random: inout NodeRandom) -> [FaultStage] {
         let order = (0..<CombinationNetwork.validatorCount).shuffled(using: &random)
-        let nodes = order.prefix(.random(in: 1...order.count, using: &random))
+        let nodes = order.prefix(random.one(of: 1, 2, 3, 3, 4, 4))
         let cut = random.chance(0.6) ? [Disruption("apart", .partition, [Set(nodes)])] : []
         func stop(_ down: ArraySlice<Int>) -> [Disruption] {
             down.isEmpty ? [] : [Disruption("restore", .crash, [Set(down)])]
@@ -72,10 +72,10 @@ struct FaultStage {
         }
         stages.append(FaultStage(actions: restorations, seconds: 0))
         for count in 1...nodes.count {
-            let seconds: Int = count == nodes.count ? 20 : random.one(of: 0, 4)
+            let seconds: Int = count == nodes.count ? 50 : random.one(of: 0, 4)
             stages.append(FaultStage(actions: [.disrupt(cut + stop(nodes.dropFirst(count)))], seconds: seconds))
         }
-        // The judge needs a moment to see that the quorum is back.
+        // It takes a sample to see that the quorum is back.
         return stages + [
             FaultStage(actions: [.disrupt([])], seconds: 5), FaultStage(actions: [], seconds: 0, awaitsBlocks: true),
         ]

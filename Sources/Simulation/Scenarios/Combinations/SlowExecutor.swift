@@ -4,7 +4,7 @@ package import Primitives
 import Synchronization
 
 /// The EVM of a simulated node on which contract creations take virtual time. The time limit for building a block applies to it.
-package struct SlowExecutor: BlockExecutor {
+package struct SlowExecutor: TimedExecutor {
     private final class Meter: Sendable {
         let elapsed: Mutex<Duration> = Mutex(.zero)
     }
@@ -31,6 +31,12 @@ package struct SlowExecutor: BlockExecutor {
     package func forNewBlock(within time: Duration) -> any BlockExecutor {
         var limited = self
         limited.executor = executor.forNewBlock(within: time)
+        return limited
+    }
+
+    package func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor {
+        var limited = self
+        limited.executor = executor.forFirstAttempt(within: time, fillTime: fillTime)
         return limited
     }
 

@@ -168,6 +168,7 @@ package final class Replica {
             case .send(let bytes, _):
                 if let validatorTopic { context.effects.append(.topic(.publish(validatorTopic, bytes))) }
             case .postpone(let message): postponed.append(message)
+            case .discard(let id): context.effects.append(.topic(.judge(id, .ignore)))
             }
         }
         let (requests, next) = (driver.takeRequests(), driver.deadline.map { max($0, network.now) })

@@ -123,4 +123,49 @@ struct QBFTRelayTests {
         #expect(message.withoutAccessList == message && message.withAccessList.withoutAccessList == message)
         #expect(message.withAccessList.withAccessList == message.withAccessList)
     }
+
+    /// Returns the engine's requests after a message on its topic.
+    private func requests(after bytes: [UInt8], _ stage: inout Stage) -> [ValidatorRequest] {
+        stage.host.capability.chain.validatorRequests = []
+        stage.call(
+            .topicMessage(
+                TopicMessage(topic: QBFT.validatorTopic, id: TopicMessageID(), bytes: bytes, from: stage.host.peers[0]))
+        )
+        return stage.host.capability.chain.validatorRequests
+    }
+
+    @Test func aCopyThatIsNotCheckedIsDiscarded() throws {
+        var stage = try Stage()
+        stage.join(1, sharing: [QBFT.name])
+        let prepare = Prepare(height: 1, round: 0, digest: Hash32())
+        let vote = QBFTMessage(Signed(prepare, by: stage.fixture.keys[2]))
+        let untimely = requests(
+            after: [stage.host.capability.step(at: stage.fixture.now + .seconds(20)), vote.id] + vote.payload, &stage)
+        let junk = QBFTMessage(Signed(prepare, by: try QBFTFixture.key(99)))
+        for _ in 0..<UselessChecks.limit {
+            stage.call(.received(ConnectionID(rawValue: 1), index: 0, id: junk.id, payload: junk.payload))
+        }
+        let throttled = requests(after: [0, vote.id] + vote.payload, &stage)
+        #expect((untimely + throttled).count { if case .discard = $0 { true } else { false } } == 2)
+    }
+
+    @Test func unsignedBytesAreNotRelayed() throws {
+        var stage = try Stage()
+        stage.join(1, sharing: [QBFT.name])
+        let change = Signed(RoundChange(height: 1, round: 1, prepared: nil), by: stage.fixture.keys[2])
+        let message = JustifiedRoundChange(signed: change, prepared: nil).message
+        let bytes = [0, message.id] + message.payload
+        #expect(
+            requests(after: bytes + [1, 2, 3], &stage).contains { if case .send(bytes, _) = $0 { true } else { false } }
+        )
+    }
+
+    @Test(arguments: [2, 3, 4]) func votesAreRelayedAtOnceOnlyWithoutAQuorumOfPeers(peers: Int) throws {
+        var stage = try Stage()
+        for index in 1...peers { stage.join(index, sharing: [QBFT.name]) }
+        let vote = QBFTMessage(Signed(Prepare(height: 1, round: 0, digest: Hash32()), by: stage.fixture.keys[0]))
+        let route = MessageRoutes(stage.fixture.agreements[0], own: stage.fixture.address(0), peers: stage.host.peers)
+            .route(ofOwn: vote)
+        #expect(route == .init(peers: stage.host.peers, isRelayed: peers == 2, isDeferred: peers == 3))
+    }
 }

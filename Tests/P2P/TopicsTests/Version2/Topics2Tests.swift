@@ -108,6 +108,36 @@ struct Topics2Tests {
         #expect(node.offences.first == (verdict == .accept ? nil : .protocolBreach))
     }
 
+    @Test func aDiscardedMessageArrivesAgainFromEachOtherNeighbour() {
+        var node = Node(neighbours: 3)
+        node.verdict = .later
+        for peer in UInt64(1)...2 { node.receive(content, from: peer) }
+        #expect(node.delivered.count == 1)
+        for peer in UInt64(1)...2 {
+            node.call { $0.discard(TopicMessage(topic: Node.topic, id: id, bytes: [1], from: makePeer(peer)), &$1) }
+        }
+        #expect(node.delivered.count == 2)
+        node.receive(content, from: 3)
+        #expect(node.delivered.count == 3)
+    }
+
+    @Test func reportsOfOthersAreForwardedSlowlyButCompletely() {
+        var node = Node(neighbours: 1)
+        for peer in UInt64(2)...7 {
+            node.join(peer)
+            node.receive(message: .unsubscribe(0, lost: items(peer * 1_000..<(peer + 1) * 1_000)), from: peer)
+        }
+        var counts = [0]
+        for _ in 1...12 {
+            node.wait(1)
+            let total = node.reports(to: 1).count
+            node.receive(.ack(announced: 0, reports: total - (counts.last ?? 0)), from: 1)
+            for _ in 1...8 { node.receive(message: .credit(FlowLimits.credit), from: 1) }
+            counts.append(total)
+        }
+        #expect(counts[6] < 5_200 && counts.last == 6_000, "\(counts)")
+    }
+
     @Test func eachLimitIsEnforced() {
         let large = FlowLimits.maxMessageBytes
         let cases: [([Topics2Message.Body], Offence)] = [
@@ -178,7 +208,7 @@ struct Topics2Tests {
         node.receive(message: .credit(1 << 20), from: 1)
         for batch in UInt64(0)..<34 {
             node.receive(.lost(items(batch * 1000..<(batch + 1) * 1000)), from: 1)
-            node.wait(3)
+            node.wait(4)
         }
         for _ in 0..<40 {
             node.receive(message: .credit(1 << 20), from: 2)

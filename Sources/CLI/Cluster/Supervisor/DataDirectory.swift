@@ -1,0 +1,12 @@
+import Foundation
+
+/// The files of a node that a cluster must know about.
+package enum DataDirectory {
+    package static let signedHeightPrefix: String = "signed-height-"
+
+    /// Returns the paths of the files with a validator's signed height.
+    static func signedHeights(in datadir: String) -> [String] {
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: datadir)) ?? []
+        return names.filter { $0.contains(signedHeightPrefix) }.map { "\(datadir)/\($0)" }
+    }
+}
