@@ -112,6 +112,12 @@ def integration_scripts(kills: int) -> list[Part]:
             )
             for consensus in ["qbft", "clique"]
         ),
+        # The hub admits transactions while it catches up, and no block comes unless it reads their sender's nonce again.
+        RELEASE.script(
+            "restored hub",
+            "{starling} chaos --profile configurations --seeds 243 --no-shrink --features qbft,star,allowlist,validator-keys,snap-sync,"
+            "pruning,upload-limit,slow-execution,empty-block-period,free-gas,votes,partitions,restores,faulty-validator",
+        ),
         RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
         RELEASE.script("public network", "{starling} simulate public-network --nodes 20000 --seeds 1..3 --jobs 1"),
         interop("execution fixtures sample", "Tools/conformance fixtures --sample", 1),

@@ -9,6 +9,7 @@ indirect enum EthJobResult: Sendable {
     case chain(ChainJobResult)
     case admission(AdmissionResult, part: Int)
     case superseded(SupersededLookup)
+    case lateSenders(LateSenders)
     case cells(EthMessage, to: Peer)
     case blockCheck(BlockCheckResult)
     case headerCheck(HeaderCheckResult)

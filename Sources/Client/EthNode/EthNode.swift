@@ -214,6 +214,7 @@ public struct EthNode: CapabilityHosting {
         case .chain(let result): chainJobCompleted(result)
         case .admission(let result, let part): transactions.checked(result, index: part, &node)
         case .superseded(let lookup): lookup.apply(to: &transactions.local, pool: transactions.pool)
+        case .lateSenders(let senders): senders.apply(to: &transactions, &node)
         case .cells(let response, let peer): node.send(response, to: [peer])
         case .blockCheck(let result): blockChecked(result)
         case .headerCheck(let result): intake.headerChecked(result, &downloads.blocks, &node)

@@ -49,6 +49,10 @@ struct ReleasedFieldsTests {
     func fields() async throws {
         let end = ContinuousClock.now + .seconds(40)
         let first = try await Self.start(0, knowing: nil)
+        // The second node then has to request a block, which gives its peer a latency.
+        while try await first.snapshot.chain?.status.head.number == 0, ContinuousClock.now < end {
+            try await Task.sleep(for: .milliseconds(50))
+        }
         let second = try await Self.start(1, knowing: .contact(try await first.snapshot.contact))
         var servers: [RPCServer] = []
         var urls: [String] = []

@@ -16,7 +16,7 @@ struct CombinationTests {
         #expect(coverage.missing == [])
         #expect(drawn[0] == Combination(seed: first, onProcesses: onProcesses))
         #expect(
-            drawn.count { $0.features.isDisjoint(with: [.crashes, .partitions, .peerReset, .endlessTransaction]) } >= 5)
+            drawn.count { $0.features.isDisjoint(with: ChaosFeature.faults) } >= 5)
     }
 
     @Test func coverageCountsOnlyCompatiblePairs() {

@@ -241,7 +241,7 @@ struct SealingOptions: ParsableArguments {
     @Option(
         "miner.height-dir", value: "directory",
         help:
-            "Directory for the highest signed height, which must survive a restore. Default: that of the validator's key file.",
+            "Further directory for the highest signed height, if the key's directory is read-only or doesn't survive a restore.",
         completion: .directory)
     var heightDirectory: String?
 
@@ -259,6 +259,7 @@ struct SealingOptions: ParsableArguments {
     private var buildTime: Duration? { timeLimit.flatMap { Duration(goText: DurationArgument.withUnit($0)) } }
 
     func validate() throws {
+        guard heightDirectory != "" else { throw ValidationError("--miner.height-dir needs the name of a directory") }
         guard timeLimit == nil || (Duration.milliseconds(10)...Duration.seconds(3_600)).contains(buildTime ?? .zero)
         else {
             throw ValidationError("--miner.time-limit must be from 10ms to 1h, such as 5s")

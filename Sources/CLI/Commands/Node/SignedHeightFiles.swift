@@ -9,97 +9,125 @@ import Foundation
 import KeyValue
 import NodeCore
 import Primitives
+import RocksStore
 import Storage
 
-/// The files with the highest block that a validator may have signed: one in its data directory, and one beside its key, which
-/// outlives that directory. Each holds a decimal number, and is locked while the node runs.
+/// The files with the highest block that a validator may have signed: one in its data directory, and others that outlive it.
+///
+/// Each has the number on its first line, and the path of the database on its second. They are locked while the node runs.
 struct SignedHeightFiles: SignedHeightStore {
+    private struct File: Sendable {
+        let path: String
+        let lock: FileLock
+        /// The content when the node started.
+        var height: UInt64
+        let database: String
+    }
+
     /// The file in a database's directory that marks it as restored or rewound.
     static let rollbackMarker: String = "/ROLLED-BACK"
     /// All numbers have the same width, so that one write within a sector replaces the previous one.
     private static let digits: Int = 20
 
-    private var files: [(path: String, lock: FileLock)] = []
+    private let database: String
+    private var files: [File] = []
     private(set) var warnings: [String] = []
 
     /// Opens the files, and decides whether the validator must wait before it signs. Returns nil for other nodes.
     init?(_ setup: NodeSetup, _ options: SealingOptions, keyPath: String?, _ store: any KeyValueStore) throws {
         guard let producer = setup.chain.producer else { return nil }
+        database = URL(fileURLWithPath: setup.chainFolder).resolvingSymlinksInPath().path
         let chain = ChainStore(store)
+        let storedGenesis = try chain.canonicalHash(0)
         let genesis =
-            try chain.canonicalHash(0)
+            try storedGenesis
             ?? GenesisState.commit(setup.chain.genesis, into: chain, networkID: setup.chain.networkID).hash
-        let identity = "\(producer) \(genesis)"
-        try open(setup.folder + "/" + Self.name(for: identity))
-        if let directory = options.heightDirectory.map(UserPath.expandingTilde) {
-            try Folder.make(directory)
-            try open(directory + "/validator." + Self.name(for: identity))
-        } else if let keyPath, !["-", "/dev/stdin"].contains(keyPath) {
-            open(besideKey: UserPath.expandingTilde(keyPath), identity, setup.chain.genesis.config)
-        }
+        let id = Keccak256.hash(Array("\(producer) \(genesis) \(setup.chain.genesis.config.chainID)".utf8))
+        let name = DataDirectory.signedHeightPrefix + Hex.encode(id.bytes.prefix(6))
+        try open(setup.folder + "/" + name)
+        try openOutside(name, directory: options.heightDirectory, keyPath: keyPath)
 
+        let head = try chain.head()
+        let rules = setup.chain.rules
+        let isOnlyValidator = (head.flatMap { try? rules.producers(after: $0, chain: chain) }?.all.count ?? 1) == 1
+        // A founder needs nobody else to finalize a second chain, so it never gets the benefit of the doubt.
+        if storedGenesis == nil, !(isOnlyValidator && rules.isFinalAtOnce) {
+            try forgetOtherNetworks(warns: rules.isFinalAtOnce)
+        }
         let marker = setup.chainFolder + Self.rollbackMarker
         let isRestored = FileManager.default.fileExists(atPath: marker)
-        let head = try chain.head()
-        let validators = head.flatMap { try? setup.chain.rules.producers(after: $0, chain: chain) }?.all ?? []
         let record = try SigningRecord.reconcile(
-            store, with: self, isRestored: isRestored,
-            isAlone: validators.count <= 1 && !setup.node.node.hasConfiguredPeers,
+            store, with: self, isRestored: isRestored, isAlone: isOnlyValidator && !setup.node.node.hasConfiguredPeers,
             newestBlock: options.resumeBlock)
         if isRestored { try FileManager.default.removeItem(atPath: marker) }
         guard let block = options.resumeBlock, let head else { return }
         let effect =
-            record.awaited == .unneeded
-            ? "could fork the chain after another restore; remove it before the next start"
-            : "has no effect, because the head is block \(head.number)"
-        warnings.append("\(Standstill.resumeOption) \(block) \(effect)")
+            record.awaited == .unneeded && block == head.number
+            ? "lets this validator sign" : "has no effect on block \(head.number)"
+        warnings.append(
+            "\(Standstill.resumeOption) \(block) \(effect); remove it, or it could fork the chain after another restore"
+        )
     }
 
-    private static func name(for identity: String) -> String {
-        DataDirectory.signedHeightPrefix + Hex.encode(Keccak256.hash(Array(identity.utf8)).bytes.prefix(6))
-    }
-
-    private mutating func open(besideKey path: String, _ identity: String, _ config: ChainConfig) {
-        // One key may serve several networks whose genesis blocks are equal.
-        let settings = config.initialSections.flatMap { name, section in section.values.map { "\(name).\($0)=\($1)" } }
-        let network = [identity, "\(config.chainID)", "\(config.clique?.period ?? 0)"] + settings.sorted()
-        do throws(FileError) {
-            try open(path + "." + Self.name(for: network.joined(separator: " ")))
-        } catch {
+    private mutating func openOutside(_ name: String, directory: String?, keyPath: String?) throws {
+        if let directory = directory.map(UserPath.expandingTilde) {
+            try Folder.make(directory)
+            try open("\(directory)/validator.\(name)")
+        }
+        guard let keyPath, !["-", "/dev/stdin"].contains(keyPath) else { return }
+        do {
+            try open("\(UserPath.expandingTilde(keyPath)).\(name)")
+        } catch let error as FileError {
+            guard directory == nil else { return }
             warnings.append(
-                "\(error), so this validator wouldn't notice the loss of its data directory; set --miner.height-dir to a directory on another volume"
-            )
+                "\(error), so this validator wouldn't notice the loss of its data directory; "
+                    + "set --miner.height-dir to a directory on another volume")
         }
     }
 
-    private mutating func open(_ path: String) throws(FileError) {
+    private mutating func open(_ path: String) throws {
+        if !FileManager.default.fileExists(atPath: path) {
+            try AtomicFile.write(content(0), to: path, replacing: false)
+        }
         guard let lock = try FileLock(path) else {
             return warnings.append(
                 "another running node uses this validator key, and has locked \(path); stop one of the two")
         }
-        try AtomicFile.sync(path)
-        files.append((path, lock))
+        let lines = String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self).split(
+            separator: "\n")
+        guard lines.count >= 2, lines[0].count == Self.digits, let height = UInt64(lines[0]) else {
+            throw SetupError(
+                "\(path) is damaged; let the node catch up without its validator key, and then delete the file")
+        }
+        files.append(File(path: path, lock: lock, height: height, database: String(lines[1])))
     }
 
-    func read() throws(StorageError) -> UInt64 {
-        var highest: UInt64 = 0
-        for (path, _) in files {
-            let text = try? String(contentsOfFile: path, encoding: .utf8)
-            guard text != "" else { continue }
-            guard let text, text.count == Self.digits + 1, let height = UInt64(text.dropLast()) else {
-                throw .failed(
-                    reason:
-                        "\(path) is damaged; let the node catch up without its validator key, and then delete the file")
-            }
-            highest = max(highest, height)
+    /// A new database beside an intact one starts another network with the same keys, as tests often do. Nothing was lost.
+    private mutating func forgetOtherNetworks(warns: Bool) throws(FileError) {
+        for (index, file) in files.enumerated()
+        where file.height > 0 && file.database != database && RocksStore.isPresent(at: file.database) {
+            try file.lock.overwrite(with: content(0), path: file.path)
+            files[index].height = 0
+            guard warns else { continue }
+            warnings.append(
+                "this key has signed up to block \(file.height) in \(file.database), and now starts a new network; "
+                    + "to rejoin the old one, run without the key until the node has caught up")
         }
-        return highest
     }
+
+    private func content(_ height: UInt64) -> [UInt8] {
+        let number = (String(repeating: "0", count: Self.digits) + "\(height)").suffix(Self.digits)
+        return Array("\(number)\n\(database)\n".utf8)
+    }
+
+    /// Returns the height when the node started.
+    func read() -> UInt64 { files.map(\.height).max() ?? 0 }
 
     func write(_ height: UInt64) throws(StorageError) {
-        let line = (String(repeating: "0", count: Self.digits) + "\(height)").suffix(Self.digits) + "\n"
-        for (path, lock) in files {
-            do { try lock.overwrite(with: Array(line.utf8), path: path) } catch { throw .failed(reason: "\(error)") }
+        for file in files {
+            do { try file.lock.overwrite(with: content(height), path: file.path) } catch {
+                throw .failed(reason: "\(error)")
+            }
         }
     }
 }

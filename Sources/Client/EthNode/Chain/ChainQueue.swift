@@ -159,8 +159,8 @@ struct ChainQueue: Sendable {
         activity.record(work, result, node)
         badBlocks.record(work, result)
         slowTransactions.record(result.update, pool, &node)
-        guard node.configuration.trust == nil, let found = result.outcome.conflict else { return }
-        conflict = conflict ?? found
+        guard node.configuration.trust == nil, conflict == nil, let found = result.outcome.conflict else { return }
+        conflict = found
         node.emit(.conflictingFinality(found))
     }
 

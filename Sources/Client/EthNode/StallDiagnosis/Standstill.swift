@@ -120,6 +120,8 @@ public struct Standstill: Sendable {
         if head.map({ $0 != (facts.headNumber, facts.headTimestamp) }) ?? true {
             head = (facts.headNumber, facts.headTimestamp)
             headSince = now
+            // That warning names the head, so it is repeated once the head rests.
+            states[.awaitedEvidence]?.silentUntil = now + .seconds(5)
         }
         // No block is due before the head's timestamp.
         if facts.headTimestamp > facts.unixTime { headSince = now }

@@ -35,6 +35,7 @@ extension Transactions {
             usage.lastArrival = lastArrival
             gossip.headChanged(to: ChainPosition(head), block: usage, pool: pool, now: node.now)
         }
+        LateSenders.read(after: result, self, &node)
         if result.state?.hash == node.head.hash, hasAccounts(node) { checkUnchecked(&node) }
         beginAdmission(&node)
     }

@@ -54,15 +54,13 @@ package enum ChaosFeature: String, CaseIterable, Sendable {
         }
     }
 
-    /// The chance that a seed draws it. Faults are rarer, so that many runs have none, and so are the expensive features.
+    static let faults: Set<ChaosFeature> = [
+        .crashes, .partitions, .peerReset, .endlessTransaction, .restores, .faultyValidator, .keylessRelay,
+    ]
+
+    /// The chance that a seed draws it. The expensive features are rarer.
     var probability: Double {
-        switch self {
-        case .crashes, .partitions, .peerReset, .endlessTransaction, .pruning, .restores, .faultyValidator,
-            .keylessRelay:
-            0.12
-        case .largeBlocks: 0.25
-        default: 0.35
-        }
+        self == .pruning ? 0.12 : self == .largeBlocks || Self.faults.contains(self) ? 0.25 : 0.35
     }
 }
 

@@ -48,10 +48,14 @@ package struct Combination: Hashable, Sendable, CustomStringConvertible {
     /// Draws random rows, and then adds each missing pair to one of them. Returns nil if a pair fits into none.
     private static func drawBatch(_ random: inout NodeRandom) -> [Set<ChaosFeature>]? {
         var rows: [Set<ChaosFeature>] = []
-        for _ in 0..<batchSize {
+        // Every third row has no fault, because some invariants apply only then.
+        func allows(_ features: [ChaosFeature], inRow index: Int) -> Bool {
+            !index.isMultiple(of: 3) || ChaosFeature.faults.isDisjoint(with: features)
+        }
+        for index in 0..<Int(batchSize) {
             var row: Set<ChaosFeature> = [random.one(of: .clique, .qbft, .qbft)]
             for feature in ChaosFeature.allCases.shuffled(using: &random) where random.chance(feature.probability) {
-                row = row.adding([feature]) ?? row
+                if allows([feature], inRow: index) { row = row.adding([feature]) ?? row }
             }
             rows.append(row)
         }
@@ -59,7 +63,7 @@ package struct Combination: Hashable, Sendable, CustomStringConvertible {
         where !rows.contains(where: { $0.isSuperset(of: pair) }) {
             // A rare feature stays rare if the rows that already have it are preferred.
             let rarer = pair[0].probability < pair[1].probability ? pair[0] : pair[1]
-            let order = rows.indices.shuffled(using: &random)
+            let order = rows.indices.shuffled(using: &random).filter { allows(pair, inRow: $0) }
             let candidates = order.filter { rows[$0].contains(rarer) } + order
             guard let index = candidates.first(where: { rows[$0].adding(pair) != nil }),
                 let row = rows[index].adding(pair)

@@ -213,7 +213,8 @@ package struct CombinationRun {
             case .misbehave(let node): state.faulty.insert(node)
             // No software can bring back a block whose last copy is deleted.
             case .restore(let node, _) where heights[node] ?? 0 > heights[network.gateway] ?? 0: continue
-            case .start, .submit, .vote, .setPeer, .backUp, .restore, .resume: break
+            case .restore(let node, _): state.restoredAt[node] = heights.values.max()
+            case .start, .submit, .vote, .setPeer, .backUp, .resume: break
             }
             state.hadFault = true
             actions.append(fault)

@@ -21,6 +21,8 @@ struct CombinationWatch {
         var submitted: [UInt64] = []
         /// The nodes that misbehave, or have done so. Nothing is expected of them.
         var faulty: Set<Int> = []
+        /// The height of the chain when each node was restored. The node can't know that it is current before there is a later block.
+        var restoredAt: [Int: UInt64] = [:]
 
         var honest: [Int] { (0..<started).filter { !faulty.contains($0) } }
         var running: [Int] { honest.filter { !disruptions.fault(of: $0).life.isDown } }
@@ -92,7 +94,10 @@ struct CombinationWatch {
             if age(.behind(node), of: reading?.height, while: isMember && lag > 0) > Self.patience {
                 fail(.following, "\(Roster.name(node)) is stuck at block \(reading?.height ?? 0), \(lag) behind")
             }
-            checkHealth(of: node, reading, isWorking: isMember && lag <= 2 && stalledSeconds < Self.recoverySeconds / 2)
+            let isCurrent = state.restoredAt[node].map { best?.height ?? 0 > $0 } ?? true
+            checkHealth(
+                of: node, reading,
+                isWorking: isMember && isCurrent && lag <= 2 && stalledSeconds < Self.recoverySeconds / 2)
         }
     }
 
