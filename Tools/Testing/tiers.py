@@ -112,6 +112,12 @@ def integration_scripts(kills: int) -> list[Part]:
             )
             for consensus in ["qbft", "clique"]
         ),
+        # A restored signer restarts while it waits. The blocks since its first start must still count as evidence.
+        RELEASE.script(
+            "restarted restore",
+            "{starling} chaos --profile configurations --seeds 426 --no-shrink --features clique,sentries,invitations,validator-keys,"
+            "snap-sync,pruning,slow-links,large-blocks,slow-execution,free-gas,crashes,restores,keyless-relay",
+        ),
         # The hub admits transactions while it catches up, and no block comes unless it reads their sender's nonce again.
         RELEASE.script(
             "restored hub",

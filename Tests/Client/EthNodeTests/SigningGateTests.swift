@@ -51,7 +51,8 @@ struct SigningGateTests {
             nodes[1].chain.signedHeight = height
             let store = MemoryStore()
             try GenesisState.commit(genesis, into: ChainStore(store), networkID: 1)
-            try SigningRecord.reconcile(store, with: height, isRestored: false, isAlone: false, newestBlock: nil)
+            try SigningRecord.reconcile(
+                store, with: height, isRestored: false, isAlone: false, newestBlock: nil, unixTime: 0)
             validator = try simulation.add(nodes[1], store: store)
             simulation.run(for: .milliseconds(3_500))
             backup = store.snapshot()
@@ -68,7 +69,8 @@ struct SigningGateTests {
         func start(isRestored: Bool = false, newestBlock: UInt64? = nil) throws {
             if validator.isRunning { simulation.crash(validator) }
             try SigningRecord.reconcile(
-                validator.store, with: height, isRestored: isRestored, isAlone: false, newestBlock: newestBlock)
+                validator.store, with: height, isRestored: isRestored, isAlone: false, newestBlock: newestBlock,
+                unixTime: simulation.now.unixSeconds)
             try simulation.restart(validator)
             simulation.run(for: .seconds(20))
         }

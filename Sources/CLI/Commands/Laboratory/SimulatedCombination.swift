@@ -158,7 +158,8 @@ final class SimulatedCombination {
         guard network.nodes[node].validatorKey != nil else { return }
         _ = try GenesisState.commit(network.genesis, into: ChainStore(store), networkID: network.genesis.config.chainID)
         try SigningRecord.reconcile(
-            store, with: signedHeights[node], isRestored: isRestored, isAlone: false, newestBlock: newestBlock)
+            store, with: signedHeights[node], isRestored: isRestored, isAlone: false, newestBlock: newestBlock,
+            unixTime: simulation.now.unixSeconds)
     }
 
     /// As `NodeService.removeStaticPeer`, which serves `admin_removePeer`.

@@ -58,7 +58,7 @@ struct SignedHeightFiles: SignedHeightStore {
         let isRestored = FileManager.default.fileExists(atPath: marker)
         let record = try SigningRecord.reconcile(
             store, with: self, isRestored: isRestored, isAlone: isOnlyValidator && !setup.node.node.hasConfiguredPeers,
-            newestBlock: options.resumeBlock)
+            newestBlock: options.resumeBlock, unixTime: UInt64(max(0, Date().timeIntervalSince1970)))
         if isRestored { try FileManager.default.removeItem(atPath: marker) }
         guard let block = options.resumeBlock, let head else { return }
         let effect =

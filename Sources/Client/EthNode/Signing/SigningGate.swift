@@ -89,7 +89,8 @@ struct SigningGate: Sendable {
         // Nobody else can seal a new block for the only validator. It relies on its static peers, if they have kept later blocks.
         let isLevel = !staticPeers.isEmpty && isConnected && !ahead.contains(where: staticPeers.contains)
         let isProven =
-            record.awaited != .newBlock || hasNewBlock || isOnlyValidator && isLevel && head.number > firstHead
+            record.awaited != .newBlock || head.timestamp > record.restoredAt &+ 1
+            || isOnlyValidator && isLevel && head.number > firstHead
         guard isProven, head.number >= record.height else { return }
         self.record?.awaited = .unneeded
         node.emit(.signingResumed(head: head.number))

@@ -19,7 +19,7 @@ package struct SigningRecord: Equatable, Sendable {
         case unneeded
         /// The chain reaches the signed height.
         case signedHeight
-        /// The signed height is unknown. The other validators have sealed a block since this node started.
+        /// The signed height is unknown. The other validators have sealed a block since the restore.
         case newBlock
     }
 
@@ -28,6 +28,8 @@ package struct SigningRecord: Equatable, Sendable {
     /// 0 until the validator has had a peer. Before that, no other node can have its blocks.
     package var height: UInt64 = 0
     package var awaited: Evidence = .unneeded
+    /// For `newBlock`, the Unix time of the first start after the restore. Further restarts keep it.
+    var restoredAt: UInt64 = 0
 
     /// Returns nil unless `reconcile` has been called for the store.
     static func read(from store: any KeyValueStore) throws(StorageError) -> SigningRecord? {
@@ -35,7 +37,9 @@ package struct SigningRecord: Equatable, Sendable {
         do throws(RLPError) {
             var reader = RLPReader(bytes)
             var list = try reader.readList()
-            return SigningRecord(height: try list.read(), awaited: Evidence(rawValue: try list.read()) ?? .newBlock)
+            return SigningRecord(
+                height: try list.read(), awaited: Evidence(rawValue: try list.read()) ?? .newBlock,
+                restoredAt: try list.read())
         } catch {
             throw .malformedRecord(.metadata, key: key, error)
         }
@@ -46,6 +50,7 @@ package struct SigningRecord: Equatable, Sendable {
         writer.list { list in
             list.write(height)
             list.write(awaited.rawValue)
+            list.write(restoredAt)
         }
         var batch = WriteBatch()
         batch.put(.metadata, Self.key, writer.bytes)
@@ -62,7 +67,7 @@ package struct SigningRecord: Equatable, Sendable {
     @discardableResult
     package static func reconcile(
         _ store: any KeyValueStore, with external: any SignedHeightStore, isRestored: Bool, isAlone: Bool,
-        newestBlock: UInt64?
+        newestBlock: UInt64?, unixTime: UInt64
     ) throws(StorageError) -> SigningRecord {
         let stored = try read(from: store)
         let signed = try external.read()
@@ -71,6 +76,7 @@ package struct SigningRecord: Equatable, Sendable {
             record = SigningRecord(height: signed, awaited: .signedHeight)
         } else if isRestored, record.height > 0 || !isAlone {
             record.awaited = .newBlock
+            record.restoredAt = max(unixTime, try ChainStore(store).head()?.timestamp ?? 0)
         }
         if record.awaited != .unneeded, let newestBlock, try ChainStore(store).head()?.number == newestBlock {
             record = SigningRecord(height: newestBlock)
