@@ -8,6 +8,8 @@ import Testing
 struct MistakeTests {
     private static let folder: String = {
         let path = FileManager.default.temporaryDirectory.path + "/starling-mistakes-\(getpid())"
+        // Process IDs repeat in a PID namespace, so an earlier run may have left its database here.
+        try? FileManager.default.removeItem(atPath: path)
         try? FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         let files = [
             "key": String(repeating: "11", count: 32), "badkey": "0xzz", "comma.json5": "{ nodes: 5,, }",
