@@ -54,7 +54,7 @@ public struct Standstill: Sendable {
         package var stalledTransactions: String?
         /// The warning about a stage of the sync without progress; nil if there is none.
         package var stalledSync: String?
-        /// What a restored validator waits for before it signs; nil if it doesn't wait.
+        /// The evidence that a restored validator awaits before it signs, if any.
         package var awaitedEvidence: String?
         /// The only enabled discovery version, such as `discv5`; nil if all or none are enabled.
         public var onlyDiscovery: String?

@@ -119,7 +119,7 @@ package struct CombinationNetwork: Sendable {
 
     package func has(_ feature: ChaosFeature) -> Bool { combination.features.contains(feature) }
 
-    /// The node that tampers with what it relays. No other node depends on it.
+    /// The node that alters relayed messages. No other node depends on it.
     var keylessRelay: Int? { has(.keylessRelay) ? gateway + 1 : nil }
 
     /// The genesis hash, for which invitations are valid.

@@ -13,7 +13,7 @@ package struct ScenarioWatch {
     private var heightWhenHealed: UInt64?
     private var last: Survey = .init()
     private var elapsed: Double = 0
-    /// Before this second the run must go on.
+    /// The earliest second at which the run may end.
     private let earliestEnd: Double
 
     /// - Parameter roster: with other clients, if any take part.

@@ -10,7 +10,7 @@ import Topics
 
 /// A QBFT validator or Clique signer that signs unusual but well-formed messages, and sends them to only some peers.
 ///
-/// Its choices depend on the seed and the height alone, so all receivers get the same forgery.
+/// With QBFT, its choices depend on seed and height alone, so all receivers get one forgery.
 package struct FaultyValidator: Behaviour {
     private typealias Vote = (step: Tampering.Step, payload: [UInt8])
 

@@ -20,7 +20,7 @@ package struct KeylessRelay: Behaviour {
     private var raced: RecentSet<Hash32> = .init(capacity: 4_096)
     /// Recent messages of the validators' topic.
     private var recorded: [[UInt8]] = []
-    /// The number of messages that it has raced, altered or withheld.
+    /// The number of raced blocks and vote floods.
     package private(set) var faultCount: Int = 0
 
     package init(seed: UInt64) { random = NodeRandom(seed: seed, stream: 0x7265_6c61) }
