@@ -367,6 +367,9 @@ static const uint8_t scenario_state_sync_json5[] = {
 static const uint8_t scenario_steady_json5[] = {
 #embed "../../../Testnet/scenarios/steady.json5"
 };
+static const uint8_t scenario_sync_recovery_json5[] = {
+#embed "../../../Testnet/scenarios/sync-recovery.json5"
+};
 static const uint8_t scenario_transaction_spam_json5[] = {
 #embed "../../../Testnet/scenarios/transaction-spam.json5"
 };
@@ -505,6 +508,7 @@ static const starling_embedded_file files[] = {
     FILE_AT("Testnet/scenarios/score-gaming.json5", scenario_score_gaming_json5),
     FILE_AT("Testnet/scenarios/state-sync.json5", scenario_state_sync_json5),
     FILE_AT("Testnet/scenarios/steady.json5", scenario_steady_json5),
+    FILE_AT("Testnet/scenarios/sync-recovery.json5", scenario_sync_recovery_json5),
     FILE_AT("Testnet/scenarios/transaction-spam.json5", scenario_transaction_spam_json5),
     FILE_AT("Testnet/scenarios/unminable-head.json5", scenario_unminable_head_json5),
     FILE_AT("Testnet/scenarios/withheld.json5", scenario_withheld_json5),

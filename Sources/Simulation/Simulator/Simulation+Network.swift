@@ -12,6 +12,7 @@ extension Simulation {
         case .schedule(let kind, let moment): schedule(kind, at: moment, node.remote())
         case .scheduledLocally: break
         case .datagram(let bytes, let far, let left):
+            guard node.outage != .udp, nodes[far].outage != .udp else { return }
             for arrival in network.carryDatagram(from: node.index, to: far, left: left) {
                 schedule(.datagram(bytes, from: node.remote(), isPastLink: false), at: arrival, nodes[far].remote())
             }
@@ -57,7 +58,9 @@ extension Simulation {
     {
         let near = node.remote(id)
         let established = arrival + network.delay(target.index, node.index)
-        guard target.isRunning else { return schedule(.refused(id), at: established, near) }
+        guard target.isRunning, target.outage != .tcp, node.outage != .tcp else {
+            return schedule(.refused(id), at: established, near)
+        }
         let far = target.remote(target.accept())
         schedule(.connected(far.connection, to: near, key: nil, remoteIsReady: established), at: arrival, far)
         schedule(.connected(id, to: far, key: key, remoteIsReady: arrival), at: established, near)

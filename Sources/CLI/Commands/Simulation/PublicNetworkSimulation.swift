@@ -21,6 +21,7 @@ enum PublicNetworkSimulation {
             seeds: command.seeds.flatMap(SimulateCommand.range) ?? command.seed...command.seed,
             jobs: command.jobs ?? ProcessInfo.processInfo.activeProcessorCount
         ) { OutputDescriptor.standardOutput.writeLine(line($0)) }
+        let packets = results.reduce(0) { $0 + $1.firstMinutePackets } / results.count / 60
         let records = results.reduce(0) { $0 + $1.firstMinuteRecords } / results.count
         print(
             """
@@ -28,7 +29,7 @@ enum PublicNetworkSimulation {
             first peer         \(distribution(results.compactMap(\.firstPeer)))
             first useful peer  \(distribution(results.compactMap(\.firstUsefulPeer)))
             head               \(distribution(results.compactMap(\.head)))
-            discovery          \(records) records in the first minute, on average
+            discovery          \(records) records in the first minute, for \(packets) sent packets a second, on average
             """)
         if results.contains(where: { !$0.penalties.isEmpty || !$0.floods.isEmpty }) { throw ExitCode(3) }
         if results.contains(where: { $0.stall != nil }) { throw ExitCode(4) }

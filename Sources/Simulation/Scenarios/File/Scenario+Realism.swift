@@ -52,7 +52,7 @@ extension Scenario {
     /// Call this when `given` and the adversaries are known.
     func readLoad(_ field: ScenarioField) throws(ScenarioError) -> Load {
         let members: [String: ScenarioField] = try field.members([
-            "per_second", "data_bytes", "accounts", "from", "until", "mix", "nodes",
+            "per_second", "data_bytes", "random_data", "accounts", "from", "until", "mix", "nodes",
         ])
         let from: Double = try members.number("from", 0...seconds, min(startWithin + 10, seconds))
         var load: Load = Load(
@@ -60,6 +60,7 @@ extension Scenario {
             dataBytes: try members.whole("data_bytes", 0...100_000, 0),
             accounts: try members.whole("accounts", 1...10_000, 50), from: from,
             until: try members.number("until", from...seconds, max(from, seconds - 10)))
+        load.hasRandomData = try members.bool("random_data")
         let isMeasured: Bool = !adversaries.isEmpty || Self.uniformLimits.contains { given.contains("limits.\($0)") }
         let usual: Mix = isMeasured || members["data_bytes"] != nil ? .uniform : .mixed
         load.isMixed = try members["mix"]?.choice(Mix.self) ?? usual == .mixed

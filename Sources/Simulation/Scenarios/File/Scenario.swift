@@ -103,6 +103,8 @@ public struct Scenario: Sendable {
         public var until: Double
         /// Whether the load has the variety of a real network; see `Workload`.
         package var isMixed: Bool = false
+        /// Whether the calldata is incompressible.
+        var hasRandomData: Bool = false
         /// The nodes that users submit to; nil to leave the choice to `Scenario.gateways`.
         var nodes: Set<Int>?
     }
@@ -249,6 +251,8 @@ public struct Scenario: Sendable {
         public var slots: Int
         /// Whether their peers respond like other clients (`ClientProfile`), except for validators.
         var hasOtherClients: Bool = true
+        /// Whether the seed draws `SyncObstacles`.
+        var hasObstacles: Bool = false
     }
 
     /// The limits that a run must keep; nil where none applies.
@@ -318,6 +322,9 @@ public struct Scenario: Sendable {
     package static func publicAddress(of node: Int) -> IPAddress {
         .v4(0x2000_0001 + UInt32(node / 2) << 16 + UInt32(node % 2) << 8)
     }
+
+    /// Validators, gateways and newcomers stay honest.
+    func mayMisbehave(_ node: Int) -> Bool { !isSigner(node) && !isGateway(node) && !isNewcomer(node) }
 
     /// The last nodes are newcomers.
     func isNewcomer(_ node: Int) -> Bool { newcomers.map { node >= nodes - $0.nodes } ?? false }

@@ -105,12 +105,13 @@ public enum ScenarioFile {
                     ranges: try members["ranges"]?.whole(1...10_000)))
         }
         scenario.newcomers = try members["newcomers"].map { field throws(ScenarioError) in
-            let members = try field.members(["nodes", "at", "accounts", "slots", "starling_only"])
+            let members = try field.members(["nodes", "at", "accounts", "slots", "starling_only", "obstacles"])
             return Scenario.Newcomers(
                 nodes: try members.whole("nodes", 1...scenario.nodes, 1),
                 at: try members.number("at", startWithin...seconds, startWithin),
                 accounts: try members.whole("accounts", 0...100_000, 200),
-                slots: try members.whole("slots", 0...100_000, 20), hasOtherClients: try !members.bool("starling_only"))
+                slots: try members.whole("slots", 0...100_000, 20), hasOtherClients: try !members.bool("starling_only"),
+                hasObstacles: try members.bool("obstacles"))
         }
         guard scenario.adversaries.reduce(0, { $0 + $1.share }) <= 0.9 else {
             throw field.error("leaves less than one honest node in ten")

@@ -12,10 +12,12 @@ package struct PublicNetworkCampaign: Sendable {
         package var firstUsefulPeer: Duration?
         /// The end of the slot in which the node first executed the head.
         package var head: Duration?
-        /// The number of node records that discovery has fetched.
+        /// The number of node records that discovery has received.
         package var records: Int = 0
         /// Those of the first minute. Later the rate falls, as fewer nodes of the network are new.
         package var firstMinuteRecords: Int = 0
+        /// The discovery packets that the node sent in the first minute.
+        package var firstMinutePackets: Int = 0
         /// The client of each session.
         package var peers: [String] = []
         /// Why the node isn't at the head in the end.

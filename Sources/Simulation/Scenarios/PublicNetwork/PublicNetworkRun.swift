@@ -62,6 +62,9 @@ final class PublicNetworkRun {
                 throw ScenarioError("the pool has refused the transactions that test the flood rules")
             }
         }
+        if simulation.crowd?.isFlooded == true {
+            result.floods.append("a node received over \(DiscoveryCrowd.floodLimit) discovery packets in a second")
+        }
         if try !isAtHead || node.chain.chainStore.verifyState() == nil {
             result.stall = node.chain.snapshot.sync.warning ?? "the node lacks the state of the head"
         }
@@ -75,7 +78,10 @@ final class PublicNetworkRun {
         simulation.handle(.command(EthNode.name, command), at: node)
         simulation.run(for: .seconds(PublicChain.slotSeconds))
         result.records = simulation.crowd?.recordCount ?? 0
-        if elapsed <= .seconds(60) { result.firstMinuteRecords = result.records }
+        if elapsed <= .seconds(60) {
+            result.firstMinuteRecords = result.records
+            result.firstMinutePackets = simulation.crowd?.datagramCount ?? 0
+        }
         return try node.chain.chainStore.stateHead()?.block.hash == block.hash
     }
 
@@ -118,7 +124,7 @@ final class PublicNetworkRun {
             crowd.forkIDs[index] = chain.forkID
         }
         simulation.surround(with: crowd)
-        return order[..<liveCount].suffix(4).map(identities.contact)
+        return order[..<liveCount].filter(CrowdIdentities.speaksV5).suffix(4).map(identities.contact)
     }
 
     /// All clients have pruned the first blocks, so the node can't avoid snap sync by executing this short chain.

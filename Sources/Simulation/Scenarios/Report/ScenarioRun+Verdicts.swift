@@ -102,7 +102,8 @@ extension ScenarioRun {
             if state.rowsFrom > 0 { fetched += 1 }
         }
         let least = max(newcomers.at, scenario.livesFrom) + Self.settled
-        let found = "\(complete) of \(newcomers.nodes), \(fetched) from peers"
+        let found =
+            "\(complete) of \(newcomers.nodes), \(fetched) from peers" + (obstacles.map { " (\($0.summary))" } ?? "")
         let verdict = checks.live("newcomers have the state of the head", least: least, found: found, limit: "all") {
             complete == newcomers.nodes
         }

@@ -30,6 +30,7 @@ extension ScenarioRun {
         case .tick: serveUsers(isTurn: false)
         case .cue(let cue): try follow(cue)
         case .misbehave(let index): misbehave(index)
+        case .endOutage(let index): simulation.nodes[index].outage = nil
         case .sample: takeSample()
         }
     }

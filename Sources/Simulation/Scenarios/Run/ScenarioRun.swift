@@ -19,6 +19,7 @@ public final class ScenarioRun {
 
     let start: Instant
     let network: ScenarioNetwork
+    let obstacles: SyncObstacles?
     let transactions: Ledger
     let blocks: Ledger
     private let shared = SharedBytes()
@@ -44,6 +45,7 @@ public final class ScenarioRun {
         case tick
         case cue(Director.Cue)
         case misbehave(Int)
+        case endOutage(Int)
         case sample
     }
 
@@ -59,7 +61,8 @@ public final class ScenarioRun {
         simulation = Simulation(
             seed: seed, crypto: crypto, discovery: scenario.discovery, links: scenario.links, start: start)
         var random = Director.random(seed)
-        let roles = Self.roles(scenario, random: &random)
+        obstacles = SyncObstacles(scenario, seed: seed)
+        let roles = Self.roles(scenario, random: &random) + (obstacles?.roles ?? [])
         director = Director(scenario, hostile: Set(roles.map(\.0)), random: random)
         network = try ScenarioNetwork(
             scenario, roles: Dictionary(uniqueKeysWithValues: roles), seed: seed, start: start.unixSeconds)
@@ -132,11 +135,9 @@ public final class ScenarioRun {
 
     // MARK: Roles
 
-    /// Chooses the misbehaving nodes. Signers, gateways and newcomers stay honest.
+    /// Chooses the misbehaving nodes.
     private static func roles(_ scenario: Scenario, random: inout NodeRandom) -> [(Int, Scenario.Adversary)] {
-        var candidates = (0..<scenario.nodes).filter {
-            !scenario.isSigner($0) && !scenario.isGateway($0) && !scenario.isNewcomer($0)
-        }
+        var candidates = (0..<scenario.nodes).filter(scenario.mayMisbehave)
         var roles: [(Int, Scenario.Adversary)] = []
         for adversary in scenario.adversaries {
             let count = min(adversary.count(of: scenario.nodes), candidates.count)
@@ -159,12 +160,14 @@ public final class ScenarioRun {
         let disk = SimulatedDisk(
             sharing: shared, seed: seed &* 1_000_003 &+ UInt64(index), mayLosePower: !scenario.faults.isEmpty)
         do throws(NodeError) {
-            let node = try simulation.add(
-                network.configuration(index, executor: executor), store: disk)
+            var configuration = network.configuration(index, executor: executor)
+            if obstacles?.usesSnap == false { configuration.chain.sync = .full }
+            let node = try simulation.add(configuration, store: disk)
             node.eventLimit = 0
-            if let client = network.client(index, seed: seed) {
-                simulation.setBehaviour(ClientBehaviour(client), of: node)
-            }
+            var client = network.client(index, seed: seed)
+            if let count = obstacles?.maxItems, isHonest(index) { client = (client ?? .geth).limited(toItems: count) }
+            if let client { simulation.setBehaviour(ClientBehaviour(client), of: node) }
+            if let obstacles, scenario.isNewcomer(index) { apply(obstacles, to: node) }
             if index < ScenarioNetwork.bootnodeCount { simulation.setBehindNAT(false, node) }
         } catch {
             throw ScenarioError("\(Roster.name(index)) can't start: \(error)")
@@ -173,6 +176,12 @@ public final class ScenarioRun {
         uptimes[index].append(elapsed...Double.infinity)
         if let role = network.roles[index], role.at <= elapsed { misbehave(index) }
         if !director.disruptions.isEmpty { try enforce() }
+    }
+
+    private func apply(_ obstacles: SyncObstacles, to node: SimulatedNode) {
+        node.outage = obstacles.outage
+        if let seconds = obstacles.outageSeconds { agenda.add(.endOutage(node.index), at: elapsed + seconds) }
+        if let rate = obstacles.bandwidth { simulation.setLink(of: node, upload: rate, download: rate) }
     }
 
     /// Lets the users act, and schedules their next action of that kind.

@@ -90,7 +90,8 @@ package struct Workload: Sendable {
         guard let market = market(for: index) else { return nil }
         let recipient: Address = accounts[(index + 1) % fundedCount].address
         guard load.isMixed else {
-            let data: [UInt8] = Array(repeating: 1, count: load.dataBytes)
+            let data: [UInt8] =
+                load.hasRandomData ? random.bytes(load.dataBytes) : Array(repeating: 1, count: load.dataBytes)
             let order: TransactionOrder = TransactionOrder(
                 nonce: 0, recipient: recipient, data: data, tip: 1_000_000_000, maxFee: 10_000_000_000_000)
             return accounts[index].place(order, fork: fork(at: market))

@@ -21,10 +21,11 @@ package struct ClientBehaviour: Behaviour {
             let response = ClientServer(profile, chain: ChainStore(node.store)).response(to: request, version: version)
             return response.map { [peer.deed($0)] } ?? []
         }
+        let state = profile.snap == .served ? StateServer(ChainStore(node.store)) : emptyState
         guard
             case .request(let id, let request)? = try? SnapMessage(
                 id: incoming.id, payload: incoming.payload[...], version: name.version),
-            let response = try? emptyState.response(to: request, id: id, maxBytes: 1_024)
+            let response = try? state.response(to: request, id: id, maxBytes: profile.maxStateBytes ?? 1_024)
         else { return [] }
         return [
             .message(OutboundMessage(response, version: name.version, capability: peer.place), to: incoming.connection)
@@ -39,7 +40,7 @@ package struct ClientBehaviour: Behaviour {
     private func replacesResponse(_ id: UInt8, of capability: CapabilityName) -> Bool {
         switch capability.name {
         case "eth": [.blockHeaders, .blockBodies, .receipts].contains(EthMessageID(rawValue: id))
-        case "snap": profile.snap != .served && id % 2 == 1
+        case "snap": (profile.snap != .served || profile.maxStateBytes != nil) && id % 2 == 1
         default: false
         }
     }

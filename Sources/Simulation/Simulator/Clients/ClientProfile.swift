@@ -21,6 +21,8 @@ package struct ClientProfile: Sendable {
     var maxBodies: Int = 1_024
     var maxReceipts: Int = 1_024
     var maxResponseBytes: Int = 2 << 20
+    /// The size at which a `snap` response ends, if that is below the requested size.
+    var maxStateBytes: Int?
     var missingBlock: MissingBlock = .endsResponse
     /// Whether an eth/70 response ends in the block that reaches the size limit, even if none of its receipts fit.
     var cutsReceipts: Bool = false
@@ -42,6 +44,16 @@ package struct ClientProfile: Sendable {
     package static let erigon = ClientProfile(name: "erigon", snap: .unsupported, missingBlock: .omitted)
 
     package static let all: [ClientProfile] = [geth, nethermind, besu, reth, erigon]
+
+    /// Returns the profile with at most this many items in an `eth` response, and about as many in one of `snap`.
+    package func limited(toItems count: Int) -> ClientProfile {
+        var profile = self
+        profile.maxHeaders = count
+        profile.maxBodies = count
+        profile.maxReceipts = count
+        profile.maxStateBytes = 32 * count
+        return profile
+    }
 
     /// Draws a client. One in four is an older release, with a lower version of `eth`.
     package static func draw(from profiles: [ClientProfile] = all, using random: inout NodeRandom) -> ClientProfile {

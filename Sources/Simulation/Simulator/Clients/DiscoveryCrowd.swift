@@ -1,87 +1,15 @@
 package import Chain
 import Discovery
-package import EthCrypto
-package import NodeRecord
+import EthCrypto
+import NodeCore
+import NodeRecord
 import Primitives
-import RLP
 package import SansIO
 
-/// The identities of a `DiscoveryCrowd`, ordered by node ID. They are expensive to create, so runs share them.
-package final class CrowdIdentities: Sendable {
-    private static let port: UInt16 = 30_303
-    private static let networkGroups: UInt32 = 4_096
-    private static let firstAddress: UInt32 = 0x2000_0001
-
-    package let keys: [PrivateKey]
-    /// Caches the signed records, and the checks of their signatures.
-    let results: SharedResults
-    private let prefixes: [UInt64]
-    private let indices: [Endpoint: Int]
-
-    /// - Parameter count: from 16 to a million.
-    package init(count: Int) {
-        var random = NodeRandom(seed: 0, stream: 0x6372_6f77)
-        let sorted = (0..<count).map { _ in PrivateKey.generate(using: &random) }
-            .map { (key: $0, prefix: $0.publicKey.nodeID.hash.prefix64) }.sorted { $0.prefix < $1.prefix }
-        keys = sorted.map(\.key)
-        prefixes = sorted.map(\.prefix)
-        indices = Dictionary(uniqueKeysWithValues: (0..<count).map { (Self.endpoint($0), $0) })
-        results = SharedResults(capacity: 4 * count)
-    }
-
-    /// Each node has a public /24 of its own.
-    static func endpoint(_ index: Int) -> Endpoint {
-        let (subnet, group) = UInt32(index).quotientAndRemainder(dividingBy: networkGroups)
-        return Endpoint(ip: .v4(firstAddress + group << 16 + subnet << 8), port: port)
-    }
-
-    func index(at endpoint: Endpoint) -> Int? { indices[endpoint] }
-
-    package func contact(_ index: Int) -> NodeContact {
-        NodeContact(
-            publicKey: keys[index].publicKey, ip: Self.endpoint(index).ip, udpPort: Self.port, tcpPort: Self.port)
-    }
-
-    func record(of index: Int, forkID: ForkID) -> NodeRecord? {
-        let endpoint = Self.endpoint(index)
-        var entry = RLPWriter()
-        entry.list { $0.write(forkID) }
-        return results.result(for: endpoint.ip.bytes + entry.bytes) { () -> NodeRecord? in
-            var draft = NodeRecordDraft()
-            draft.setAddress(endpoint.ip)
-            for key in ["tcp", "udp"] { draft.set(key, integer: UInt64(endpoint.port)) }
-            draft.set("eth", rlp: entry.bytes)
-            return try? draft.signed(seq: 1, by: keys[index])
-        }
-    }
-
-    /// The 16 nodes that a node with a full routing table has in the target's bucket, or around it if the bucket has fewer.
-    func neighbours(of index: Int, near target: NodeID) -> [Int] {
-        let target = target.hash.prefix64
-        for bits in (0...(prefixes[index] ^ target).leadingZeroBitCount + 1).reversed() {
-            let mask = UInt64.max >> bits
-            let low = position(of: target & ~mask)
-            let count = position(of: target | mask) - low
-            guard count >= 16 else { continue }
-            let offset = Int(prefixes[index] % UInt64(count))
-            return (0..<16).map { low + (offset + $0 * count / 16) % count }
-        }
-        return []
-    }
-
-    /// The number of nodes with a lower prefix.
-    private func position(of prefix: UInt64) -> Int {
-        var range = prefixes.indices
-        while !range.isEmpty {
-            let middle = range.lowerBound + range.count / 2
-            range = prefixes[middle] < prefix ? middle + 1..<range.upperBound : range.lowerBound..<middle
-        }
-        return range.lowerBound
-    }
-}
-
-/// A public discv4 network around one simulated node. Its nodes only respond, with round trips of 20 to 300 ms and 1% loss.
+/// A public discovery network around one simulated node. Its nodes only respond, with round trips of 20 to 300 ms and 1% loss.
 package struct DiscoveryCrowd {
+    /// The rate that Starling allows one sender.
+    package static let floodLimit: Int = 20
     private static let otherChain = ForkID(hash: 0x0102_0304, next: 0)
 
     let identities: CrowdIdentities
@@ -91,6 +19,12 @@ package struct DiscoveryCrowd {
     package var dead: Set<Int> = []
     /// The number of records that it has sent.
     package private(set) var recordCount: Int = 0
+    /// The number of datagrams that it has received.
+    package private(set) var datagramCount: Int = 0
+    /// Whether one node has received more than `floodLimit` datagrams within a second.
+    package private(set) var isFlooded: Bool = false
+    private var recent: (second: UInt64, counts: [Int: Int]) = (0, [:])
+    private var sessions: [Int: CrowdSessionV5] = [:]
     /// The nodes that have the simulated node's endpoint proof.
     private var bonded: Set<Int> = []
     private var random: NodeRandom
@@ -105,12 +39,48 @@ package struct DiscoveryCrowd {
         to datagram: [UInt8], at endpoint: Endpoint, from node: SimulatedNode, now: Instant
     ) -> (datagrams: [[UInt8]], delay: Duration)? {
         guard let index = identities.index(at: endpoint) else { return nil }
-        guard !dead.contains(index), Int.random(in: 0..<100, using: &random) > 0,
-            let envelope = try? EnvelopeV4(datagram: datagram[...], seal: node.seal)
-        else { return ([], .zero) }
+        count(at: index, now: now)
+        guard !dead.contains(index), Int.random(in: 0..<100, using: &random) > 0 else { return ([], .zero) }
+        let delay = Duration.milliseconds(20 + index * 97 % 281)
+        if let packet = try? PacketV5(datagram: datagram[...], to: identities.keys[index].publicKey.nodeID) {
+            return (CrowdIdentities.speaksV5(index) ? responses(to: packet, at: index, from: node) : [], delay)
+        }
+        guard let envelope = try? EnvelopeV4(datagram: datagram[...], seal: node.seal) else { return ([], .zero) }
         let packets = responses(
             to: envelope, at: index, from: EndpointV4(node.endpoint), expiration: now.unixSeconds + 20)
-        return (packets.map { node.datagram($0, by: identities.keys[index]) }, .milliseconds(20 + index * 97 % 281))
+        return (packets.map { node.datagram($0, by: identities.keys[index]) }, delay)
+    }
+
+    private mutating func count(at index: Int, now: Instant) {
+        datagramCount += 1
+        if recent.second != now.unixSeconds { recent = (now.unixSeconds, [:]) }
+        recent.counts[index, default: 0] += 1
+        if recent.counts[index, default: 0] > Self.floodLimit { isFlooded = true }
+    }
+
+    private func record(of index: Int) -> NodeRecord? {
+        identities.record(of: index, forkID: forkIDs[index] ?? Self.otherChain)
+    }
+
+    private mutating func responses(to packet: PacketV5, at index: Int, from node: SimulatedNode) -> [[UInt8]] {
+        var session =
+            sessions[index] ?? CrowdSessionV5(key: identities.keys[index], peer: node.configuration.key.publicKey)
+        defer { sessions[index] = session }
+        guard let request = session.open(packet) else { return [session.challenge(packet, random: &random)] }
+        let bodies: [MessageV5.Body]
+        switch request.body {
+        case .ping: bodies = [.pong(recordSeq: 1, to: node.endpoint)]
+        case .findNode(let distances):
+            let records = distances.flatMap { identities.bucket(of: index, at: $0) }.prefix(16).compactMap {
+                record(of: $0)?.encoded
+            }
+            recordCount += records.count
+            let parts = stride(from: 0, to: max(1, records.count), by: 6).map { records.dropFirst($0).prefix(6) }
+            bodies = parts.map { .nodes(total: UInt8(parts.count), records: Array($0)) }
+        case .talkRequest: bodies = [.talkResponse([])]
+        case .pong, .nodes, .talkResponse: bodies = []
+        }
+        return bodies.compactMap { session.seal(MessageV5(requestID: request.requestID, $0), random: &random) }
     }
 
     private mutating func responses(to envelope: EnvelopeV4, at index: Int, from sender: EndpointV4, expiration: UInt64)
@@ -134,9 +104,7 @@ package struct DiscoveryCrowd {
                 .neighbors(.init(nodes: Array($0), expiration: expiration))
             }
         case .enrRequest where bonded.contains(index):
-            guard let record = identities.record(of: index, forkID: forkIDs[index] ?? Self.otherChain) else {
-                return []
-            }
+            guard let record = record(of: index) else { return [] }
             recordCount += 1
             return [.enrResponse(.init(requestHash: envelope.hash, record: record))]
         case .findNode, .enrRequest, .neighbors, .enrResponse: return []

@@ -82,6 +82,8 @@ extension Lane {
     private static let slowBandwidth: Double = 2_500_000
     /// The time on a slow link after which a write ends with its current message.
     private static let writeSeconds: Double = 0.005
+    /// A longer write arrives in parts, so that the receiver sees its progress.
+    private static let segmentSeconds: Double = 0.25
 
     /// Sends a batch of messages. A write arrives whole, so on a slow link the batch takes several. Otherwise its first
     /// message would wait for its last, and a sliding window would degrade to stop-and-wait.
@@ -119,6 +121,9 @@ extension Lane {
             if control > 0 { handle(.controlSent(control), at: node) }
             guard !events.isEmpty else { return }
             handle(.connection(id, events), at: node)
+            if case .identified = events[0], simulation.nodes[Int(connection.remote.node)].outage == .tooManyPeers {
+                connection.machine.disconnect(.tooManyPeers, now: node.clock.local(now))
+            }
             // Reading the events may have released messages that the connection held back, or responses of the node.
             guard connection.machine.hasEvents || connection.machine.hasBytes && !connection.isWaiting else { return }
         }
@@ -140,7 +145,12 @@ extension Lane {
         }
         let bytes = connection.machine.takeBytes()
         if acksAreBlocked { connection.unacknowledged += bytes.count }
-        send(bytes, on: id, connection, of: node)
+        let segment = simulation.network.accessBandwidth(from: node.index, to: far) * Self.segmentSeconds
+        guard Double(bytes.count) > segment else { return send(bytes, on: id, connection, of: node) }
+        let size = max(1_024, Int(segment))
+        for start in stride(from: 0, to: bytes.count, by: size) {
+            send(Array(bytes[start...].prefix(size)), on: id, connection, of: node)
+        }
     }
 
     func send(_ bytes: [UInt8], on id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode) {

@@ -35,6 +35,8 @@ public final class SimulatedNode {
     private var lastTicket: UInt64 = 0
 
     package internal(set) var fault = NodeFault()
+    /// Change it only between calls of `Simulation.run`.
+    package var outage: PartialOutage?
     /// The number of capability messages that it has received.
     package private(set) var messageCount: UInt64 = 0
     /// The number of transactions in these messages, duplicates included.
