@@ -17,6 +17,8 @@ struct MessageCheck: Sendable {
         case valid(Statement, by: Address)
         /// Of no use to this node. Others may accept it.
         case useless
+        /// Its author has exceeded `VoteBounds`. A later copy may be admitted.
+        case throttled
         /// Nobody has signed it, so no honest node sends or relays it.
         case unsigned
         case offence(ValidatorOffence.Kind, by: Address)
@@ -37,10 +39,12 @@ struct MessageCheck: Sendable {
     func check(_ entry: MessageQueue.Entry, within bounds: inout VoteBounds, at moment: Instant) -> (
         entry: MessageQueue.Entry, verdict: Verdict
     ) {
+        let refusedBefore = bounds.refusedCount
         let verdict = verdict(on: entry.message) { author in
             let isOwn = entry.source.peer.publicKey.address == author
             return bounds.admit(entry.message, by: author, isOwn: isOwn, maxFaulty: validators.maxFaulty, now: moment)
         }
+        guard bounds.refusedCount == refusedBefore else { return (entry, .throttled) }
         guard case .valid(let statement, _) = verdict, let message = statement.reencoded, message != entry.message
         else { return (entry, verdict) }
         return (MessageQueue.Entry(message: message, source: entry.source, step: entry.step, isStripped: true), verdict)
