@@ -200,6 +200,7 @@ package struct CombinationRun {
         guard !stages.isEmpty else { return true }
         // The voters are the smallest majority, so none of them may fail for good before the votes have passed.
         if case .misbehave = stages[0].actions.first, !watch.haveVotesPassed { return false }
+        if state.restoredAt.isEmpty { stages.insert(contentsOf: stages[0].retries, at: 0) }
         let stage = stages.removeFirst()
         stageEnd = (now + stage.seconds, stage.awaitsBlocks ? height + stage.blocks : 0)
         inject(stage.actions)

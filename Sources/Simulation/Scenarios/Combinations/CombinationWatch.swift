@@ -94,10 +94,11 @@ struct CombinationWatch {
             if age(.behind(node), of: reading?.height, while: isMember && lag > 0) > Self.patience {
                 fail(.following, "\(Roster.name(node)) is stuck at block \(reading?.height ?? 0), \(lag) behind")
             }
-            let isCurrent = state.restoredAt[node].map { best?.height ?? 0 > $0 } ?? true
+            let mustWait =
+                reading?.isSuspended == true && state.restoredAt[node].map { best?.height ?? 0 <= $0 } == true
             checkHealth(
                 of: node, reading,
-                isWorking: isMember && isCurrent && lag <= 2 && stalledSeconds < Self.recoverySeconds / 2)
+                isWorking: isMember && !mustWait && lag <= 2 && stalledSeconds < Self.recoverySeconds / 2)
         }
     }
 

@@ -10,6 +10,8 @@ struct FaultStage {
     var awaitsBlocks: Bool = false
     /// The number of blocks that it then waits for.
     var blocks: UInt64 = 3
+    /// The stages to repeat before this one, as long as no node has been restored.
+    var retries: [FaultStage] = []
 
     /// Draws the stages. The draws don't depend on the features, so removing a feature keeps the timing of the others.
     static func stages(of network: CombinationNetwork, _ load: CombinationLoad) -> [FaultStage] {
@@ -76,8 +78,9 @@ struct FaultStage {
             stages.append(FaultStage(actions: [.disrupt(cut + stop(nodes.dropFirst(count)))], seconds: seconds))
         }
         // It takes a sample to see that the quorum is back.
+        stages.append(FaultStage(actions: [.disrupt([])], seconds: 5))
         return stages + [
-            FaultStage(actions: [.disrupt([])], seconds: 5), FaultStage(actions: [], seconds: 0, awaitsBlocks: true),
+            FaultStage(actions: [], seconds: 0, awaitsBlocks: true, retries: Array(stages.dropFirst(nodes.count)))
         ]
     }
 }
