@@ -124,7 +124,7 @@ let p2p = layer(
         module("StarlingMessaging", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P DequeModule"),
         module("Sidecar", "Primitives DevP2P"),
         module("StarlingSockets", "Primitives SansIO KeyValue DevP2P"),
-        module("PeerBook", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P"),
+        module("PeerBook", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P StarlingAdmission"),
         module("Reach", "Primitives SansIO RLP EthCrypto NodeRecord DevP2P Discovery PeerBook"),
         module("StarlingAdmission", "Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P"),
         module("Faults", "SansIO DequeModule"),
@@ -272,7 +272,7 @@ let rpc = layer(
             "StarlingMonitoring",
             """
             Primitives SansIO RLP EthCrypto Chain Storage NodeRecord DevP2P PeerBook Reach Gossip Sync \
-            StarlingAdmission NodeCore EthNode Files StarlingAssets NodeNIO StarlingHTTP StarlingJSONRPC DequeModule \
+            Discovery StarlingAdmission NodeCore EthNode Files StarlingAssets NodeNIO StarlingHTTP StarlingJSONRPC DequeModule \
             Logging NIOCore NIOHTTP1 StarlingLibC
             """, exclude: ["Dashboard/Page"]),
         module(

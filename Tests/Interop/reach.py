@@ -4,6 +4,7 @@
 
     pairs     which nodes behind which kinds of NAT become peers, by which way, how fast
     checks    nodes find out whether they can be reached, and those that can't find each other
+    hosts     blocked UDP, a second address, dropped IPv4, a published container port, a network of two hosts, and bans
     library   two copies of Examples/GroupChat connect through two NATs
     mapping   UPnP, NAT-PMP and PCP with miniupnpd, STUN with coturn; go-ethereum dials in
     proxy     no packet goes past microsocks or Tor
@@ -23,12 +24,14 @@ import tempfile
 import time
 from pathlib import Path
 
+from hosts import hosts
 from nodes import Network, wait_for
 from sites import HOME, KINDS, PORT, FarNode, Site
 
 PACKAGES = {
     "pairs": ["iproute2", "nftables", "procps"],
     "checks": ["conntrack", "curl"],
+    "hosts": [],
     "library": [],
     "mapping": ["miniupnpd-nftables", "miniupnpd", "libminiupnpc17", "libnatpmp1", "coturn"],
     "proxy": ["tshark", "microsocks", "tor"],
@@ -347,7 +350,7 @@ def main() -> None:
             folder.mkdir(parents=True)
             with Network(str(folder), options.starling, options.geth) as network:
                 network.write("genesis.json", GENESIS)
-                {run.__name__: run for run in (pairs, checks, library, mapping, proxy, changes)}[part](network)
+                {run.__name__: run for run in (pairs, checks, hosts, library, mapping, proxy, changes)}[part](network)
 
 
 if __name__ == "__main__":

@@ -103,7 +103,10 @@ extension EthNode {
         let number = block.header.number
         switch block.source.path {
         // The other protocols enforce their own rate limits.
-        case .eth: guard intake.mayPush(peer, now: node.now) else { return node.report(.spam, by: peer) }
+        case .eth:
+            guard intake.mayPush(peer, now: node.now) else {
+                return node.report(.spam, by: peer.violating("too many unrequested blocks", in: "NewBlock"))
+            }
         case .gossip, .pieces:
             node.emit(.blockArrived(hash: block.hash, number: number, at: node.now, sealedHere: false))
         }

@@ -1,9 +1,11 @@
+#define _GNU_SOURCE
 #include "CRouters.h"
 
 #include <arpa/inet.h>
 #include <netdb.h>
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -44,3 +46,25 @@ long starling_datagram_ask(int socket, const uint8_t *request, size_t length, ui
 }
 
 void starling_datagram_close(int socket) { close(socket); }
+
+bool starling_datagram_send_from(
+    int socket, const uint8_t *source, size_t source_length, const void *destination, size_t destination_length,
+    const uint8_t *bytes, size_t length) {
+    struct in6_pktinfo v6 = {0};
+    struct in_pktinfo v4 = {0};
+    bool ipv4 = source_length == sizeof v4.ipi_spec_dst;
+    if (!ipv4 && source_length != sizeof v6.ipi6_addr) return false;
+    memcpy(ipv4 ? (void *)&v4.ipi_spec_dst : (void *)&v6.ipi6_addr, source, source_length);
+    size_t size = ipv4 ? sizeof v4 : sizeof v6;
+    _Alignas(struct cmsghdr) uint8_t control[CMSG_SPACE(sizeof v6)] = {0};
+    struct msghdr message = {
+        .msg_name = (void *)destination, .msg_namelen = (socklen_t)destination_length,
+        .msg_iov = &(struct iovec){(void *)bytes, length}, .msg_iovlen = 1,
+        .msg_control = control, .msg_controllen = CMSG_SPACE(size)};
+    struct cmsghdr *header = CMSG_FIRSTHDR(&message);
+    header->cmsg_level = ipv4 ? IPPROTO_IP : IPPROTO_IPV6;
+    header->cmsg_type = ipv4 ? IP_PKTINFO : IPV6_PKTINFO;
+    header->cmsg_len = CMSG_LEN(size);
+    memcpy(CMSG_DATA(header), ipv4 ? (void *)&v4 : (void *)&v6, size);
+    return sendmsg(socket, &message, MSG_DONTWAIT) >= 0;
+}

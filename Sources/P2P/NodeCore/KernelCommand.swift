@@ -1,4 +1,5 @@
 package import DevP2P
+package import PeerBook
 package import Primitives
 package import Reach
 package import StarlingAdmission
@@ -18,6 +19,9 @@ package enum KernelCommand: Sendable {
     case setRecordEntry(String, rlp: [UInt8])
     /// A node without `NodeConfiguration.admission` ignores these.
     case admission(AdmissionGate.Command)
+    /// Reports that a peer's message is arriving slowly but steadily (`TransferProgress`).
+    case transferProgressed(ConnectionID)
+    case changeBans(BanChange)
     /// Reports I/O to the node's `SocketProtocol`.
     case socket(SocketInput)
     /// A command for a registered host, of a type that only the host knows.

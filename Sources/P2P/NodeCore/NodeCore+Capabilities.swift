@@ -36,8 +36,10 @@ extension NodeCore {
             availableUploadBytes: upload.relayCapacity(now: now),
             store: archive.store)
         context.congested = upload.congested
+        if !transfers.isEmpty { context.transfers = transfers }
         body(&hosts, &context)
         random = context.random
+        if let reported = context.violations { violations += reported }
     }
 
     /// Passes a command to the registered host of a capability, if there is one.
@@ -54,6 +56,7 @@ extension NodeCore {
             budget -= 1
             perform(effect, of: host)
         }
+        if !violations.isEmpty, hosts.roster.effects.isEmpty { violations = [] }
     }
 
     private mutating func perform(_ effect: HostEffect<HostEvent>, of host: HostID) {
@@ -78,7 +81,9 @@ extension NodeCore {
         case .talk(let contact, let name, let message, let ticket):
             talk(message, name, to: contact, ticket: ticket, of: host)
         case .talkResponse(let number, let message): respondToTalk(number, with: message)
-        case .candidateFilter(let filter): peers.candidateFilter = filter
+        case .candidateFilter(let filter):
+            peers.candidateFilter = filter
+            discovery.isWanted = { filter.refusal(of: $0) == nil }
         case .keepPeer(let contact): peers.addStatic(contact, now: now)
         case .dropPeer(let id): peers.removeStatic(id, now: now)
         case .heard(let contacts, let id):

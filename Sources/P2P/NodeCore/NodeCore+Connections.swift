@@ -1,4 +1,5 @@
 import DevP2P
+import Discovery
 import EthCrypto
 import NodeRecord
 import PeerBook
@@ -158,6 +159,9 @@ extension NodeCore {
         guard let connection = connections.removeValue(forKey: id) else { return }
         upload.remove(id)
         peers.disconnected(id, cause, now: now)
+        if case .protocolError(let error) = cause {
+            drainPeerBook(after: OffenceDetail(id, capability: CapabilityName("p2p", version: 5), rule: "\(error)"))
+        }
         hosts.gate?.capability.closed(id)
         for index in connection.hello?.shared ?? [] { call(at: index, .left(id, index: index)) }
         guard let peer = connection.peer else { return }
@@ -169,10 +173,17 @@ extension NodeCore {
 
     mutating func report(_ offence: Offence, by id: ConnectionID) {
         let connection = connections[id]
+        var detail =
+            violations.firstIndex { $0.connection == id }.map { violations.remove(at: $0) } ?? OffenceDetail(id)
         let verdict = peers.report(offence, by: id, now: now)
         guard verdict != .excused else { return }
-        if let peer = connection?.peer ?? connection?.session?.peer { emit(.offence(peer, offence)) }
+        detail.rule = detail.rule ?? offence.rule
+        if var peer = connection?.peer ?? connection?.session?.peer {
+            peer.traits.violation = detail
+            emit(.offence(peer, offence))
+        }
         if case .disconnect(let reason) = verdict { close(id, reason) }
+        drainPeerBook(after: detail)
     }
 
     /// Dials the nodes that the peer book has chosen.
@@ -193,13 +204,21 @@ extension NodeCore {
         }
     }
 
-    mutating func drainPeerBook() {
+    /// - Parameter detail: that of the offence which the peer book has just judged.
+    mutating func drainPeerBook(after detail: OffenceDetail? = nil) {
         for effect in peers.takeEffects() {
             switch effect {
             case .disconnect(let id, let reason): close(id, reason)
             case .demandAnswer(let id): if connections.isOpen(id) { append(.demandAnswer(id)) }
             case .event(let event):
-                journal.note(event, at: now)
+                journal.note(
+                    event, at: now, violation: detail.flatMap { [.offence, .banned].contains(event.kind) ? $0 : nil })
+                switch event {
+                case .candidateDropped(let id, .pushedOut), .candidateDropped(let id, .givenUp),
+                    .candidateRefused(let id, .banned), .candidateRefused(let id, .hearsayFull):
+                    discovery.announceAgain(id)
+                default: break
+                }
                 emit(.peerBook(event))
             }
         }

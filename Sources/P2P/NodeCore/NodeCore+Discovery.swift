@@ -28,13 +28,27 @@ extension NodeCore {
         discovery.sample?.demand = peers.candidateDemand
     }
 
+    /// The URL under which a node is configured as a bootnode, if that has a TCP port.
+    private func bootnode(_ contact: NodeContact) -> EnodeURL? {
+        configuration.bootnodes.first { $0.publicKey == contact.publicKey }
+            .flatMap { $0.name ?? $0.contact?.enode }.flatMap { $0.tcpPort == 0 ? nil : $0 }
+    }
+
     private mutating func perform(_ effect: DiscoveryEffect) {
         switch effect {
         case .send(let bytes, let to):
             guard hosts.allows(to.ip) else { return }
             upload.recordControl(bytes: bytes.count, now: now)
             append(.sendDatagram(bytes, to: to))
-        case .found(let contact, let version):
+        case .entryPointSilent(let contact):
+            guard bootnode(contact) != nil, peers.contact(of: contact.id) == nil else { return }
+            peers.addCandidate(contact, from: .bootnode, now: now)
+        case .found(var contact, let version):
+            if let url = bootnode(contact) {
+                // A container doesn't know the port under which it is published.
+                if contact.tcpPort != 0, url.udpPort == contact.udpPort { contact.tcpPort = url.tcpPort }
+                peers.returned(contact.id, to: contact.ip, now: now)
+            }
             // Without a signed record, the TCP port is unverified.
             let source: ContactSource =
                 contact.record == nil ? .hearsay(by: contact.id) : version == .v4 ? .discv4 : .discv5

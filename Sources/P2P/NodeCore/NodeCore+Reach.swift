@@ -49,7 +49,10 @@ extension NodeCore {
 
     mutating func handle(_ input: ReachInput) {
         switch input {
-        case .addresses(_, let reachable): discovery.reachable = reachable
+        case .addresses(let addresses, let reachable):
+            discovery.reachable = reachable
+            discovery.setInterfaces(addresses)
+            peers.reachable = reachable
         case .woke: break
         case .forwarded(let forwarding) where forwarding.method == .stun: discovery.assume(forwarding.endpoint.ip)
         case .forwarded(let forwarding):
@@ -102,7 +105,11 @@ extension NodeCore {
                 reach?.dialed(endpoint.ip, now: time.now)
             }
             append(.reach(order))
-        case .event(let event): append(.notice(.reach(event)))
+        case .event(let event):
+            if case .judged(let verdict) = event, verdict.isReachable == true, let ip = verdict.endpoint?.ip {
+                discovery.reached(at: ip)
+            }
+            append(.notice(.reach(event)))
         }
     }
 }

@@ -30,7 +30,11 @@ public struct NodeCore: Sendable {
     var random: NodeRandom
 
     var connections: [ConnectionID: Connection] = [:]
+    /// `HostContext.transfers`.
+    var transfers: [ConnectionID: Instant] = [:]
     var dialedCount: UInt64 = 0
+    /// `HostContext.violations`, until their offences are handled.
+    var violations: [OffenceDetail] = []
     var peers: PeerBook
     /// The latest decisions of the peer book.
     public internal(set) var journal = PeerJournal()
@@ -71,6 +75,7 @@ public struct NodeCore: Sendable {
         archive = PeerArchive(store, now: now)
         discovery = try configuration.makeDiscovery(seal: seal, random: random.fork(), now: now)
         peers.setUnfiltered(configuration.bootnodes.map(\.publicKey.nodeID))
+        peers.reachable = configuration.addresses.reachable
         dns = DNSSources(configuration.peerSources, now: now)
         self.configuration = configuration
         upload = Upload(configuration.uploadLimits, maxServing: configuration.maxServing, now: now)
@@ -173,6 +178,10 @@ public struct NodeCore: Sendable {
             }
             discovery.seed([contact])
             discovery.meet(contact, now: now)
+        case .transferProgressed(let id): if connections.isOpen(id) { transfers[id] = now }
+        case .changeBans(let change):
+            peers.apply(change, now: now)
+            if !isStopping { savePeers() }
         case .findNode(let id): if configuration.discoveryEnabled { discovery.search(for: id, now: now) }
         case .setRecordEntry(let key, let rlp): try? discovery.setEntry(key, rlp: rlp.isEmpty ? nil : rlp)
         case .admission(let command): withHosts { $0.withGate(&$1) { $0.commandReceived(command, &$1) } }
@@ -213,6 +222,7 @@ public struct NodeCore: Sendable {
         crawlLists()
         searchLocalNetwork()
         peers.deadlineReached(now: now)
+        if !transfers.isEmpty { transfers = transfers.filter { [now] in now - $0.value < TransferProgress.grace } }
         if reach?.deadline ?? .distantFuture <= now { withReach { $0.deadlineReached($1, now: $2) } }
         if archive.nextWrite.map({ $0 <= now }) ?? false { savePeers() }
         for host in hosts.roster.hosts where hosts.roster.isDue(host, now: now) { call(host, .deadlineReached) }

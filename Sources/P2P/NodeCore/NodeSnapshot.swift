@@ -1,4 +1,5 @@
 public import DevP2P
+package import Discovery
 public import NodeRecord
 public import PeerBook
 package import Primitives
@@ -25,6 +26,10 @@ public struct NodeSnapshot: Sendable {
     public package(set) var metrics: [NamedMetric] = []
     /// The banned nodes and addresses, sorted by expiry.
     public package(set) var bans: [PeerBan] = []
+    /// The operator's bans, which `bans` can't represent.
+    package var manualBans: [(target: BanTarget, until: Instant)] = []
+    /// The size of the discovery table, and discovery's counters.
+    package var discovery: (entries: Int, live: Int, counters: DiscoveryCounters) = (0, 0, DiscoveryCounters())
     /// Statistics for each source of dial candidates.
     public package(set) var sources: [PeerSource] = []
     /// Upload statistics, including the traffic that upload limits delayed or dropped.
@@ -127,6 +132,8 @@ extension NodeCore {
     public func snapshot(now: Instant) -> NodeSnapshot {
         var snapshot = snapshotWithoutStatistics(now: now)
         snapshot.capabilities = capabilityStatuses
+        snapshot.manualBans = peers.manualBans(now: now)
+        snapshot.discovery = (discovery.table.count, discovery.table.liveCount, discovery.counters)
         snapshot.metrics = hosts.all.flatMap(\.namedMetrics)
         snapshot.sources = peers.sources(of: snapshot.peers.map(\.peer.id))
         return snapshot

@@ -23,6 +23,7 @@ extension NodeInput {
         case .reach: .command(ReachCapability.name, command)
         case .expect: .command(CapabilityName("trusted", version: 0), command)
         case .seedDiscovery, .findNode: .command(CapabilityName("seed", version: 0), command)
+        case .transferProgressed, .changeBans: .command(CapabilityName("peers", version: 0), command)
         case .setRecordEntry: .command(CapabilityName("record", version: 0), command)
         case .admission: .command(AdmissionGate.name, command)
         case .socket: .command(.sockets, command)

@@ -59,6 +59,12 @@ public struct NodeContact: Hashable, Sendable {
         families.contains(ip) ? self : record.flatMap { NodeContact($0, in: families) } ?? self
     }
 
+    /// Returns the contact at its record's address of the other family; nil if that is missing, unreachable or more private.
+    package func inOtherFamily(_ reachable: AddressFamilies) -> NodeContact? {
+        record.flatMap { NodeContact($0, in: reachable.subtracting(AddressFamilies(of: ip))) }
+            .flatMap { RelayRules.mayName($0.ip, port: $0.tcpPort, from: ip) ? $0 : nil }
+    }
+
     /// The discovery endpoint.
     public var udpEndpoint: Endpoint { Endpoint(ip: ip, port: udpPort) }
 

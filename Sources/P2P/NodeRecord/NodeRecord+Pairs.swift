@@ -105,7 +105,7 @@ extension NodeRecord {
 
 extension IPAddress {
     /// The scope of the address: 0 unspecified, 1 loopback, 2 link-local, 3 private, 4 global.
-    fileprivate var scope: Int {
+    package var scope: Int {
         if isUnspecified { return 0 }
         if isLoopback { return 1 }
         guard isLAN else { return 4 }

@@ -79,9 +79,10 @@ extension PeerBook {
     func candidateRefusal(of contact: NodeContact, from source: ContactSource, now: Instant) -> CandidateRefusal? {
         if contact.id == localID { return .isSelf }
         // In a special network there can only be a node that has answered from there.
-        let hasAnswered = source == .discv4 || source == .discv5
+        let hasAnswered = source == .discv4 || source == .discv5 || source == .bootnode
         if !contact.isDialable || !hasAnswered && RelayRules.isSpecial(contact.ip) { return .notDialable }
         if standings.ban(of: contact.id, now: now) != nil { return .banned }
+        if isBannedByOperator(contact.id, at: contact.ip, now: now) { return .banned }
         if standings.isBanned(contact.ip, table, now: now), !isOperatorPeer(contact.id) { return .banned }
         if !hasEnoughWork(contact.id) { return .insufficientWork }
         return candidates.unfiltered.contains(contact.id) ? nil : candidateFilter?.refusal(of: contact.record)
@@ -99,7 +100,7 @@ extension PeerBook {
         let id = contact.id
         let admission = candidates.add(
             contact, from: source, isUseful: contacts.contribution(of: id) == .blocks,
-            readyAt: backoff.readyAt(id, at: contact.tcpEndpoint, now: now), random: &random
+            readyAt: backoff.readyAt(id, at: contact.tcpEndpoint, now: now), now: now, random: &random
         ) {
             backoff.failures(of: $0)
         }

@@ -113,7 +113,7 @@ extension PeerBook {
     private func reputationRefusal(of id: NodeID, _ link: ConnectionTable.Link, now: Instant) -> PeerRefusal? {
         guard !trusted.contains(id) else { return nil }
         let state = standings[id]?.state(table, now: now) ?? .clear
-        if state == .banned { return .banned }
+        if state == .banned || isBannedByOperator(id, at: link.endpoint.ip, now: now) { return .banned }
         guard !isStatic(id) else { return nil }
         if state == .excluded { return .excluded }
         if !hasEnoughWork(id) { return .insufficientWork }

@@ -42,7 +42,7 @@ extension PeerBook {
             let target = DialTarget(
                 connection: nextConnection(), id: id, publicKey: candidate.contact.publicKey,
                 endpoint: candidate.contact.tcpEndpoint, isStatic: candidate.isStatic)
-            candidates.setBusy(id)
+            candidates.setBusy(id, dialedAt: now)
             connections.open(
                 .init(connection: target.connection, endpoint: target.endpoint, isInbound: false, node: id, since: now))
             emit(.dialing(id, target.endpoint, candidate.dialReason(trusted: trusted, contacts: contacts)))
@@ -87,6 +87,7 @@ extension PeerBook {
             // A static node that waits for a slot must not block trusted ones, which need none.
             case .noSlot: return candidates.firstReadyStatic { trusted.contains($0) && checkDial($0, now: now) == nil }
             case .alreadyConnected: candidates.setBusy(id)
+            case .notCandidate(.banned): candidates.release(id, at: now + .seconds(30))
             case .notCandidate(let refusal):
                 emit(.candidateRefused(id, refusal))
                 candidates.remove(id)

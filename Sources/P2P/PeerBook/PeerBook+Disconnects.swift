@@ -65,6 +65,11 @@ extension PeerBook {
         guard let id = link.node, connections.links(of: id).isEmpty else { return }
         if link.isReady(for: Self.goodContactAge, now: now) { backoff.reset(id) }
         updateContact(of: link, now: now)
+        if link.phase == .ready, contribution(of: link, now: now) == .blocks,
+            !connections.ready.contains(where: { contribution(of: $0, now: now) == .blocks })
+        {
+            rotation.checkSoon(now: now)
+        }
         let failure = cause.map { DialFailure($0, wasReady: link.phase == .ready) } ?? .unreachable
         guard !link.isInbound || candidates[id] != nil || failure.isLasting else { return }
         if failure.mayBeOfNetwork, isOfFormerNetwork(link, now: now) {
@@ -82,7 +87,8 @@ extension PeerBook {
     ) {
         let wasReached = link.phase != .opening
         var readyAt = backoff.recordFailure(
-            failure, of: id, at: link.endpoint, wasReached: wasReached, random: &random, now: now)
+            failure, of: id, at: link.endpoint, wasReached: wasReached, maxDelay: maxDialDelay, random: &random,
+            now: now)
         if contacts.contribution(of: id) == .blocks, failure.suggestsRestart(of: link, limits, now: now) {
             readyAt = min(readyAt, now + limits.restartDelay)
         }
@@ -90,18 +96,29 @@ extension PeerBook {
         let isStatic = isStatic(id)
         let failures = backoff.failures(of: id)
         if isStatic { readyAt = min(readyAt, now + failure.staticDelay(after: link, failures, limits, now: now)) }
-        emit(.backedOff(id, failure, until: readyAt))
-        // Nothing proves an address that is hearsay: if the node isn't there, a peer may name it anew.
         let isUnfounded = !wasReached && candidates.isHearsay(id, at: link.endpoint)
-        if !wasReached { candidates.noteMissed(id, at: link.endpoint) }
-        if !isStatic, failures >= PeerLimits.maxDialFailures || isUnfounded, candidates[id] != nil {
-            candidates.remove(id)
-            emit(.candidateDropped(id, .givenUp(failures: failures)))
-        } else {
-            // Another address may have been found in the meantime.
-            let hasMoved = candidates[id].map { $0.contact.tcpEndpoint != link.endpoint } ?? false
-            candidates.release(id, at: !wasReached && hasMoved ? nil : readyAt)
+        let hasMoved = !wasReached && candidates[id].map { $0.contact.tcpEndpoint != link.endpoint } ?? false
+        var hasUntriedAddress = false
+        if !wasReached {
+            candidates.noteMissed(id, at: link.endpoint)
+            if candidates.useNextAddress(of: id, after: link.endpoint, in: reachable), let next = candidates[id] {
+                backoff.move(id, to: next.contact.tcpEndpoint)
+                hasUntriedAddress = failures <= next.alternatives.count
+            }
         }
+        emit(.backedOff(id, failure, until: hasUntriedAddress ? now : readyAt))
+        // Only an unverified address is dropped, so that a peer can name a better one. Other nodes stay until they are replaced.
+        if isUnfounded, !isStatic, !hasUntriedAddress {
+            candidates.remove(id)
+            return emit(.candidateDropped(id, .givenUp(failures: failures)))
+        }
+        if failures >= PeerLimits.maxDialFailures { candidates.setUseful(id, false) }
+        candidates.release(id, at: hasMoved || hasUntriedAddress ? nil : readyAt)
+    }
+
+    /// Limits the backoff while outbound slots are free: to a minute without peers, and to one dial a second for all candidates.
+    private var maxDialDelay: Duration? {
+        lacksDialedPeers ? .seconds(max(60, candidates.count) * (1 + dialedCount)) : nil
     }
 }
 

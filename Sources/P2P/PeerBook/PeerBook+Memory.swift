@@ -22,6 +22,9 @@ extension PeerBook {
             records.append(entry.record(of: subnet))
         }
         for (ip, ban) in standings.addresses where ban.until > now { records.append(ban.record(of: ip)) }
+        for (target, until) in manualBans where until > now {
+            records.append(.make(.manualBan, Array("\(target)".utf8)) { $0.write(until.recorded) })
+        }
         let anchors = anchors(now: now).map(\.id)
         for (id, entry) in contacts.entries {
             records.append(entry.record(anchorRank: anchors.firstIndex(of: id).map { $0 + 1 }))
@@ -36,7 +39,7 @@ extension PeerBook {
     package mutating func restore(_ records: [PeerRecord], now: Instant) -> [(key: [UInt8], error: PeerRecordError)] {
         var damaged: [(key: [UInt8], error: PeerRecordError)] = []
         var anchors: [(rank: Int, id: NodeID)] = []
-        // Ordered by key, bans come before contacts.
+        // Ordered by key, automatic bans come before contacts.
         for record in records.sorted(by: { $0.key.lexicographicallyPrecedes($1.key) }) {
             do throws(PeerRecordError) {
                 if let anchor = try restore(record, now: now) { anchors.append(anchor) }
@@ -104,6 +107,9 @@ extension PeerBook {
                 entry.contact, isProven: entry.isProven, contribution: entry.contribution, met: entry.lastMet)
             guard addCandidate(entry.contact, from: .memory, now: now) == nil, let rank else { return nil }
             return (rank, id)
+        case (.manualBan, _, _):
+            guard let target = BanTarget(String(decoding: subject, as: UTF8.self)) else { throw .unknownKey }
+            manualBans[target] = try record.read { (list) throws(RLPError) in try list.instant() }
         default: throw .unknownKey
         }
         return nil

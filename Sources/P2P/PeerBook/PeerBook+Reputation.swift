@@ -70,7 +70,8 @@ extension PeerBook {
     /// Forgets the offences of a node that the operator wants.
     mutating func pardon(_ id: NodeID, now: Instant) {
         let score = score(of: id, now: now)
-        if score > 0 || standings.ban(of: id, now: now) != nil { emit(.pardoned(id, score: score)) }
+        let wasBanned = manualBans.removeValue(forKey: .node(id)) != nil
+        if wasBanned || score > 0 || standings.ban(of: id, now: now) != nil { emit(.pardoned(id, score: score)) }
         standings.pardon(id, now: now)
     }
 

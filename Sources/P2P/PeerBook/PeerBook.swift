@@ -25,6 +25,8 @@ package struct PeerBook: Sendable {
     /// Whether others can't dial this node, which then dials more peers itself.
     package var isUnreachable = false
 
+    /// The address families that this machine can reach.
+    package var reachable: AddressFamilies = .all
     var random: NodeRandom
     /// When this machine's network has changed last.
     var networkChange: Instant?
@@ -36,6 +38,8 @@ package struct PeerBook: Sendable {
     var rotation: Rotation
     var standings: Standings
     var subnetScores: SubnetScores
+    /// The operator's bans, with their expiry.
+    var manualBans: [BanTarget: Instant] = [:]
     var removalQuota: RemovalQuota
     package internal(set) var trusted: Set<NodeID> = []
     /// The static nodes that were given by host name. They are candidates only once the name is resolved.

@@ -1,3 +1,4 @@
+package import DevP2P
 public import SansIO
 
 /// A log of recent peer management decisions.
@@ -13,6 +14,7 @@ public struct PeerJournal: Sendable {
         public let at: Instant
         /// The decision.
         public let event: PeerEvent
+        package var violation: OffenceDetail?
     }
 
     /// The key under which decisions are counted.
@@ -57,7 +59,7 @@ public struct PeerJournal: Sendable {
     /// Adds a decision.
     ///
     /// - Complexity: O(1) amortised.
-    package mutating func note(_ event: PeerEvent, at now: Instant) {
+    package mutating func note(_ event: PeerEvent, at now: Instant, violation: OffenceDetail? = nil) {
         let kind = event.kind
         lastNumber += 1
         counts[Reason(kind: kind, label: event.label), default: 0] += 1
@@ -65,7 +67,7 @@ public struct PeerJournal: Sendable {
         var kept = entries.removeValue(forKey: kind) ?? []
         // At twice the capacity the older half goes, so that entries aren't moved each time.
         if kept.count >= 2 * Self.capacityPerKind { kept.removeFirst(Self.capacityPerKind) }
-        kept.append(Entry(number: lastNumber, at: now, event: event))
+        kept.append(Entry(number: lastNumber, at: now, event: event, violation: violation))
         entries[kind] = kept
     }
 }

@@ -150,7 +150,7 @@ package struct PeerLimits: Hashable, Sendable {
 }
 
 extension PeerLimits {
-    /// After this many failed dials in a row, a node is no candidate until discovery finds it again.
+    /// After this many failed dials in a row, a node that has delivered blocks is no longer preferred, and can be replaced.
     static let maxDialFailures: Int = 8
     /// The number of peers to dial first after a restart, in all and in one network group.
     static let (maxAnchors, maxAnchorsPerGroup): (Int, Int) = (8, 2)

@@ -83,6 +83,9 @@ public struct FrameCodec: ~Copyable, Sendable {
     /// The number of received bytes that are not yet part of an opened message.
     public var bufferedBytes: Int { input.count - consumed }
 
+    /// Whether a frame has arrived in part. It is mutating so that an optional codec isn't copied.
+    package mutating func isWithinFrame() -> Bool { bufferedBytes > 0 || openContent != nil }
+
     /// The memory allocated for them, in bytes.
     var heldBytes: Int { input.capacity }
 

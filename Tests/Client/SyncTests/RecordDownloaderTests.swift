@@ -340,4 +340,20 @@ struct RecordDownloaderTests {
             #expect(try records.bare.encodedAccessList(hash) == Records.accessList(number))
         }
     }
+
+    @Test func partialReceiptsAreBoundedByTheBlocksGas() throws {
+        let records = try Records([[receipt(1)]])
+        var part = EncodedReceipts([[receipt(1, bytes: 1_000_000)]], form: .withoutBloom)
+        part.isLastIncomplete = true
+        var machine = RecordDownloader(.receipts)
+        machine.wantedChanged(to: WantedBlocks(last: 1), now: now)
+        machine.peerJoined(peer(1), now: now)
+        var parts = 0
+        let offences = settle(&machine, records) { _, message in
+            parts += 1
+            return .receipts(requestID: message.requestID ?? 0, part)
+        }
+        // 30 million gas, and a fifth in refunds, pay for 4.7 MB.
+        #expect(parts == 5 && offences == [.invalidResponse])
+    }
 }

@@ -139,4 +139,47 @@ struct ConnectionTimersTests {
         }
         #expect(peer.events.closed == nil)
     }
+
+    @Test(arguments: [(1_100, true), (500, false)])
+    func aSlowFrameCountsAsProgressAboveTheFloor(bytesPerSecond: Int, survives: Bool) {
+        let limits = IngressLimits(maxMessageBytes: 60_000, maxBufferedBytes: 60_000, maxBufferedMessages: 8)
+        let hello = Fixture.hello([CapabilityDescriptor(name: Fixture.chat.name, messageCount: 1, limits: limits)])
+        var pair = ConnectionPair(hello, hello)
+        pair.settle()
+        var random = NodeRandom(seed: 1)
+        pair.initiator.send([Fixture.message(0, random.bytes(50_000))], now: pair.now)
+        let bytes = pair.initiator.takeBytes()
+        for second in 0..<40 {
+            let now = Fixture.start + .seconds(second)
+            pair.recipient.receive(bytes.dropFirst(second * bytesPerSecond).prefix(bytesPerSecond), now: now)
+            pair.recipient.deadlineReached(now: now)
+            _ = pair.recipient.takeBytes()
+        }
+        let hasProgressed = pair.recipient.takeProgress()
+        #expect(hasProgressed == survives)
+        #expect(pair.recipient.takeEvents(now: pair.now).closed == (survives ? nil : .timeout(.idle)))
+    }
+
+    @Test func outputMayWaitWhileThePeerKeepsReading() {
+        var pair = ConnectionPair()
+        pair.settle()
+        pair.initiator.send([Fixture.message(0, [1])], now: pair.now)
+        for second in stride(from: 10, through: 100, by: 10) {
+            pair.initiator.outputProgressed(now: Fixture.start + .seconds(second))
+            pair.initiator.deadlineReached(now: Fixture.start + .seconds(second))
+        }
+        #expect(pair.initiator.wantsClose == false)
+        pair.initiator.deadlineReached(now: Fixture.start + .seconds(120))
+        #expect(pair.initiator.takeEvents(now: pair.now).closed == .timeout(.write))
+    }
+
+    @Test func progressExtendsARequestsTimeoutUpToALimit() {
+        let peer = TestPeer.make(1)
+        var table = RequestTable<Int>(maxPerPeer: 1, maxCount: 1)
+        _ = table.add(0, to: peer, timeout: .seconds(5), now: Fixture.start)
+        table.extendTimeouts([peer.connection: Fixture.start + .seconds(4)])
+        #expect(table.deadline == Fixture.start + .seconds(9))
+        table.extendTimeouts([peer.connection: Fixture.start + .seconds(79)])
+        #expect(table.deadline == Fixture.start + .seconds(80))
+    }
 }

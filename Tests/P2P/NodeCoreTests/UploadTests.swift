@@ -255,6 +255,17 @@ struct UploadTests {
         #expect(UploadLimit(bytesPerDay: 1_000_000) == nil)
         #expect(UploadLimit(bytesPerDay: .max) == nil)
     }
+
+    @Test func aFullBacklogStillTakesOneResponseForEachPeer() {
+        var backlog = RelayBacklog(maxBytes: 1_600)
+        let gossip = message(1_600, .relay)
+        var response = gossip
+        response.isResponse = true
+        #expect(
+            [gossip, gossip, response, response].map { backlog.append($0, to: peer) } == [true, false, true, false])
+        while backlog.popFirst() != nil {}
+        #expect([gossip, response].map { backlog.append($0, to: peer) } == [true, true])
+    }
 }
 
 extension Upload.Release: Equatable {

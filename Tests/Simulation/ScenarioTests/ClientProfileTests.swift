@@ -26,9 +26,9 @@ import Testing
         #expect(try receipts.decoded().map(\.count) == [1, 1, 0] && receipts.isLastIncomplete)
     }
 
-    @Test func aNodeWithoutPeersChecksAThousandRecordsAMinute() {
+    @Test func aNodeWithoutPeersChecksThousandsOfRecordsAMinute() {
         let result = PublicNetworkCampaign(nodes: 10_000).run(seed: 2)
         #expect(result.violation == nil)
-        #expect(result.firstMinuteRecords > 1_000)
+        #expect(result.firstMinuteRecords > 5_000)
     }
 }

@@ -26,6 +26,8 @@ struct NetworkSnapshot: Encodable {
         /// Its address, if it has a validator key.
         var validator: String?
         var region: String?
+        /// Its node ID.
+        var id: String?
         /// Its side of a partition, 0 for the main one. Missing unless a fault splits the network.
         var side: Int?
         /// The peers whose link is blocked. They remain peers until the connection times out.
@@ -93,6 +95,7 @@ struct NetworkSnapshot: Encodable {
             node.others = max(0, (seen[index]?.snapshot.peers ?? row.peers) - node.peers.count)
             node.isTimed = seen[index] != nil && !wrongClocks.contains(index)
             node.isGuest = index >= latest.count
+            node.id = ids.first { $0.value == index }?.key
             return node
         }
         let arrivals: [[String: PolledStatus.Arrival]] = seen.map { $0?.snapshot.arrivals ?? [:] }

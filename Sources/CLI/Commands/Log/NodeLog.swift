@@ -203,7 +203,15 @@ struct NodeLog {
                 "peer \(peer): \(Offence.wrongFork.words): its network ID, genesis block or fork schedule differs; if it "
                     + "belongs to this network, compare --network, --genesis and --networkid")
         case .offence(let peer, let offence):
-            .limited(.warning, offence.words, of: peer, "peer \(peer): \(offence.words)")
+            .limited(
+                .warning, offence.words, of: peer,
+                "peer \(peer): \(offence.words)" + (peer.traits.violation.map { " (\($0.text))" } ?? ""))
+        case .peerBook(.banned(let id, let offence, _)):
+            .limited(
+                .warning, "peer banned", about: LogSubject(peer: id),
+                "banned \(id.short) for: \(offence.words); see 'starling peers bans' and 'starling peers unban'")
+        case .peerBook(.subnetClosed(let subnet, let score)):
+            .limited(.warning, "subnet closed", "refusing new nodes from \(subnet), whose score is \(score)")
         case .peerBook(let decision):
             .limited(
                 .debug, "peers: \(decision.kind.words)", about: LogSubject(peer: decision.node), "peers: \(decision)")

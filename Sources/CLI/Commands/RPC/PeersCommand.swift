@@ -11,7 +11,10 @@ struct PeersCommand: AsyncParsableCommand {
             Columns: connection direction (dir), client ID (client), median response time (latency), penalty score \
             (0 is best), and recent contributions (usefulness).
             """,
-        subcommands: [List.self, Refused.self, Bans.self, Sources.self, Table.self], defaultSubcommand: List.self)
+        subcommands: [
+            List.self, Why.self, Refused.self, Bans.self, Ban.self, Unban.self, DiscoveryTable.self, Sources.self,
+            Table.self,
+        ], defaultSubcommand: List.self)
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
@@ -46,6 +49,70 @@ struct PeersCommand: AsyncParsableCommand {
         @OptionGroup var target: RPCTarget
 
         func run() async throws { try await target.show("starling_peerBans") { try PeerTable.bans($0, now: $1) } }
+    }
+
+    struct Why: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = .init(abstract: "Explain why a node is or isn't connected.")
+
+        @Argument(help: "A node ID, its first 8 or more digits, an enode URL or an ENR.") var node: String
+        @OptionGroup var target: RPCTarget
+
+        func run() async throws {
+            let status = try await target.call("starling_peerStatus", [node]).json
+            if target.json { return printJSON(String(decoding: status.encoded, as: UTF8.self)) }
+            print(PeerTable.status(status, now: Date().timeIntervalSince1970 * 1000), terminator: "")
+        }
+    }
+
+    struct Ban: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = .init(
+            abstract: "Ban and disconnect a node or a subnet.",
+            discussion:
+                "The ban survives restarts. Static and trusted nodes are exempt. The node's --http.api must include admin."
+        )
+        static var subjectHelp: ArgumentHelp {
+            "A node ID, its first 8 or more digits, an enode URL, an ENR, an IP address or a CIDR range."
+        }
+
+        @Argument(help: Self.subjectHelp) var subject: String
+        @Option(
+            name: .customLong("for"),
+            help: ArgumentHelp("Duration, such as 90m. Default: until 'peers unban'.", valueName: "time"),
+            transform: DurationArgument.seconds)
+        var seconds: Double?
+        @OptionGroup var target: RPCTarget
+
+        func run() async throws {
+            let duration = seconds.map { ["0x" + String(UInt64(max(0, $0)), radix: 16)] } ?? []
+            _ = try await target.call("admin_banPeer", [subject] + duration)
+            print(target.json ? "true" : "banned \(subject)")
+        }
+    }
+
+    struct Unban: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = .init(
+            abstract: "Lift the manual and automatic bans of a node or a subnet, and clear its score.",
+            discussion: "The node's --http.api must include admin.")
+
+        @Argument(help: Ban.subjectHelp) var subject: String
+        @OptionGroup var target: RPCTarget
+
+        func run() async throws {
+            _ = try await target.call("admin_unbanPeer", [subject])
+            print(target.json ? "true" : "unbanned \(subject)")
+        }
+    }
+
+    struct DiscoveryTable: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = .init(
+            commandName: "discovery",
+            abstract: "List the nodes in the discovery table, including those of other chains.")
+
+        @OptionGroup var target: RPCTarget
+
+        func run() async throws {
+            try await target.show("starling_discoveryTable") { try PeerTable.discovery($0, now: $1) }
+        }
     }
 
     struct Sources: AsyncParsableCommand {

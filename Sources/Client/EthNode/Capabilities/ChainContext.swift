@@ -69,7 +69,7 @@ struct ChainContext: Sendable {
         emit(.reply(receiver.reply(response)))
     }
 
-    mutating func report(_ offence: Offence, by peer: Peer) { emit(.offence(peer.connection, offence)) }
+    mutating func report(_ offence: Offence, by peer: Peer) { kernel.report(offence, by: peer, of: "eth") }
 
     mutating func credit(_ merit: Merit, to peer: Peer, bytes: Int = 0, latency: Duration? = nil) {
         emit(.credit(peer.connection, merit, bytes: bytes, latency: latency))

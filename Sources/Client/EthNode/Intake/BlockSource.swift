@@ -42,9 +42,11 @@ struct BlockSource: Sendable {
     func report(_ outcome: Outcome, of hash: Hash32, _ node: inout ChainContext) {
         switch (path, outcome) {
         case (.eth, .verified), (.eth, .dropped), (.eth, .ignored): break
-        case (.eth, .bodyMismatch): node.report(.protocolBreach, by: peer)
+        case (.eth, .bodyMismatch):
+            node.report(.protocolBreach, by: peer.violating("the body doesn't match the header", in: "NewBlock"))
         // go-ethereum pushed blocks after checking only the header, so this is no provable violation.
-        case (.eth, .invalidCopy), (.eth, .invalid): node.report(.invalidBlock, by: peer)
+        case (.eth, .invalidCopy), (.eth, .invalid):
+            node.report(.invalidBlock, by: peer.violating("block \(hash) is invalid", in: "NewBlock"))
 
         case (.gossip, .verified(let checked)):
             guard let total = checked.totalDifficulty else { return }
@@ -54,7 +56,8 @@ struct BlockSource: Sendable {
         // The compact block may have been assembled wrongly.
         case (.gossip, .bodyMismatch): node.withBlocks { $0.bodyMismatched(hash, &$1) }
         case (.gossip, .invalidCopy):
-            node.report(.invalidBlock, by: peer)
+            node.report(
+                .invalidBlock, by: peer.violating("block \(hash) has invalid seals", in: "CompactBlock", of: "blocks"))
             // The other peers' copies are assembled next.
             report(.bodyMismatch, of: hash, &node)
         // Honest peers forward blocks before executing them, so only an invalid header is an offence.

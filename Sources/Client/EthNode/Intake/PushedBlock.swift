@@ -61,5 +61,9 @@ struct CheckedBlock: Sendable {
 
 extension Block {
     /// The approximate size in memory, in bytes.
-    var heldBytes: Int { transactions.reduce(1024 + header.extraData.count) { $0 + 200 + $1.size } }
+    var heldBytes: Int {
+        transactions.reduce(([header] + body.ommers).reduce(0) { $0 + 1024 + $1.extraData.count }) {
+            $0 + 200 + $1.size
+        }
+    }
 }

@@ -9,13 +9,19 @@ struct TrustedImport: Sendable {
     /// Whether the trusted chain has blocks that the local one lacks.
     private(set) var isPending = false
     private var isRunning = false
+    /// Whether the trusted chain has changed during the running import.
+    private var isOutdated: Bool = false
     /// When to retry after a disk failure.
     private(set) var deadline: Instant?
     /// The last block of a range whose import made no progress.
     private var tried: UInt64?
 
     /// Starts importing a new trusted chain.
-    mutating func start() { (isPending, tried) = (true, nil) }
+    mutating func start() {
+        isPending = true
+        tried = nil
+        isOutdated = true
+    }
 
     /// Abandons the trusted chain, because the fork choice has selected another head.
     mutating func stop() { isPending = false }
@@ -29,6 +35,7 @@ struct TrustedImport: Sendable {
         let last = min(joined.top.number, end - 1)
         guard last != tried else { return nil }
         isRunning = true
+        isOutdated = false
         return TrustedStretch(low: joined.low, last: last, top: joined.top.number)
     }
 
@@ -40,6 +47,7 @@ struct TrustedImport: Sendable {
     /// - Parameter number: the number of the new head; nil if the head is the same.
     mutating func finish(_ stretch: TrustedStretch, newHead number: UInt64?, hasFailed: Bool) {
         isRunning = false
+        guard !isOutdated else { return }
         if number == nil { tried = stretch.last }
         if hasFailed || (number ?? stretch.last) >= stretch.top { isPending = false }
     }

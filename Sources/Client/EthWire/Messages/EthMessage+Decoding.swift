@@ -21,7 +21,7 @@ extension EthMessage {
     private init(
         reading id: EthMessageID, _ payload: ArraySlice<UInt8>, _ version: EthVersion
     ) throws(RLPError) {
-        var reader = RLPReader(payload)
+        var reader = RLPReader(ignoringPadding: payload)
         switch id {
         case .status:
             self = .status(try EthStatus(from: &reader, version))

@@ -192,10 +192,13 @@ extension BlockAssembly {
             }
         case .expected(let request):
             guard case .transactions(let hash, let wanted) = request.pending.kind else {
-                actions.append(.report(.protocolBreach, peer))
+                actions.append(.report(.protocolBreach, peer.violating("the request was for a whole block")))
                 return failed(request.pending, id, now: now)
             }
-            if count > 0, count != wanted { actions.append(.report(.protocolBreach, peer)) }
+            if count > 0, count != wanted {
+                actions.append(
+                    .report(.protocolBreach, peer.violating("the number of transactions differs from the request")))
+            }
             if count == 0 { actions.append(.report(.uselessResponse, peer)) }
             // The block may have been completed in another way.
             guard let partial = partials.take(hash) else { return }
@@ -216,13 +219,14 @@ extension BlockAssembly {
                     partial.spend(index)
                 } else if !partial.answered(index, try decode()) {
                     // The peer's own transactions don't have the ids that it sent: its form is false.
-                    actions.append(.report(.invalidResponse, peer))
+                    actions.append(
+                        .report(.invalidResponse, peer.violating("the transactions don't match their short IDs")))
                     partial.refute(index)
                 } else if let credit {
                     actions.append(credit)
                 }
             } catch {
-                actions.append(.report(error.offence, peer))
+                actions.append(.report(error.offence, peer.violating("\(error)")))
                 partial.spend(index)
             }
         }
@@ -241,7 +245,7 @@ extension BlockAssembly {
         case .late: return partials.blocks.first { $0.hasAskedWhole(id, of: peer) }.map { ($0.hash, nil) }
         case .expected(let request):
             if case .whole(let hash) = request.pending.kind { return (hash, request.sentAt) }
-            actions.append(.report(.protocolBreach, peer))
+            actions.append(.report(.protocolBreach, peer.violating("the request was for transactions")))
             failed(request.pending, id, now: now)
         }
         return nil

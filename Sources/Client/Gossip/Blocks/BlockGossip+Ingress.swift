@@ -57,7 +57,7 @@ extension BlockGossip {
             assembly.add(form, of: hash, number: compact.header.number)
             node.emit(.assemble(hash))
         } catch {
-            node.report(error.offence, by: peer)
+            node.report(error.offence, by: peer.violating("\(error)", in: "CompactBlock"))
         }
     }
 
@@ -157,7 +157,7 @@ extension BlockGossip {
         _ compact: CompactBlock, of peer: Peer, by block: Block, _ node: inout CapabilityContext<Self>
     ) {
         guard states[peer.connection] != nil, !compact.matches(block) else { return }
-        node.report(.falseCompactBlock, by: peer)
+        node.report(.falseCompactBlock, by: peer.violating(in: "CompactBlock"))
     }
 
     /// Judges all forms of a block whose body is known to be right.
@@ -195,7 +195,7 @@ extension BlockGossip {
             }
             if sentAt != nil { node.report(.uselessResponse, by: peer) }
         } catch {
-            node.report(error.offence, by: peer)
+            node.report(error.offence, by: peer.violating("\(error)"))
         }
         assembly.blockFailed(hash, by: id, of: peer, now: node.now)
         carryOutAssembly(&node)

@@ -80,7 +80,7 @@ package enum EarlierGossipMessage: CapabilityMessage {
     package init(id: UInt8, payload: ArraySlice<UInt8>) throws(WireError) {
         guard id < Self.reservedIDs else { throw .unknownMessageID(id) }
         do {
-            var reader = RLPReader(payload)
+            var reader = RLPReader(ignoringPadding: payload)
             self = try Self.read(id, &reader)
         } catch {
             throw WireError(error)

@@ -33,7 +33,9 @@ extension TransactionGossip {
             deliver([transaction], from: peer, pool: pool, now: now)
             if validating[transaction.hash] == nil { _ = cells.takeProver(of: transaction.hash) }
         case .missing: break
-        case .breach: actions.append(.offence(.protocolBreach, by: peer))
+        case .breach:
+            actions.append(
+                .offence(.protocolBreach, by: peer.violating("the cells don't match the request", in: "Cells")))
         }
         cells.advance(peers, &actions, now: now)
     }

@@ -58,7 +58,7 @@ package struct BFTMessage: CapabilityMessage, Hashable {
     package init(id: UInt8, payload: ArraySlice<UInt8>) throws(WireError) {
         guard id < Self.reservedIDs else { throw .unknownMessageID(id) }
         do throws(RLPError) {
-            var reader = RLPReader(payload)
+            var reader = RLPReader(ignoringPadding: payload)
             var list = try reader.readList()
             guard let subject = TopicMessageID(try list.readBytes()) else { throw .invalidValue }
             self.init(try Self.readBody(id, from: &list), about: subject)

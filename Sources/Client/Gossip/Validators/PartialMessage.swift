@@ -9,6 +9,8 @@ struct PartialMessage: Sendable {
     private let index: ShortIDIndex
     private var slots: [Int: Transaction] = [:]
     private var receivedBytes: Int = 0
+    /// The size of the matched transactions, which may outlive their source.
+    private var matchedBytes: Int = 0
 
     init(_ outline: MessageOutline) {
         self.outline = outline
@@ -33,7 +35,10 @@ struct PartialMessage: Sendable {
         guard matchesShortIDs, !isComplete else { return false }
         let (hash, count) = (outline.shortHash, slots.count)
         visit { transaction in
-            if let position = index[hash.id(of: transaction.hash)], slots[position] == nil {
+            if let position = index[hash.id(of: transaction.hash)], slots[position] == nil,
+                matchedBytes + transaction.size <= outline.transactionBytes
+            {
+                matchedBytes += transaction.size
                 slots[position] = transaction
             }
         }
@@ -51,5 +56,8 @@ struct PartialMessage: Sendable {
         return true
     }
 
-    mutating func discardMatches() { (matchesShortIDs, slots, receivedBytes) = (false, [:], 0) }
+    mutating func discardMatches() {
+        self = PartialMessage(outline)
+        matchesShortIDs = false
+    }
 }

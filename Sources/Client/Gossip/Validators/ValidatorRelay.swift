@@ -104,7 +104,11 @@ package struct ValidatorRelay: Capability {
         let isWithheld = verdict == .accept && channel?.suitsLegacyPeers(message.bytes) != true
         if isAwaited { node.judge(id, isWithheld ? .ignore : verdict) }
         guard !isAwaited || isWithheld || entry.outlined != nil else { return }
-        if verdict == .reject { node.report(.invalidMessage, by: message.peer) }
+        if verdict == .reject {
+            node.report(
+                .invalidMessage,
+                by: message.peer.violating("the consensus engine has rejected it", in: "validator message"))
+        }
         guard verdict == .accept, let outlined = entry.outlined ?? OutlinedMessage(message.bytes) else { return }
         offer(outlined, id: id, except: message.peer, &node)
         if !isAwaited, belongsOnTopic(message.bytes) { node.publish(message.bytes, on: message.topic) }
@@ -224,7 +228,9 @@ package struct ValidatorRelay: Capability {
             switch action {
             case .send(let message, let peer): node.send(message, to: peer)
             case .breach(let peer):
-                node.report(.invalidResponse, by: peer)
+                node.report(
+                    .invalidResponse,
+                    by: peer.violating("the response doesn't match the announced message", in: "Outline"))
                 node.disconnect(peer, .protocolBreach)
             case .complete(let id, let outlined, let peer):
                 node.run("rebuild a consensus message") {

@@ -30,6 +30,8 @@ struct AncestorSearch: Sendable {
     /// The lowest number known to differ.
     private var high: UInt64
     private(set) var probe: Probe
+    /// The number of headers that the peer sends at once, as far as is known.
+    private var capacity: Int
 
     /// - Parameters:
     ///   - genesis: the genesis block, which all connected peers share.
@@ -37,6 +39,7 @@ struct AncestorSearch: Sendable {
     init(genesis: BlockID, top: UInt64, limits: DownloadLimits) {
         self.limits = limits
         low = genesis
+        capacity = limits.headersPerRequest
         let (above, overflow) = top.addingReportingOverflow(1)
         high = overflow ? .max : above
         let start = top >= limits.overlap ? top - limits.overlap + 1 : 0
@@ -63,14 +66,16 @@ struct AncestorSearch: Sendable {
     mutating func narrow(_ headers: [Header], hashes: [Hash32], known: Int?) -> Step {
         let next = known.map { $0 + 1 } ?? 0
         if let known { low = BlockID(number: headers[known].number, hash: hashes[known]) }
-        if probe.step == 1, known != nil || probe.start == low.number + 1 {
+        // A response may end at the peer's size limit, so only an empty one shows where its chain ends.
+        let endsEarly = known != nil && next == headers.count && low.number + 1 < high
+        if probe.step == 1, !endsEarly, known != nil || probe.start == low.number + 1 {
             return .found(low, followers: Array(headers[next...]))
         }
-        if next < headers.count {
-            high = headers[next].number
-        } else if headers.count < probe.limit {
-            // The peer has no header at the next point.
-            high = min(high, headers.isEmpty ? probe.start : low.number + probe.step)
+        if next < headers.count { high = headers[next].number }
+        if headers.isEmpty {
+            high = min(high, probe.start)
+        } else if headers.count < probe.limit, next == headers.count {
+            capacity = min(capacity, headers.count)
         }
         return ask()
     }
@@ -78,11 +83,12 @@ struct AncestorSearch: Sendable {
     private mutating func ask() -> Step {
         let between = high > low.number ? high - low.number - 1 : 0
         guard between > 0 else { return .found(low, followers: []) }
-        if between <= UInt64(limits.headersPerRequest) {
+        if between <= UInt64(capacity) {
             probe = Probe(start: low.number + 1, step: 1, limit: limits.headersPerRequest)
         } else {
-            let step = between / (limits.searchPoints + 1) + 1
-            let points = min(limits.searchPoints, between / step)
+            let maxPoints = min(limits.searchPoints, UInt64(capacity))
+            let step = between / (maxPoints + 1) + 1
+            let points = min(maxPoints, between / step)
             probe = Probe(start: low.number + step, step: step, limit: Int(clamping: points))
         }
         return .ask(probe)

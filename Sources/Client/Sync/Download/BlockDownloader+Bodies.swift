@@ -18,7 +18,7 @@ extension BlockDownloader {
             else { return }
             let room = limits.maxQueuedBytes - held.bytes - queue.underway * queue.bodyEstimate
             // The first block's body is requested even without room, because all other blocks wait for it.
-            let least = queue.isFirstMissing ? 1 : 0
+            let least = queue.isFirstMissing && entry.earliest <= queue.firstNumber ?? 0 ? 1 : 0
             let limit = max(least, min(entry.bodiesPerRequest, room / max(1, queue.bodyEstimate)))
             let numbers = queue.missing(
                 limit: limit, from: entry.earliest, upTo: peer == current.master ? nil : entry.head.number)
@@ -99,7 +99,8 @@ extension BlockDownloader {
     /// Reports a peer, and requests no more bodies from it in this session.
     mutating func exclude(_ peer: Peer, _ offence: Offence) {
         peers[peer.connection]?.lacksBodies = true
-        outbox.append(.report(offence, by: peer))
+        outbox.append(
+            .report(offence, by: peer.violating("the response doesn't match the requested headers", in: "BlockBodies")))
     }
 
     /// Hands the complete blocks at the front of the queue over, if no import is running.
@@ -140,7 +141,7 @@ extension BlockDownloader {
         guard isCurrent, let master = session?.master else { return }
         switch failure.error.cause {
         case .sender:
-            outbox.append(.report(.invalidBlock, by: master))
+            outbox.append(.report(.invalidBlock, by: master.violating("\(failure.error)", in: "BlockHeaders")))
             end(now, backOff: true)
         case .clock(let until):
             peers[master.connection]?.notBefore = wall.moment(of: until)

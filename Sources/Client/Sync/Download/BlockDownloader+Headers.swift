@@ -18,8 +18,9 @@ extension BlockDownloader {
             return
         }
         session?.isAwaitingHeaders = true
-        session?.askedAt = start
-        session?.patience = start + limits.headersPatience
+        let since = current.partialBatch == nil ? start : current.askedAt
+        session?.askedAt = since
+        session?.patience = max(now, since + limits.headersPatience)
         outbox.append(.send(.getBlockHeaders(requestID: id, request), to: current.master))
     }
 
@@ -71,6 +72,9 @@ extension BlockDownloader {
                 return
             }
             take(headers, hashes[...])
+            let count = (current.partialBatch ?? 0) + headers.count - (known.map { $0 + 1 } ?? 0)
+            let isComplete = count >= limits.headersPerRequest || known == nil && fillsResponse(headers)
+            session?.partialBatch = isComplete ? nil : count
             let isLast = isLast(headers, of: request)
             session?.isExhausted = isLast
         }
@@ -78,10 +82,16 @@ extension BlockDownloader {
 
     /// Whether a response ends the headers: the peer has no more, or no more are wanted.
     private func isLast(_ headers: [Header], of request: HeadersRequest) -> Bool {
-        // Large headers fill a response before it has the requested number.
-        let isFull = headers.reduce(0) { $0 + 700 + $1.extraData.count } >= EthLimits.softResponseBytes
-        return headers.count < Int(clamping: request.limit) && !isFull
-            || headers.last.map { $0.number >= limits.lastBlock } ?? true
+        guard let last = headers.last, last.number < limits.lastBlock else { return true }
+        guard headers.count < Int(clamping: request.limit), !fillsResponse(headers) else { return false }
+        // A short response is continued from its end, unless it has reached the announced head.
+        guard let session, let head = peers[session.master.connection]?.head else { return true }
+        return head.number.map { last.number >= $0 } ?? (session.isProbe || session.headShown != nil)
+    }
+
+    /// Whether the headers are so large that a response has room for no more.
+    private func fillsResponse(_ headers: [Header]) -> Bool {
+        headers.reduce(0) { $0 + 700 + $1.extraData.count } >= EthLimits.softResponseBytes
     }
 
     private func reference(_ headers: [Header], _ hashes: [Hash32]) -> BlockID {

@@ -43,7 +43,9 @@ extension BlockDownloader {
 
 extension Collection<DownloadPeer> {
     /// The oldest body that is offered by a peer whose chain reaches a block. Other peers, such as new nodes, offer nothing of use.
+    /// Neither does a peer that has an old body by its own claim, but keeps failing to deliver its chain.
     fileprivate func oldestOffered(for block: UInt64) -> UInt64 {
-        lazy.filter { peer in peer.head.number.map { $0 >= block } ?? !peer.isHeadKnown }.map(\.earliest).min() ?? 0
+        lazy.filter { peer in peer.head.number.map { $0 >= block } ?? !peer.isHeadKnown }
+            .filter { $0.failures < 3 || $0.earliest > block }.map(\.earliest).min() ?? 0
     }
 }

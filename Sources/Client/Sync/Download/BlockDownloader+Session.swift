@@ -141,7 +141,8 @@ extension BlockDownloader {
         let patience = limits.patience(limits.stallPatience, upTo: limits.bodiesTimeout, failures: masterFailures)
         session?.stall?.alarm = waited < patience ? stall.since + patience : nil
         let master = peers[current.master.connection]
-        guard master.map({ $0.lacksBodies || $0.fetching.contains(stall.number) }) ?? true else { return }
+        guard master.map({ $0.lacksBodies || $0.earliest > stall.number || $0.fetching.contains(stall.number) }) ?? true
+        else { return }
         if mayFollowAnother(after: waited, patience: patience, now) { end(now, backOff: true) }
     }
 
@@ -188,7 +189,8 @@ extension BlockDownloader {
     /// Reports an offence of the followed peer, and ends the session.
     mutating func blameMaster(_ offence: Offence, _ now: Instant) {
         guard let current = session else { return }
-        outbox.append(.report(offence, by: current.master))
+        let rule = offence == .malformedMessage ? nil : "the headers aren't the requested ones, or aren't linked"
+        outbox.append(.report(offence, by: current.master.violating(rule, in: "BlockHeaders")))
         stopHeaders(now)
     }
 

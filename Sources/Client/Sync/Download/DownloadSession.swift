@@ -26,8 +26,11 @@ struct DownloadSession: Sendable {
     var frontier: BlockID
     /// Whether a request for headers is pending or its response is being decoded.
     var isAwaitingHeaders = false
-    /// When the wait for the last header request began.
+    /// When the wait for the current batch of headers began.
     var askedAt: Instant
+    /// The number of new headers in an incomplete batch. Short responses and known headers don't restart the wait, or a peer could
+    /// keep the session with them.
+    var partialBatch: Int?
     /// When to check whether to follow another peer, while a request for headers is pending.
     var patience: Instant?
     /// The first queued block, while its body is requested, and since when the queue has waited for it.

@@ -61,7 +61,7 @@ extension Downloads {
         case .run(let task) where source == .oldBodies || source == .oldReceipts || source == .oldAccessLists:
             .run(DownloadJob(name: "backfill history") { .backfill(kind, task.run(on: $0)) })
         case .run(let task): .run(DownloadJob(name: "check records") { .records(kind, task.run(on: $0)) })
-        case .report(let offence, let peer): .report(offence, by: peer)
+        case .report(let offence, let peer): .report(offence, by: peer.violating(in: kind.responseName))
         case .credit(let merit, let peer, let bytes, let latency):
             .credit(merit, to: peer, bytes: bytes, latency: latency)
         case .failed(let why): .failed(why)
@@ -72,7 +72,7 @@ extension Downloads {
         switch action {
         case .send(let message, let peer): send(message, of: .headers, to: peer)
         case .run(let task): .run(DownloadJob(name: "check headers") { .headers(task.run(on: $0)) })
-        case .report(let offence, let peer): .report(offence, by: peer)
+        case .report(let offence, let peer): .report(offence, by: peer.violating(in: "BlockHeaders"))
         case .credit(let merit, let peer, let bytes, let latency):
             .credit(merit, to: peer, bytes: bytes, latency: latency)
         case .found(let head, let changed): .trusted(head, changed: changed)
@@ -85,7 +85,7 @@ extension Downloads {
         case .send(let message, let peer): send(message, of: .blocks, to: peer)
         case .run(let task): .run(DownloadJob(name: "check a download") { .blocks(task.run(on: $0)) })
         case .importBlocks(let blocks, let id): .importBlocks(blocks, id: id)
-        case .report(let offence, let peer): .report(offence, by: peer)
+        case .report(let offence, let peer): .report(offence, by: peer.violating(in: "BlockHeaders"))
         case .credit(let merit, let peer, let bytes, let latency):
             .credit(merit, to: peer, bytes: bytes, latency: latency)
         case .started(let target): .started(target: target)
@@ -100,7 +100,7 @@ extension Downloads {
         case .send(let message, let peer): return ask(message, of: .state, peer: peer)
         case .run(let task) where task.isExclusive: return .openState(task)
         case .run(let task): return .run(DownloadJob(name: "check a state") { .state(task.run(on: $0)) })
-        case .report(let offence, let peer): return .report(offence, by: peer)
+        case .report(let offence, let peer): return .report(offence, by: peer.violating(in: "response", of: "snap"))
         case .credit(let merit, let peer, let bytes, let latency):
             return .credit(merit, to: peer, bytes: bytes, latency: latency)
         case .fetchLists(let blocks):
@@ -116,7 +116,7 @@ extension Downloads {
         switch action {
         case .send(let message, let peer): ask(message, of: .inquiry, peer: peer)
         case .check(let check): .run(DownloadJob(name: "check an offer") { .inquiry(check.run(on: $0)) })
-        case .report(let offence, let peer): .report(offence, by: peer)
+        case .report(let offence, let peer): .report(offence, by: peer.violating(in: "AccountRange", of: "snap"))
         }
     }
 }

@@ -76,18 +76,31 @@ package struct Downloads: Sendable {
     /// The oldest block whose body is offered by the peers whose chains reach `block`; nil without peers.
     package func oldestOffered(reaching block: UInt64) -> UInt64? { bodies.oldestOffered(reaching: block) }
 
+    /// Postpones the timeouts of requests to peers that are still sending (`HostContext.transfers`).
+    package mutating func extendTimeouts(_ transfers: [ConnectionID: Instant]) {
+        blocks.requests.extendTimeouts(transfers)
+        headers.requests.extendTimeouts(transfers)
+        updateRecordDownloaders { $0.requests.extendTimeouts(transfers) }
+        states.downloader.requests.extendTimeouts(transfers)
+        states.inquiry.requests.extendTimeouts(transfers)
+    }
+
     /// Handles timeouts. Call it when `deadline` is reached.
     package mutating func deadlineReached(now: Instant) {
         blocks.deadlineReached(now: now)
         headers.deadlineReached(now: now)
-        bodies.deadlineReached(now: now)
-        receipts.deadlineReached(now: now)
-        backfill.bodies.deadlineReached(now: now)
-        backfill.receipts.deadlineReached(now: now)
-        accessLists.deadlineReached(now: now)
-        oldAccessLists.downloader.deadlineReached(now: now)
+        updateRecordDownloaders { $0.deadlineReached(now: now) }
         states.downloader.deadlineReached(now: now)
         states.inquiry.deadlineReached(now: now)
+    }
+
+    private mutating func updateRecordDownloaders(_ update: (inout RecordDownloader) -> Void) {
+        update(&bodies)
+        update(&receipts)
+        update(&backfill.bodies)
+        update(&backfill.receipts)
+        update(&accessLists)
+        update(&oldAccessLists.downloader)
     }
 
     // MARK: Peers
@@ -99,24 +112,14 @@ package struct Downloads: Sendable {
         let range: BlockRange? = if case .range(let range) = status.head { range } else { nil }
         blocks.peerJoined(peer, head: PeerHead(status.head), now: now)
         headers.peerJoined(peer, latest: range?.latest, now: now)
-        bodies.peerJoined(peer, range: range, now: now)
-        receipts.peerJoined(peer, range: range, now: now)
-        backfill.bodies.peerJoined(peer, range: range, now: now)
-        backfill.receipts.peerJoined(peer, range: range, now: now)
-        accessLists.peerJoined(peer, snap: snap, range: range, now: now)
-        oldAccessLists.downloader.peerJoined(peer, snap: snap, range: range, now: now)
+        updateRecordDownloaders { $0.peerJoined(peer, snap: snap, range: range, now: now) }
         if let range { blocks.earliestChanged(of: peer, to: range.earliest) }
     }
 
     /// A peer has other blocks than before.
     package mutating func rangeChanged(of peer: Peer, to range: BlockRange, now: Instant) {
         headers.latestChanged(of: peer, to: range.latest)
-        bodies.rangeChanged(of: peer, to: range, now: now)
-        receipts.rangeChanged(of: peer, to: range, now: now)
-        backfill.bodies.rangeChanged(of: peer, to: range, now: now)
-        backfill.receipts.rangeChanged(of: peer, to: range, now: now)
-        accessLists.rangeChanged(of: peer, to: range, now: now)
-        oldAccessLists.downloader.rangeChanged(of: peer, to: range, now: now)
+        updateRecordDownloaders { $0.rangeChanged(of: peer, to: range, now: now) }
         blocks.earliestChanged(of: peer, to: range.earliest)
         blocks.headChanged(of: peer, to: PeerHead(hash: range.latestHash, number: range.latest), now: now)
     }
@@ -125,12 +128,7 @@ package struct Downloads: Sendable {
     package mutating func peerLeft(_ peer: Peer, now: Instant) {
         blocks.peerLeft(peer, now: now)
         headers.peerLeft(peer, now: now)
-        bodies.peerLeft(peer, now: now)
-        receipts.peerLeft(peer, now: now)
-        backfill.bodies.peerLeft(peer, now: now)
-        backfill.receipts.peerLeft(peer, now: now)
-        accessLists.peerLeft(peer, now: now)
-        oldAccessLists.downloader.peerLeft(peer, now: now)
+        updateRecordDownloaders { $0.peerLeft(peer, now: now) }
         requests.removeAll(of: peer)
     }
 
@@ -172,7 +170,7 @@ package struct Downloads: Sendable {
             accessLists.received(.accessLists(lists), requestID: id, from: peer, now: now)
         case (.oldAccessLists, .blockAccessLists(_, let lists)):
             oldAccessLists.downloader.received(.accessLists(lists), requestID: id, from: peer, now: now)
-        default: return unexpected(number, from: peer)
+        default: return unexpected(number, from: peer.violating(in: "message \(response.id)"))
         }
         requests.remove(number)
     }
@@ -197,7 +195,7 @@ package struct Downloads: Sendable {
             } else {
                 oldAccessLists.downloader.received(lists, requestID: id, from: peer, now: now)
             }
-        default: return unexpected(number, from: peer)
+        default: return unexpected(number, from: peer.violating(in: "\(kind)", of: "snap"))
         }
         requests.remove(number)
     }

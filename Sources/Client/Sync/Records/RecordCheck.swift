@@ -32,6 +32,13 @@ struct RecordCheck {
         case .receipts(let receipts): check.add(receipts)
         case .accessLists(let lists): check.add(lists)
         }
+        // Another peer may have been faster.
+        if let block = check.result.partial?.block, let index = request.blocks.firstIndex(of: block),
+            try chain.hasRecord(in: .receipts, number: block.number, hash: block.hash)
+        {
+            check.stored.insert(index)
+            check.result.partial = nil
+        }
         try chain.store.write(check.batch, durable: false)
         var result = check.result
         result.rest = request.blocks.indices.filter { !check.stored.contains($0) }.map { request.blocks[$0] }
@@ -82,10 +89,19 @@ struct RecordCheck {
     private mutating func keepPartial(_ receipts: [Receipt], of index: Int, isCertain: Bool) {
         guard index < headers.count, let header = headers[index] else { return }
         let isCertain = request.partial?.isCertain ?? isCertain
-        guard UInt64(receipts.count) <= header.gasUsed / Self.minTransactionGas else {
+        guard Self.canPay(for: receipts, in: header) else {
             return result.isValid = !isCertain
         }
-        result.partial = PartialReceipts(block: request.blocks[index], receipts: receipts, isCertain: isCertain)
+        result.partial = PartialReceipts(
+            block: request.blocks[index], receipts: receipts, isCertain: isCertain,
+            since: request.partial?.since ?? request.sentAt)
+    }
+
+    /// Whether a block's gas could have paid for the receipts. Refunds hide up to a fifth of the gas, or half before London.
+    private static func canPay(for receipts: [Receipt], in header: Header) -> Bool {
+        let logGas = receipts.lazy.flatMap(\.logs).reduce(0) { $0 + 375 * (1 + $1.topics.count) + 8 * $1.data.count }
+        let afterRefunds = logGas - logGas / (header.baseFeePerGas == nil ? 2 : 5)
+        return UInt64(receipts.count) <= header.gasUsed / minTransactionGas && afterRefunds <= header.gasUsed
     }
 
     private mutating func add(_ lists: EncodedItems) {

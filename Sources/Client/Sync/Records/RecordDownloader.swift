@@ -40,6 +40,8 @@ public struct RecordDownloader: Sendable {
         var isUrgent = false
         /// Whether other peers were asked for its blocks meanwhile, because it took long.
         var isGivenUp = false
+
+        var waitingSince: Instant { partial?.since ?? sentAt }
     }
 
     struct Entry: Sendable {
@@ -79,7 +81,7 @@ public struct RecordDownloader: Sendable {
     private var missing = Deque<BlockID>()
     /// Those of `fetch`, which come first.
     private var urgent: [BlockID] = []
-    private var requests: RequestTable<Void>
+    var requests: RequestTable<Void>
     /// The next block to look up; nil for the first one without a record, which the store knows.
     private var next: UInt64?
     private var isLookingUp = false
@@ -115,7 +117,7 @@ public struct RecordDownloader: Sendable {
         note(resumesAt)
         guard !missing.isEmpty || !requests.isEmpty else { return earliest }
         for entry in peers.values {
-            note(entry.request.map { $0.isGivenUp ? nil : $0.sentAt + entry.latePatience } ?? entry.pausedUntil)
+            note(entry.request.map { $0.isGivenUp ? nil : $0.waitingSince + entry.latePatience } ?? entry.pausedUntil)
         }
         return earliest
     }
@@ -258,7 +260,12 @@ public struct RecordDownloader: Sendable {
             missing.append(contentsOf: blocks.filter { !wanted.excludes($0) })
             self.next = order == .oldestFirst ? max(next, wanted.first) : next
         case .checked(let checked, let request, let peer):
-            if !checked.isValid { outbox.append(.report(.invalidResponse, by: peer)) }
+            if !checked.isValid {
+                outbox.append(
+                    .report(
+                        .invalidResponse,
+                        by: peer.violating("the records don't match the requested headers", in: kind.responseName)))
+            }
             let isUseful = checked.isValid && checked.rest.count < request.blocks.count || checked.partial != nil
             if isUseful {
                 outbox.append(.credit(.usefulResponse, to: peer, bytes: checked.byteCount, latency: request.latency))
@@ -339,7 +346,9 @@ public struct RecordDownloader: Sendable {
         replaceLatePeer(now)
         var active = peers.count - peers.values.count { $0.request == nil }
         let sorted = idle.sorted { ($1.size.count, $0.peer.connection) < ($0.size.count, $1.peer.connection) }
-        for entry in sorted where active < Self.maxActive {
+        // Incomplete blocks come first, so that no more than `maxActive` of them are in memory.
+        for entry in sorted.filter({ $0.partial != nil }) + sorted.filter({ $0.partial == nil })
+        where active < Self.maxActive {
             if let partial = entry.partial {
                 request(Request(blocks: [partial.block], partial: partial), of: entry.peer, now)
                 active += 1
@@ -361,7 +370,7 @@ public struct RecordDownloader: Sendable {
     /// The lowest missing block is late, which may hold up the chain. That is no offence, but another peer is asked too.
     private mutating func replaceLatePeer(_ now: Instant) {
         let late = peers.values.filter { entry in
-            entry.request.map { !$0.isGivenUp && now - $0.sentAt >= entry.latePatience } ?? false
+            entry.request.map { !$0.isGivenUp && now - $0.waitingSince >= entry.latePatience } ?? false
                 && requests.count(of: entry.peer) > 0
         }
         func rank(_ entry: Entry) -> UInt64 { entry.request.map { order.rank($0.blocks[0].number) } ?? .max }

@@ -3,6 +3,7 @@ public import EthWire
 import KeyValue
 import Primitives
 public import RLP
+import SansIO
 import Storage
 
 /// The records of a block that its header commits to, so that any peer can send them.
@@ -19,6 +20,14 @@ public enum RecordKind: Sendable {
         case .bodies: .bodies
         case .receipts: .receipts
         case .accessLists: .accessLists
+        }
+    }
+
+    var responseName: String {
+        switch self {
+        case .bodies: "BlockBodies"
+        case .receipts: "Receipts"
+        case .accessLists: "BlockAccessLists"
         }
     }
 
@@ -81,6 +90,8 @@ struct PartialReceipts: Sendable {
     let receipts: [Receipt]
     /// False if the peer may have omitted blocks before them, so that they may be those of a later block.
     let isCertain: Bool
+    /// When the first part was requested. Further parts don't renew the peer's exclusive time for the block.
+    let since: Instant
 }
 
 /// The blocks whose records a node keeps.

@@ -51,7 +51,7 @@ extension TrustedHeaders {
         poll.begin(asking: chosen.count, now: now)
         // The claims may be a while old, but not by more blocks than half of what is requested.
         let claims = peers.values.compactMap(\.latest).sorted()
-        let latest = claims.isEmpty ? 0 : claims[claims.count / 2]
+        let latest = claims.isEmpty ? localHead : claims[claims.count / 2]
         let start = latest > HeadPoll.headersPerPeer / 2 ? latest - HeadPoll.headersPerPeer / 2 : 0
         for peer in chosen {
             let request = HeadersRequest(from: .number(start), limit: HeadPoll.headersPerPeer)

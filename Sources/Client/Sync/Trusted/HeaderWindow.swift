@@ -26,7 +26,7 @@ struct HeaderWindow: Sendable {
     private static let maxParts = 48
     /// The maximum number of parts that one peer may have filled, as long as others have none.
     private static let maxPartsPerPeer = 16
-    /// The maximum average size of the headers in a response, in bytes. Headers of Clique and QBFT list their signers.
+    /// The maximum average size of headers that wait for their verification, in bytes. Headers of Clique and QBFT list their signers.
     static let maxHeaderBytes = 4_096
 
     private(set) var parts: [Part] = []

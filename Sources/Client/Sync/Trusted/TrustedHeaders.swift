@@ -55,7 +55,7 @@ public struct TrustedHeaders: Sendable {
         /// Until when the peer isn't asked.
         var pausedUntil = Instant(nanoseconds: .min)
         var size = RequestSize(16...512, first: 192)
-        /// Whether it has had headers of another branch. It is only asked for hashes then, which leave no choice.
+        /// Whether it has had headers of another branch, or large ones. It is only asked for hashes then, which leave no choice.
         var isAstray = false
         var isBusy = false
     }
@@ -187,9 +187,13 @@ public struct TrustedHeaders: Sendable {
                 giveUp(requestID, of: peer, now)
                 break
             }
-            guard headers.count > 0, headers.payload.count <= headers.count * HeaderWindow.maxHeaderBytes else {
+            guard headers.count > 0 else {
                 giveUp(requestID, of: peer, now)
                 break
+            }
+            // Large headers are only accepted by hash, because those are verified at once.
+            if headers.payload.count > headers.count * HeaderWindow.maxHeaderBytes {
+                peers[peer.connection]?.isAstray = true
             }
             peers[peer.connection]?.size.responded(headers.count, of: count, after: now - sentAt)
             outbox.append(

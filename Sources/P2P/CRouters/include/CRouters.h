@@ -39,7 +39,7 @@ int starling_pmp_address(uint32_t gateway, uint32_t *_Nonnull address);
 // `outer` and `seconds` are wishes, and get what the router grants. 0 seconds remove the mapping.
 int starling_pmp_map(uint32_t gateway, bool tcp, uint16_t port, uint16_t *_Nonnull outer, uint32_t *_Nonnull seconds);
 
-// MARK: Datagrams, for PCP and STUN
+// MARK: Datagrams
 
 // Opens a UDP socket to a host, from the address `source` if there is one. `local` gets its address. Returns it, or -1.
 int starling_datagram_open(
@@ -47,6 +47,10 @@ int starling_datagram_open(
 // Sends a request up to three times within two seconds. Returns the length of the response, or -1.
 long starling_datagram_ask(int socket, const uint8_t *_Nonnull request, size_t length, uint8_t *_Nonnull response, size_t capacity);
 void starling_datagram_close(int socket);
+// Sends a datagram from one of this machine's addresses, which has 4 bytes or 16, like those of the socket. Doesn't block.
+bool starling_datagram_send_from(
+    int socket, const uint8_t *_Nonnull source, size_t source_length, const void *_Nonnull destination, size_t destination_length,
+    const uint8_t *_Nonnull bytes, size_t length);
 
 // MARK: Routes
 

@@ -91,7 +91,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
 
     /// Reports a peer's offence to the peer book, which may close the connection.
     public mutating func report(_ offence: Offence, by peer: Peer) {
-        node.effects.append(.offence(peer.connection, offence))
+        node.report(offence, by: peer, of: slots.name)
     }
 
     /// Credits a peer with a merit in the peer book, which makes it less likely to be rotated out.

@@ -37,7 +37,8 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
         self.capability = capability
         descriptors = capability.descriptors
         counts = descriptors.map { _ in CapabilityMetrics() }
-        slots = CapabilitySlots(first: index, versions: descriptors.map(\.name.version))
+        slots = CapabilitySlots(
+            first: index, name: (descriptors.first?.name ?? C.name).name, versions: descriptors.map(\.name.version))
     }
 
     /// The index of the first version in the node's list of capabilities. The node sets it.
@@ -159,11 +160,12 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
         } catch {
             refused.insert(connection)
             counts[offset].malformed &+= 1
-            node.effects.append(.offence(connection, error.offence))
+            node.report(error, in: id, by: peer, of: slots.name)
             node.effects.append(.disconnect(connection, error.disconnectReason))
             return
         }
         withContext(&node) { $0.received(message, from: peer, &$1) }
+        if node.violations?.isEmpty == false { node.attributeViolations(to: message, from: connection) }
     }
 
     @usableFromInline mutating func remove(_ connection: ConnectionID, _ node: inout HostContext<C.Event>) {

@@ -3,6 +3,8 @@
 struct CapabilitySlots: Sendable {
     /// The index of the first version; the others follow it.
     @usableFromInline var first: Int
+    /// The name that all versions share.
+    @usableFromInline let name: String
     /// Ascending.
     @usableFromInline let versions: [UInt64]
     /// The joined peers, each with its version.

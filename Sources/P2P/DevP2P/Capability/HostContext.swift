@@ -14,6 +14,10 @@ public struct HostContext<Event: Sendable>: Sendable {
     public var availableUploadBytes: Int
     /// The connections whose peers read more slowly than this node sends.
     @usableFromInline package var congested: Set<ConnectionID> = []
+    /// When each slow transfer from a peer last progressed; nil if there is none. `lend` doesn't pass it on.
+    @usableFromInline package var transfers: [ConnectionID: Instant]? = nil
+    /// The details of the offences in `effects`, in the same order; nil if there are none.
+    @usableFromInline package var violations: [OffenceDetail]? = nil
     /// The `received` calls that follow the current one, for the same host. The host may remove and handle some of them now.
     @usableFromInline package var pendingMessages: Deque<HostCall> = []
     /// The node's store, to be used in jobs.
@@ -44,6 +48,7 @@ public struct HostContext<Event: Sendable>: Sendable {
         context.congested = congested
         body(&context)
         random = context.random
+        if let reported = context.violations, violations?.append(contentsOf: reported) == nil { violations = reported }
         return context.effects
     }
 }

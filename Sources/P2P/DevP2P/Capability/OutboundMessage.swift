@@ -12,6 +12,8 @@ public struct OutboundMessage: Sendable {
     public let payload: [UInt8]
     /// How the upload budget treats the message.
     public let uploadClass: UploadClass
+    /// Whether it answers a request. In devp2p protocols, its ID then follows the request's.
+    package var isResponse: Bool = false
     /// The stream that the message belongs to, within the capability (`VersionedMessage.stream`).
     public var stream: UInt64?
     /// The streams that end with this message.

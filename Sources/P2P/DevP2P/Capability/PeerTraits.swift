@@ -15,6 +15,9 @@ package struct PeerTraits: Sendable {
     /// The capabilities in the peer's Hello, including those that this node doesn't share.
     package var offered: [CapabilityName] = []
 
+    /// Set only in the report of an offence.
+    package var violation: OffenceDetail?
+
     package init() {}
 }
 

@@ -29,6 +29,8 @@ public struct RequestTable<Pending: Sendable>: Sendable {
     private struct Entry: Sendable {
         let connection: ConnectionID
         let pending: Pending
+        /// The limit for `extendTimeouts`.
+        let latest: Instant
     }
 
     /// A request id with its receiver: identifies a late response.
@@ -84,7 +86,9 @@ public struct RequestTable<Pending: Sendable>: Sendable {
         guard owed < maxPerPeer, entries.count < maxCount else { return nil }
         let id = nextID
         nextID &+= 1
-        entries[id] = Entry(connection: peer.connection, pending: pending)
+        entries[id] = Entry(
+            connection: peer.connection, pending: pending,
+            latest: now + min(timeout, .seconds(60)) * TransferProgress.maxTimeoutFactor)
         countByPeer[peer.connection] = owed + 1
         deadlines.set(id, to: now + timeout)
         deadline = deadlines.next
@@ -99,6 +103,20 @@ public struct RequestTable<Pending: Sendable>: Sendable {
         }
         remove(id, of: entry.connection)
         return .expected(entry.pending)
+    }
+
+    /// Postpones the timeouts of requests to peers whose responses may still be arriving.
+    ///
+    /// - Parameter transfers: `HostContext.transfers`.
+    /// - Complexity: O(n log n).
+    package mutating func extendTimeouts(_ transfers: [ConnectionID: Instant]) {
+        for id in entries.keys.sorted() {
+            guard let entry = entries[id], let progress = transfers[entry.connection], let due = deadlines[id] else {
+                continue
+            }
+            deadlines.set(id, to: max(due, min(progress + TransferProgress.grace, entry.latest)))
+        }
+        deadline = deadlines.next
     }
 
     /// Removes and returns the next request that has timed out; nil if there is none. Call it until it returns nil.

@@ -7,13 +7,13 @@ public struct ConnectionLimits: Sendable {
     /// The timeout from the key exchange to the peer's Hello. go-ethereum allows 30 s, but until then a stranger holds
     /// a slot, and an honest peer sends Hello at once.
     public var hello = Duration.seconds(10)
-    /// The maximum time without any frame from the peer.
+    /// The maximum time without a frame from the peer, unless one is arriving at 1 KiB/s or more.
     public var idle = Duration.seconds(30)
     /// The interval between this node's pings.
     public var pingInterval = Duration.seconds(15)
     /// The timeout for any frame from a peer that seems to have lost the connection.
     public var answer = Duration.seconds(3)
-    /// The timeout for the peer to read waiting output.
+    /// The time in which the peer must read some of the waiting output.
     public var write = Duration.seconds(20)
     /// The timeout for flushing output when the connection closes. go-ethereum uses 1 s, the specification 2 s.
     public var flush = Duration.seconds(2)

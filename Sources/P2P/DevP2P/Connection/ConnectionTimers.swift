@@ -11,6 +11,8 @@ struct ConnectionTimers: Sendable {
     /// When the socket is closed after the end of the connection, even if output remains.
     var flush = Instant.distantFuture
 
+    /// Whether output waits behind earlier bytes, which the peer is reading.
+    private(set) var isOutputSlow: Bool = false
     private let limits: ConnectionLimits
 
     init(_ limits: ConnectionLimits, now: Instant) {
@@ -36,7 +38,18 @@ struct ConnectionTimers: Sendable {
 
     mutating func outputBegan(_ now: Instant) { if write == nil { write = now + limits.write } }
 
-    mutating func outputTaken() { write = nil }
+    mutating func outputTaken() {
+        write = nil
+        isOutputSlow = false
+    }
+
+    /// Restarts the timeouts while output waits. The peer can't answer a ping that it hasn't got, and may not be read meanwhile.
+    mutating func outputProgressed(_ now: Instant) {
+        guard write != nil, ping != nil else { return }
+        write = now + limits.write
+        read = now + limits.idle
+        isOutputSlow = true
+    }
 
     /// The earliest deadline. While this node doesn't read, it can't blame the peer for silence.
     func next(isReading: Bool) -> Instant {

@@ -11,6 +11,12 @@ extension PeerConnection {
         case .hello, .ready:
             codec?.append(bytes)
             openFrames(now)
+            if case .ready = phase,
+                progress.record(bytes.count, endsWithinFrame: codec?.isWithinFrame() == true, now: now)
+            {
+                timers.frameReceived(now)
+                hasProgressed = true
+            }
         case .ended: break
         }
     }

@@ -62,6 +62,8 @@ public struct PeerConnection: ~Copyable, Sendable {
     var duplicates: DuplicateFilter = DuplicateFilter()
     var pings: TokenBucket
     var timers: ConnectionTimers
+    var progress: TransferProgress = .init()
+    var hasProgressed: Bool = false
 
     /// Creates the initiator's end: the one that dialed the peer with `remoteKey`. Its first bytes are ready for
     /// `takeBytes`.
@@ -210,10 +212,16 @@ public struct PeerConnection: ~Copyable, Sendable {
         return taken
     }
 
+    /// Returns whether a slow transfer from the peer has progressed since the last call. That happens at most once a second.
+    package mutating func takeProgress() -> Bool { exchange(&hasProgressed, with: false) }
+
     /// The maximum capacity of an empty output buffer that is kept for reuse.
     private static let keptCapacity = 1 << 18
 
     // MARK: Input from the driver
+
+    /// The socket has accepted a part of the bytes from `takeBytes`, so the peer is still reading.
+    package mutating func outputProgressed(now: Instant) { timers.outputProgressed(now) }
 
     /// The peer has closed the TCP connection, or TCP has failed.
     public mutating func remoteClosed(now: Instant) {
@@ -241,6 +249,8 @@ public struct PeerConnection: ~Copyable, Sendable {
             end(.timeout(timedOut), telling: timedOut == .idle ? .timeout : nil, now: now)
         } else if case .ready = phase, timers.takePing(now) {
             releaseMemory()
+            // Pings would pile up behind a long transfer, and arrive as a flood.
+            guard !timers.isOutputSlow else { return }
             send(code: BaseMessage.ping, payload: BaseMessage.emptyList(isCompressed: isCompressed), now: now)
         }
     }

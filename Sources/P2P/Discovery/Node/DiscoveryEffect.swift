@@ -9,6 +9,8 @@ package enum DiscoveryEffect: Hashable, Sendable {
     case found(NodeContact, by: DiscoveryVersion)
     /// A node that had stopped answering answers again at this address. `found` follows.
     case returned(NodeID, at: IPAddress)
+    /// A bootnode or seed hasn't answered a ping. It may still accept TCP connections.
+    case entryPointSilent(NodeContact)
     /// A node has sent a request of an application's protocol. Answer it with `NodeDiscovery.respond`, with an empty
     /// message if the protocol is unknown.
     case talkRequested(TalkRequestV5)

@@ -18,6 +18,11 @@ struct LocalEndpoint: Sendable {
     private let learned: AddressFamilies
     let udpPort: UInt16
     let tcpPort: UInt16
+    /// The addresses of this machine. One statement is enough for these, since it can't direct anybody to another host.
+    var interfaces: [IPAddress] = []
+    /// Addresses with less evidence than ten statements. They replace only a configured address of a narrower scope.
+    private var provisionalV4: IPAddress?
+    private var provisionalV6: IPAddress?
     private var predictor = EndpointPredictor()
     private(set) var learnedV4: Endpoint?
     private(set) var learnedV6: Endpoint?
@@ -32,8 +37,12 @@ struct LocalEndpoint: Sendable {
     }
 
     /// The advertised address and port of discovery of one family.
-    private var endpointV4: Endpoint? { forwardedV4?.udp ?? learnedV4 ?? v4.map { Endpoint(ip: $0, port: udpPort) } }
-    private var endpointV6: Endpoint? { forwardedV6?.udp ?? learnedV6 ?? v6.map { Endpoint(ip: $0, port: udpPort) } }
+    private var endpointV4: Endpoint? {
+        forwardedV4?.udp ?? learnedV4 ?? (provisionalV4 ?? v4).map { Endpoint(ip: $0, port: udpPort) }
+    }
+    private var endpointV6: Endpoint? {
+        forwardedV6?.udp ?? learnedV6 ?? (provisionalV6 ?? v6).map { Endpoint(ip: $0, port: udpPort) }
+    }
 
     /// The advertised endpoint of discovery, if there is one.
     var endpoint: Endpoint? { endpointV4 ?? endpointV6 }
@@ -44,20 +53,44 @@ struct LocalEndpoint: Sendable {
 
     /// Announces an address until peers have named another one.
     mutating func assume(_ ip: IPAddress) {
-        if ip.isV4 { (v4, learnedV4) = (ip, nil) } else { (v6, learnedV6) = (ip, nil) }
+        if ip.isV4 {
+            (v4, learnedV4, provisionalV4) = (ip, nil, nil)
+        } else {
+            (v6, learnedV6, provisionalV6) = (ip, nil, nil)
+        }
+    }
+
+    /// Advertises an address at which one node has reached this one, unless a better one is known. Returns whether it is new.
+    @discardableResult
+    mutating func reached(at ip: IPAddress) -> Bool {
+        let configured = (ip.isV4 ? v4 : v6) ?? .loopback
+        guard learned.contains(ip), !ip.isLinkLocal, ip.scope > configured.scope else { return false }
+        if let current = ip.isV4 ? provisionalV4 : provisionalV6 {
+            guard ip.scope > current.scope || ip.scope == current.scope && !interfaces.contains(current) else {
+                return false
+            }
+        }
+        if ip.isV4 { provisionalV4 = ip } else { provisionalV6 = ip }
+        return true
     }
 
     /// What peers have stated so far may be of another network.
-    mutating func forgetStatements() { predictor = EndpointPredictor() }
+    mutating func forgetStatements() {
+        predictor = EndpointPredictor()
+        if provisionalV4.map(interfaces.contains) == false { provisionalV4 = nil }
+        if provisionalV6.map(interfaces.contains) == false { provisionalV6 = nil }
+    }
 
     /// Handles a peer's statement of our endpoint; true if the learned endpoint changed.
     mutating func stated(_ stated: Endpoint, by host: IPAddress, now: Instant) -> Bool {
         // A link-local IPv6 address is none without its interface, which no record names.
         guard learned.contains(stated.ip), stated.ip.isV4 || !stated.ip.isLinkLocal else { return false }
         predictor.add(stated, by: host, now: now)
+        let isNew =
+            interfaces.contains(stated.ip) && RelayRules.mayRelay(stated.ip, from: host) && reached(at: stated.ip)
         let v4 = predictor.prediction(isV4: true) ?? learnedV4
         let v6 = predictor.prediction(isV4: false) ?? learnedV6
-        guard v4 != learnedV4 || v6 != learnedV6 else { return false }
+        guard v4 != learnedV4 || v6 != learnedV6 else { return isNew }
         (learnedV4, learnedV6) = (v4, v6)
         return true
     }
@@ -69,9 +102,9 @@ struct LocalEndpoint: Sendable {
         let port = endpoint?.port ?? udpPort
         let portV6 = endpointV6?.port ?? port
         draft.set(Key.udp, integer: port == 0 ? nil : UInt64(port))
-        draft.set(Key.udp6, integer: portV6 == port ? nil : UInt64(portV6))
+        draft.set(Key.udp6, integer: portV6 == 0 || endpointV6 == nil ? nil : UInt64(portV6))
         let (tcp, tcpV6) = (forwardedV4?.tcpPort ?? tcpPort, forwardedV6?.tcpPort ?? tcpPort)
         draft.set(Key.tcp, integer: tcp == 0 ? nil : UInt64(tcp))
-        draft.set(Key.tcp6, integer: tcpV6 == tcp || endpointV6 == nil ? nil : UInt64(tcpV6))
+        draft.set(Key.tcp6, integer: tcpV6 == 0 || endpointV6 == nil ? nil : UInt64(tcpV6))
     }
 }

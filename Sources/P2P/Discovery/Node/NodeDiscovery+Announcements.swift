@@ -1,5 +1,5 @@
 import NodeRecord
-import Primitives
+package import Primitives
 import SansIO
 
 // Verified nodes are announced to the owner, with their records.
@@ -7,7 +7,7 @@ extension NodeDiscovery {
     /// Announces a verified node, after fetching its record if it has a newer one than is known.
     mutating func report(_ contact: NodeContact, seq: UInt64?, by version: DiscoveryVersion) {
         let endpoint = contact.udpEndpoint
-        if let former = announced[contact.id], former.endpoint == endpoint, former.seq >= seq ?? 0,
+        if let former = announced[contact.id], !former.isDropped, former.endpoint == endpoint, former.seq >= seq ?? 0,
             former.tcpPort == contact.tcpPort || contact.record == nil
         {
             // Written again so that it counts as one of the latest.
@@ -17,6 +17,11 @@ extension NodeDiscovery {
         } else {
             announce(contact, by: version)
         }
+    }
+
+    /// The owner has dropped a node that it may want later. It is announced again when it next responds.
+    package mutating func announceAgain(_ id: NodeID) {
+        if announced[id] != nil { announced[id]?.isDropped = true }
     }
 
     /// Fetches a node's record, after which the node is announced; without a free slot it is announced as it is.

@@ -64,7 +64,11 @@ extension NodeDiscovery {
             // What is known first-hand takes precedence over what a third party says.
             let entry = table[contact.id]
             merged.append(entry?.contact ?? contact)
-            if entry.map({ !$0.liveVersions.contains(version) }) ?? (verifiesAll && announced[contact.id] == nil) {
+            if version == .v5, sample != nil, let record = contact.record, isWanted?(record) == false {
+                recordSearch.add(contact, random: &random)
+            } else if entry.map({ !$0.liveVersions.contains(version) })
+                ?? (verifiesAll && announced[contact.id]?.isDropped != false)
+            {
                 if enqueueInSample(.init(contact: contact, version: version), isVerified: false) { continue }
                 verifications.add(contact, by: version, now: now)
             }

@@ -86,6 +86,15 @@ extension NodeDiscovery {
     private mutating func unreachable(_ contact: NodeContact, by version: DiscoveryVersion, now: Instant) {
         counters.pingsFailed += 1
         guard !move(awayFrom: contact, now: now) else { return }
+        let isEntryPoint = lookups.isEntryPoint(contact.udpEndpoint)
+        if isEntryPoint, table[contact.id]?.isLive != true { outbox.append(.entryPointSilent(contact)) }
+        if let other = contact.inOtherFamily(local.reachable) {
+            if isEntryPoint, !lookups.isEntryPoint(other.udpEndpoint) {
+                verifications.addEntryPoint(other, by: version)
+            } else {
+                verifications.add(other, by: version, now: now)
+            }
+        }
         let promoted = table.checkFailed(
             contact.id, at: contact.udpEndpoint, by: version, now: now, random: &random)
         if let promoted { verify(promoted, now: now) }

@@ -16,6 +16,11 @@ extension NodeDiscovery {
     /// Announces an address until peers have named another one.
     package mutating func assume(_ ip: IPAddress) { changeEndpoint { $0.assume(ip) } }
 
+    package mutating func setInterfaces(_ addresses: [IPAddress]) { changeEndpoint { $0.interfaces = addresses } }
+
+    /// A dial-back has reached this node at the address.
+    package mutating func reached(at ip: IPAddress) { changeEndpoint { $0.reached(at: ip) } }
+
     /// The node may have another address now: it learns that anew, and looks for nodes.
     package mutating func networkChanged(now: Instant) {
         changeEndpoint { $0.forgetStatements() }

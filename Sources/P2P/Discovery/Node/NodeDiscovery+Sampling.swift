@@ -1,3 +1,4 @@
+import EthCrypto
 import NodeRecord
 import Primitives
 import SansIO
@@ -16,6 +17,11 @@ extension NodeDiscovery {
 
     /// Draws the nodes that are due. Those that are live in the table need no further ping.
     mutating func drawCandidates(_ now: Instant) {
+        while let contact = recordSearch.next(demand: sample?.demand ?? 0, now: now, random: &random) {
+            let target = PublicKey(random.bytes(PublicKey.byteCount)) ?? contact.publicKey
+            sides.query(contact, for: .nodes(target: target), by: .v5, as: local, now: now)
+            handleOutcomes(now)
+        }
         while let entry = sample?.draw(now: now, random: &random) {
             if let known = table[entry.contact.id], known.liveVersions.contains(entry.version) {
                 report(known.contact, seq: entry.seq, by: entry.version)

@@ -43,6 +43,9 @@ package struct NodeDiscovery: Sendable {
     package var verifiesAll = true
     /// If set, new nodes are verified and reported only as the owner needs them; otherwise at once.
     package var sample: CandidateSample?
+    /// Decides from a relayed discv5 record whether the owner wants the node. It applies only together with `sample`.
+    package var isWanted: (@Sendable (NodeRecord) -> Bool)?
+    var recordSearch: RecordSearch
 
     /// Another endpoint at which a node of the table has answered, and the sequence number of its record in that
     /// answer.
@@ -59,6 +62,8 @@ package struct NodeDiscovery: Sendable {
         let seq: UInt64
         /// Whether the node has stopped answering since.
         var isSilent = false
+        /// Whether the owner has dropped the node since, so that its next response is announced again.
+        var isDropped: Bool = false
     }
 
     /// A node without known peers.
@@ -91,6 +96,7 @@ package struct NodeDiscovery: Sendable {
         table.excluded = excluded
         lookups = Lookups(bootnodes: bootnodes, localID: local.id, now: now)
         limiter = IngressLimiter(now: now)
+        recordSearch = RecordSearch(now: now)
         var random = random
         sides = DiscoverySides(versions, key: key, sealV4: sealV4, random: &random)
         sides.scaleTimeouts(by: timeoutScale)
@@ -216,7 +222,11 @@ package struct NodeDiscovery: Sendable {
     mutating func updateDeadline() {
         var earliest = lookups.deadline
         if let next = sides.deadline { earliest = min(earliest, next) }
-        if let next = Instant?.earliest(table.deadline, sample?.deadline) { earliest = min(earliest, next) }
+        if let next = Instant?.earliest(
+            table.deadline, sample?.deadline, recordSearch.deadline(demand: sample?.demand ?? 0))
+        {
+            earliest = min(earliest, next)
+        }
         if let next = lookups.entryDeadline(liveCount: table.liveCount) { earliest = min(earliest, next) }
         deadline = earliest
     }

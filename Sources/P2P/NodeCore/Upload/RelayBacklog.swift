@@ -6,6 +6,8 @@ struct RelayBacklog: Sendable {
     private struct Entry: Sendable {
         let connection: ConnectionID
         let message: OutboundMessage
+        /// Whether it uses its peer's reserve.
+        let isReserved: Bool
     }
 
     static let maxCount = 4096
@@ -14,6 +16,8 @@ struct RelayBacklog: Sendable {
 
     private var entries = Deque<Entry>()
     private var bytesByPeer: [ConnectionID: Int] = [:]
+    /// The peers with a response beyond the limits.
+    private var reserves: Set<ConnectionID> = []
     private(set) var bytes = 0
     private let maxBytes: Int
 
@@ -24,6 +28,8 @@ struct RelayBacklog: Sendable {
     /// The size of the first message on the wire.
     var nextBytes: Int? { entries.first?.message.frameBytes }
 
+    /// Each peer may have one response beyond the limits. Unlike gossip, nobody else can replace it, and the
+    /// peer requests nothing else until it arrives.
     mutating func append(_ message: OutboundMessage, to connection: ConnectionID, hasFlowControl: Bool = false) -> Bool
     {
         let size = message.frameBytes
@@ -31,8 +37,9 @@ struct RelayBacklog: Sendable {
         // The first message is always accepted, so that large ones can be sent as well.
         let fitsQueue = count < Self.maxCount && (isEmpty || size <= maxBytes - bytes)
         let fitsShare = peerBytes == 0 || size <= Self.maxBytesPerPeer - peerBytes
-        guard hasFlowControl || fitsQueue && fitsShare else { return false }
-        entries.append(Entry(connection: connection, message: message))
+        let fits = hasFlowControl || fitsQueue && fitsShare
+        guard fits || message.isResponse && reserves.insert(connection).inserted else { return false }
+        entries.append(Entry(connection: connection, message: message, isReserved: !fits))
         bytesByPeer[connection] = peerBytes + size
         bytes += size
         return true
@@ -49,6 +56,7 @@ struct RelayBacklog: Sendable {
         guard let removed = bytesByPeer.removeValue(forKey: connection) else { return }
         entries.removeAll { $0.connection == connection }
         bytes -= removed
+        reserves.remove(connection)
     }
 
     /// Removes the messages of some streams of a capability to a connection.
@@ -75,6 +83,7 @@ struct RelayBacklog: Sendable {
     private mutating func subtractSize(of entry: Entry) {
         let size = entry.message.frameBytes
         bytes -= size
+        if entry.isReserved { reserves.remove(entry.connection) }
         let rest = (bytesByPeer[entry.connection] ?? 0) - size
         bytesByPeer[entry.connection] = rest > 0 ? rest : nil
     }

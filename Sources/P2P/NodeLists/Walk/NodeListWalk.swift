@@ -161,7 +161,7 @@ public struct NodeListWalk: Sendable {
         guard let text = texts?.first(where: item.name.matches), let entry = NodeListEntry(text) else {
             // The list has changed since, or the name server is broken: the next root will tell.
             lists[request.list].miss(item)
-            giveUp(request, now: now)
+            giveUp(request, isOutage: texts == nil, now: now)
             return .nothing
         }
         switch entry {
@@ -180,13 +180,14 @@ public struct NodeListWalk: Sendable {
         lists.append(ListState(link, sequence: earlier[link], linkedFrom: list, now: now))
     }
 
-    // An entry isn't tried again before the root has been: after five failures the root is looked up at once.
+    // An entry isn't tried again before the root has been: the root is looked up soon after five failures,
+    // or if no name server has responded.
     @discardableResult
-    private mutating func giveUp(_ request: Pending, now: Instant) -> Duration {
+    private mutating func giveUp(_ request: Pending, isOutage: Bool = true, now: Instant) -> Duration {
         lists[request.list].failures += 1
         let failures = lists[request.list].failures
         let pause = min(.seconds(5 << min(failures, 6)), Self.rootInterval)
-        if request.item == nil || failures % 5 == 0 { lists[request.list].rootDue = now + pause }
+        if isOutage || failures % 5 == 0 { lists[request.list].rootDue = now + pause }
         return pause
     }
 }

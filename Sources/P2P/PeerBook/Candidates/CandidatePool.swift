@@ -32,6 +32,11 @@ struct CandidatePool: Sendable {
         /// Whether it has delivered blocks as a peer.
         var isUseful: Bool
         var isBusy = false
+        /// When the node became a candidate.
+        let since: Instant
+        var lastDial: Instant?
+        /// Further addresses, to try in turn when a dial doesn't reach the node.
+        var alternatives: [NodeContact]
     }
 
     /// The result of `add`.
@@ -74,11 +79,16 @@ struct CandidatePool: Sendable {
 
     var count: Int { candidates.count }
 
+    var ids: [NodeID] { Array(candidates.keys) }
+
     /// The number of ready candidates that aren't static.
     var readyCount: Int { ready.count + readyUseful.count }
 
     /// The number of ready candidates that have delivered blocks and aren't static.
     var readyUsefulCount: Int { readyUseful.count }
+
+    /// When a delayed candidate becomes ready.
+    func readyAt(_ id: NodeID) -> Instant? { delayed[id] }
 
     /// Whether a candidate that isn't static is ready.
     func isReady(_ id: NodeID) -> Bool { ready.contains(id) || readyUseful.contains(id) }
@@ -119,7 +129,7 @@ struct CandidatePool: Sendable {
     ///   - readyAt: when it may be dialed at the address; nil for now.
     ///   - failures: the number of recent failures of a node, by which the one to replace is chosen.
     mutating func add(
-        _ contact: NodeContact, from source: ContactSource, isUseful: Bool, readyAt: Instant?,
+        _ contact: NodeContact, from source: ContactSource, isUseful: Bool, readyAt: Instant?, now: Instant,
         random: inout NodeRandom,
         failures: (NodeID) -> Int
     ) -> Admission {
@@ -145,7 +155,7 @@ struct CandidatePool: Sendable {
         if let replaced { remove(replaced) }
         candidates[id] = Candidate(
             contact: contact, proof: AddressProof(source), namedBy: namedBy, origin: PeerSource.Kind(source),
-            isStatic: source == .operator, isUseful: isUseful)
+            isStatic: source == .operator, isUseful: isUseful, since: now, alternatives: contact.alternatives)
         if let namedBy { hearsay.insert(id, by: namedBy) }
         members.insert(id)
         shares[PeerSource.Kind(source), default: 0] += 1
@@ -169,6 +179,7 @@ struct CandidatePool: Sendable {
             (known.contact.ip, known.contact.udpPort, known.contact.tcpPort) = (
                 contact.ip, contact.udpPort, contact.tcpPort
             )
+            known.alternatives = contact.alternatives
             known.proof = hasMoved ? proof : max(known.proof, proof)
             removeFromHearsay(id)
             known.namedBy = nil
@@ -242,6 +253,20 @@ struct CandidatePool: Sendable {
         candidates[id]?.proof = min(candidate.proof, .answered)
     }
 
+    /// Moves a busy candidate to its next address after a dial has missed it; false if it has no other.
+    mutating func useNextAddress(of id: NodeID, after endpoint: Endpoint, in families: AddressFamilies) -> Bool {
+        guard var candidate = candidates[id], candidate.contact.tcpEndpoint == endpoint,
+            let index = candidate.alternatives.firstIndex(where: { families.contains($0.ip) })
+        else { return false }
+        var next = candidate.alternatives.remove(at: index)
+        next.record = candidate.contact.record
+        candidate.alternatives.append(exchange(&candidate.contact, with: next))
+        groups.remove(endpoint.ip)
+        groups.add(next.ip)
+        candidates[id] = candidate
+        return true
+    }
+
     /// The operator no longer asks for the node. It stays a candidate.
     mutating func clearStatic(_ id: NodeID) {
         guard candidates[id]?.isStatic == true else { return }
@@ -258,8 +283,9 @@ struct CandidatePool: Sendable {
     }
 
     /// The node is being dialed, or is connected.
-    mutating func setBusy(_ id: NodeID) {
+    mutating func setBusy(_ id: NodeID, dialedAt: Instant? = nil) {
         guard candidates[id] != nil else { return }
+        if let dialedAt { candidates[id]?.lastDial = dialedAt }
         candidates[id]?.isBusy = true
         removeFromReady(id)
         setDelay(of: id, until: nil)
@@ -304,6 +330,17 @@ struct CandidatePool: Sendable {
 }
 
 extension NodeContact {
+    /// The other addresses that its record suggests. If a node uses one port for both protocols, and its datagrams come from another,
+    /// then TCP is probably published there too.
+    fileprivate var alternatives: [NodeContact] {
+        guard let record, let own = record.tcpPort(for: ip) else { return [] }
+        let ports = own == record.udpPort(for: ip) && udpPort != own && udpPort > 1_024 ? [own, udpPort] : [own]
+        return [inOtherFamily(.all)].compactMap(\.self)
+            + ports.filter { $0 != tcpPort && $0 != 0 }.map {
+                NodeContact(publicKey: publicKey, id: id, ip: ip, udpPort: udpPort, tcpPort: $0)
+            }
+    }
+
     /// Whether the node's own record names the address too.
     fileprivate var isAtAddressOfRecord: Bool {
         guard let record else { return false }

@@ -14,6 +14,8 @@ package enum ContactSource: Hashable, Sendable {
     case discv4
     /// The node itself has answered at the address, in discv5.
     case discv5
+    /// It is a bootnode that doesn't respond in discovery.
+    case bootnode
     /// This node reached it there in an earlier run.
     case memory
     /// The operator has given the address.
@@ -26,7 +28,7 @@ package enum ContactSource: Hashable, Sendable {
         case .hearsay(let peer): peer
         case .nodeList(let key): key
         case .localNetwork: NodeID()
-        case .discv4, .discv5, .memory, .operator: nil
+        case .discv4, .discv5, .bootnode, .memory, .operator: nil
         }
     }
 }
@@ -42,7 +44,7 @@ enum AddressProof: Comparable, Sendable {
     init(_ source: ContactSource) {
         switch source {
         case .hearsay, .nodeList, .localNetwork: self = .hearsay
-        case .discv4, .discv5: self = .answered
+        case .discv4, .discv5, .bootnode: self = .answered
         case .memory, .operator: self = .reached
         }
     }

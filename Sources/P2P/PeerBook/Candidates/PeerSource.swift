@@ -30,7 +30,7 @@ public struct PeerSource: Hashable, Sendable {
             case .discv4: self = .discv4
             case .discv5: self = .discv5
             case .memory: self = .memory
-            case .operator: self = .operator
+            case .operator, .bootnode: self = .operator
             }
         }
     }

@@ -115,6 +115,8 @@ struct ConnectionTable: Sendable {
 
     var peerCount: Int { inboundCount + dialedCount }
 
+    var all: [Link] { links.values.sorted { $0.connection < $1.connection } }
+
     subscript(_ connection: ConnectionID) -> Link? { links[connection] }
 
     /// The peers, ordered by connection.

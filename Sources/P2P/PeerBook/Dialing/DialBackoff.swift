@@ -15,6 +15,7 @@ struct DialBackoff: Sendable {
         /// Where the node wasn't found; nil if it was reached, so that the delay applies to all its endpoints.
         var endpoint: Endpoint?
         var failure: DialFailure
+        let at: Instant
 
         func applies(to other: Endpoint) -> Bool { endpoint.map { $0 == other } ?? true }
     }
@@ -37,20 +38,32 @@ struct DialBackoff: Sendable {
 
     /// Records a failure and returns when the node may be dialed again.
     ///
-    /// - Parameter wasReached: whether the node itself was at the other end.
+    /// - Parameters:
+    ///   - wasReached: whether the node itself was at the other end.
+    ///   - maxDelay: limits the delay after a transient failure.
     mutating func recordFailure(
-        _ failure: DialFailure, of id: NodeID, at endpoint: Endpoint, wasReached: Bool, random: inout NodeRandom,
+        _ failure: DialFailure, of id: NodeID, at endpoint: Endpoint, wasReached: Bool, maxDelay: Duration? = nil,
+        random: inout NodeRandom,
         now: Instant
     ) -> Instant {
         let (first, limit) = failure.delay(isLAN: endpoint.ip.isLAN)
         let earlier = entries[id].map { $0.applies(to: endpoint) || wasReached ? $0.failures : 0 } ?? 0
         let doubled = first * (1 << min(earlier, 20))
-        let delay = min(doubled, limit)
+        let delay = min(doubled, limit, failure.isTransient ? maxDelay ?? limit : limit)
         // Nodes that failed together shall not be dialed together.
         let readyAt = now + delay + random.duration(below: delay / 8)
-        set(id, Entry(failures: earlier + 1, readyAt: readyAt, endpoint: wasReached ? nil : endpoint, failure: failure))
+        set(
+            id,
+            Entry(
+                failures: earlier + 1, readyAt: readyAt, endpoint: wasReached ? nil : endpoint, failure: failure,
+                at: now))
         return readyAt
     }
+
+    func lastFailure(of id: NodeID) -> (failure: DialFailure, at: Instant)? { entries[id].map { ($0.failure, $0.at) } }
+
+    /// Carries a node's failures over to another of its addresses.
+    mutating func move(_ id: NodeID, to endpoint: Endpoint) { entries[id]?.endpoint = endpoint }
 
     /// Forgets the failures of a node.
     mutating func reset(_ id: NodeID) { entries[id] = nil }

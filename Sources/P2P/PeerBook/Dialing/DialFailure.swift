@@ -68,6 +68,9 @@ public enum DialFailure: String, CaseIterable, Hashable, Sendable {
     /// Whether it happens to honest nodes while this machine has no network.
     var mayBeOfNetwork: Bool { self == .unreachable || self == .badHandshake || self == .closed }
 
+    /// Whether the next dial may well succeed.
+    var isTransient: Bool { mayBeOfNetwork || self == .tooManyPeers }
+
     /// The longest delay before a static node is dialed again.
     ///
     /// It is 5 s after a failure that a restart or the other node's throttle (see `delay`) can explain. A throttled dial

@@ -21,5 +21,7 @@ package struct PeerRecord: Hashable, Sendable {
         case subnet
         case addressBan
         case contact
+        /// The subject is the text of a `BanTarget`.
+        case manualBan
     }
 }

@@ -1,4 +1,4 @@
-import DevP2P
+package import DevP2P
 
 extension ReputationTable {
     /// The table as Markdown, with the meaning of each entry: the content of `docs/reference/reputation.md`.
@@ -62,7 +62,7 @@ extension ReputationTable {
         can change these numbers in the [settings](#settings). Useful work earns *merits*. Merits don't affect the score; they only
         [protect a peer's slot](#slot-protection).
 
-        To see the scores and merits on a running node, run `starling peers`. To list the active bans, run `starling peers bans`.
+        To see the scores and merits on a running node, run `starling peers`. It also [lists, adds and lifts bans](../guides/peers.md).
 
         ## Changing the table
 
@@ -105,6 +105,9 @@ extension ReputationTable {
 }
 
 extension Offence {
+    /// The rule of an offence whose report names none.
+    package var rule: String { summary.prefix(1).lowercased() + summary.dropFirst().dropLast() }
+
     fileprivate var summary: String {
         switch self {
         case .malformedMessage: "The payload is not valid RLP for its message type."

@@ -70,6 +70,10 @@ struct Standings: Sendable {
         nodes[id]?.clear(now: now)
     }
 
+    mutating func liftAddressBans(where matches: (IPAddress) -> Bool) {
+        addresses = addresses.filter { !matches($0.key) }
+    }
+
     // MARK: Storage
 
     /// Takes the standing of a node from an earlier run, unless there is one of this run.

@@ -57,6 +57,11 @@ struct SubnetScores: Sendable {
         return entry.reachedClose && !wasClosed
     }
 
+    /// Clears the scores of the subnets whose first address matches.
+    mutating func clear(where matches: (IPAddress) -> Bool, now: Instant) {
+        for subnet in order where matches(subnet.first) { entries[subnet] = Entry(clearAt: now) }
+    }
+
     /// Takes an entry of an earlier run, unless there is one of this run. Private subnets have no score, but earlier
     /// releases stored scores for 100.64.0.0/10.
     mutating func restore(_ entry: Entry, of subnet: Subnet, _ table: ReputationTable, now: Instant) {

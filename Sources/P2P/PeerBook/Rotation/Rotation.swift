@@ -117,7 +117,12 @@ struct Rotation: Sendable {
         let isHeldUp: Bool = value ?? false
         guard isHeldUp != self.isHeldUp else { return }
         self.isHeldUp = isHeldUp
-        if isHeldUp, let next = nextIdlerCheck { nextIdlerCheck = min(next, now + limits.quietIdlerInterval) }
+        if isHeldUp { checkSoon(now: now) }
+    }
+
+    /// Brings the next check for idle peers forward, because none of the present ones may deliver blocks.
+    mutating func checkSoon(now: Instant) {
+        nextIdlerCheck = nextIdlerCheck.map { min($0, now + limits.quietIdlerInterval) }
     }
 
     /// Begins to check for idle peers once all dialed slots are taken.

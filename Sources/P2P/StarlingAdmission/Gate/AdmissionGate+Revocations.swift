@@ -53,12 +53,17 @@ extension AdmissionGate {
     mutating func verify(_ encoded: [[UInt8]], from peer: Peer, _ node: inout CapabilityContext<Self>) {
         let unknown: [[UInt8]] = encoded.filter { !revocations.list.contains(encoded: $0) }
         guard !unknown.isEmpty, !options.policy.founders.isEmpty else { return }
-        guard revocations.spend(unknown.count, of: peer.id, now: node.now) else { return node.report(.spam, by: peer) }
+        guard revocations.spend(unknown.count, of: peer.id, now: node.now) else {
+            return node.report(.spam, by: peer.violating("too many unknown revocations"))
+        }
         node.run("verify revocations") { .verified(try? unknown.map { try Revocation(encoded: $0) }, from: peer) }
     }
 
     mutating func verified(_ verified: [Revocation]?, from peer: Peer, _ node: inout CapabilityContext<Self>) {
-        guard let verified else { return node.report(.protocolBreach, by: peer) }
+        guard let verified else {
+            return node.report(
+                .protocolBreach, by: peer.violating("a revocation isn't validly signed", in: "Revocations"))
+        }
         // An honest peer may have other founders, so a rejection is no offence.
         if let error = accept(verified, from: peer, &node) {
             node.emit(.notice("ignored a revocation from peer \(peer): \(error)"))

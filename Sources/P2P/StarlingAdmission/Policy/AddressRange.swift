@@ -25,5 +25,14 @@ public struct AddressRange: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
+    /// The same range without host bits, so that equal ranges compare equal.
+    package var canonical: AddressRange {
+        let bytes = base.bytes.enumerated().map { $1 & ~(0xff >> max(0, prefixLength - 8 * $0)) }
+        return IPAddress(bytes: bytes).flatMap { AddressRange("\($0)/\(prefixLength)") } ?? self
+    }
+
+    /// Whether all addresses of the other range are in this one.
+    package func contains(_ other: AddressRange) -> Bool { prefixLength <= other.prefixLength && contains(other.base) }
+
     public var description: String { "\(base)/\(prefixLength)" }
 }

@@ -40,6 +40,9 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         var isLinkFull = false
     }
 
+    /// The peer must read this much of a large write within each `ConnectionLimits.write`.
+    private static let progressBytes: Int = 64 << 10
+
     let id: ConnectionID
     let role: Role
     let eventLoop: any EventLoop
@@ -182,6 +185,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         guard stage == .open else { return }
         let now = now
         buffer.withUnsafeReadableBytes { connection?.receive($0, now: now) }
+        if connection?.takeProgress() == true { owner.connectionProgressed(self) }
     }
 
     func channelReadComplete(context: ChannelHandlerContext) { drainEffects() }
@@ -283,8 +287,11 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
             buffer.writeBytes(bytes)
             return buffer
         }
-        guard let buffer else { return }
+        guard var buffer else { return }
         setup.bytes.addSent(buffer.readableBytes)
+        while buffer.readableBytes > Self.progressBytes, let part = buffer.readSlice(length: Self.progressBytes) {
+            context.write(wrapOutboundOut(part)).whenSuccess { self.outputProgressed() }
+        }
         guard let ending = connection?.status.ending, ending != .open else {
             context.writeAndFlush(wrapOutboundOut(buffer), promise: nil)
             return
@@ -293,6 +300,11 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         let written = context.eventLoop.makePromise(of: Void.self)
         written.futureResult.whenComplete { _ in self.closeOutput() }
         context.writeAndFlush(wrapOutboundOut(buffer), promise: written)
+    }
+
+    private func outputProgressed() {
+        let now = now
+        connection?.outputProgressed(now: now)
     }
 
     /// Closes the sending half after the Disconnect. Then the peer closes the connection, or the timer does.

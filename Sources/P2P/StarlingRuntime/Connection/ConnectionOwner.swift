@@ -12,11 +12,16 @@ protocol ConnectionOwner: AnyObject, Sendable {
     /// The outbox has become congested because the peer reads slowly, or has drained.
     func connection(_ connection: ConnectionHandler, isCongested: Bool)
 
+    /// A slow transfer from the peer has progressed.
+    func connectionProgressed(_ connection: ConnectionHandler)
+
     /// The socket is closed, or the dial has failed. Called once, after all events.
     func connectionClosed(_ connection: ConnectionHandler)
 }
 
 extension ConnectionOwner {
     func connectionOpened(_ connection: ConnectionHandler) {}
+
+    func connectionProgressed(_ connection: ConnectionHandler) {}
     func connection(_ connection: ConnectionHandler, isCongested: Bool) {}
 }

@@ -12,6 +12,7 @@ final class ConnectionInbox: Sendable {
         case opened(OpenedSocket)
         case events([ConnectionEvent], weight: Int)
         case congested(Bool)
+        case progressed
         case closed
     }
 

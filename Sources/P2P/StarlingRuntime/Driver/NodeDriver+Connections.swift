@@ -27,6 +27,8 @@ extension NodeDriver: ConnectionOwner {
         enqueue(.congested(isCongested), of: connection)
     }
 
+    func connectionProgressed(_ connection: ConnectionHandler) { enqueue(.progressed, of: connection) }
+
     func connectionClosed(_ connection: ConnectionHandler) { enqueue(.closed, of: connection) }
 
     private func enqueue(_ report: ConnectionInbox.Report, of connection: ConnectionHandler, mayWait: Bool = false) {
@@ -57,6 +59,7 @@ extension NodeDriver: ConnectionOwner {
                 connections[id]?.hasEnded = true
                 setup.logger.trace("connection ended", metadata: ["connection": "\(id)", "cause": "\(cause)"])
             }
+        case .progressed: deliver(.kernel(.transferProgressed(id)))
         case .congested(let isCongested): deliver(.congested(id, isCongested))
         case .closed:
             if let state = connections.removeValue(forKey: id), !state.hasEnded {

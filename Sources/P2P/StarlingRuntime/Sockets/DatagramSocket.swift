@@ -1,3 +1,4 @@
+import CRouters
 import Logging
 import NIOCore
 import NIOPosix
@@ -24,6 +25,7 @@ final class DatagramSocket: @unchecked Sendable {
     private var channel: any Channel
     private var isIPv6: Bool
     private var isClosing = false
+    fileprivate var sources: ReplySources = .init()
     private var receive: ((_ datagrams: [Datagram]) -> Void)?
     private(set) var received: UInt64 = 0
     private(set) var sent: UInt64 = 0
@@ -87,6 +89,7 @@ final class DatagramSocket: @unchecked Sendable {
         }
         sent += 1
         let address = isIPv6 ? SocketAddress(forIPv6: endpoint) : SocketAddress(endpoint)
+        if let source = sources.source(for: endpoint), send(bytes, to: address, from: source) { return }
         channel.write(
             AddressedEnvelope(remoteAddress: address, data: channel.allocator.buffer(bytes: bytes)), promise: nil)
     }
@@ -101,6 +104,18 @@ final class DatagramSocket: @unchecked Sendable {
         return channel.close().flatMapError { _ in self.home.makeSucceededVoidFuture() }
     }
 
+    /// Sends at once, because NIO can't set a datagram's source. It fails if the machine has lost the address.
+    private func send(_ bytes: [UInt8], to address: SocketAddress, from ip: IPAddress) -> Bool {
+        let source = (isIPv6 && ip.isV4 ? [UInt8](repeating: 0, count: 10) + [0xff, 0xff] : []) + ip.bytes
+        let isSent = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable {
+            (socket: NIOBSDSocket.Handle) in
+            address.withSockAddr {
+                starling_datagram_send_from(socket, source, source.count, $0, $1, bytes, bytes.count)
+            }
+        }
+        return isSent == true
+    }
+
     private func isSendable(_ endpoint: Endpoint) -> Bool {
         endpoint.port != 0 && !endpoint.ip.isUnspecified && !endpoint.ip.isMulticast
             && endpoint.ip != .v4(.max) && (isIPv6 || endpoint.ip.isV4)
@@ -113,6 +128,10 @@ final class DatagramSocket: @unchecked Sendable {
 
     private func attach() {
         do {
+            // Replies with a source of their own would bypass the injected faults.
+            if faults == nil, IPAddress(host)?.isUnspecified == true {
+                try channel.syncOptions?.setOption(.receivePacketInfo, value: true)
+            }
             if let faults { try channel.pipeline.syncOperations.addHandler(FaultyDatagrams(faults)) }
             try channel.pipeline.syncOperations.addHandler(DatagramHandler(self))
         } catch {
@@ -154,6 +173,9 @@ private final class DatagramHandler: ChannelInboundHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         let envelope = unwrapInboundIn(data)
         guard let from = Endpoint(envelope.remoteAddress) else { return }
+        if let address = envelope.metadata?.packetInfo?.destinationAddress, let local = Endpoint(address) {
+            socket.sources.received(from: from, at: local.ip)
+        }
         batch.append(DatagramSocket.Datagram(bytes: Array(envelope.data.readableBytesView), from: from))
     }
 

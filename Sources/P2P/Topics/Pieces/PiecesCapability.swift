@@ -111,7 +111,7 @@ package struct PiecesCapability: Capability {
         case .subscribe(let channel, let stripes):
             if !exchange.receivedSubscribe(channel, stripes: stripes, from: connection, now: now, random: &node.random)
             {
-                node.report(.protocolBreach, by: peer)
+                node.report(.protocolBreach, by: peer.violating("too many channels"))
             }
         case .unsubscribe(let channel): exchange.receivedUnsubscribe(channel, from: connection, now: now)
         case .ping(let nonce):
@@ -174,7 +174,9 @@ package struct PiecesCapability: Capability {
         guard let manifest = store[id]?.manifest else { return }
         if exchange.lacks(index, of: id) {
             // The ID commits to the hashes, and every node checks a piece before it forwards it.
-            guard manifest.matches(bytes, at: index) else { return node.report(.invalidResponse, by: peer) }
+            guard manifest.matches(bytes, at: index) else {
+                return node.report(.invalidResponse, by: peer.violating("the piece doesn't match its manifest"))
+            }
             store.store(bytes, at: index, of: id)
         }
         let isComplete: Bool = exchange.receivedPiece(

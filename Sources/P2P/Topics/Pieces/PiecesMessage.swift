@@ -69,7 +69,7 @@ package enum PiecesMessage: CapabilityMessage, Hashable {
 
     package init(id: UInt8, payload: ArraySlice<UInt8>) throws(WireError) {
         guard let kind = Kind(rawValue: id) else { throw .unknownMessageID(id) }
-        var reader: RLPReader = RLPReader(payload)
+        var reader: RLPReader = RLPReader(ignoringPadding: payload)
         do throws(RLPError) { self = try Self.read(kind, &reader) } catch { throw WireError(error) }
     }
 

@@ -10,7 +10,10 @@ extension TopicsCapability {
             let known = states[peer.connection]?.topics ?? [:]
             guard subscription.number < UInt64(Topic.maxCount), known[subscription.number] == nil,
                 !known.values.contains(subscription.topic)
-            else { return node.report(.protocolBreach, by: peer) }
+            else {
+                return node.report(
+                    .protocolBreach, by: peer.violating("the topic or its number is repeated or out of range"))
+            }
             states[peer.connection]?.topics[subscription.number] = subscription.topic
             states[peer.connection]?.closedTopics.remove(subscription.number)
             if let ours = number(of: subscription.topic, for: peer) {
@@ -33,7 +36,9 @@ extension TopicsCapability {
     func meaning(of number: UInt64, from peer: Peer, _ node: inout CapabilityContext<Self>) -> Int? {
         guard let state = states[peer.connection] else { return nil }
         guard let topic = state.topics[number] else {
-            if !state.closedTopics.contains(number) { node.report(.protocolBreach, by: peer) }
+            if !state.closedTopics.contains(number) {
+                node.report(.protocolBreach, by: peer.violating("the topic number was never subscribed"))
+            }
             return nil
         }
         return self.number(of: topic, for: peer)

@@ -103,7 +103,7 @@ extension TopicsMessage {
     public init(id: UInt8, payload: ArraySlice<UInt8>) throws(WireError) {
         guard let messageID = TopicsMessageID(rawValue: id) else { throw .unknownMessageID(id) }
         do {
-            var reader = RLPReader(payload)
+            var reader = RLPReader(ignoringPadding: payload)
             self = try Self.read(messageID, &reader)
         } catch {
             throw WireError(error)

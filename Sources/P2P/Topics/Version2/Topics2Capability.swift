@@ -303,7 +303,8 @@ package struct Topics2Capability: Capability {
         }
         for (offence, connection) in exchange(&context.offences, with: []) {
             guard let peer = sessions[connection]?.peer else { continue }
-            node.report(offence, by: peer)
+            let rule = offence == .protocolBreach ? "it exceeds the flow control or subscription limits" : nil
+            node.report(offence, by: peer.violating(rule, in: rule == nil ? "Publish" : nil))
             // The two sides' accounts differ from now on, even if the peer book forgives the peer.
             if offence == .protocolBreach { node.disconnect(peer, .protocolBreach) }
         }

@@ -193,6 +193,14 @@ extension RunningNode: NodeAccess {
         do throws(NodeServiceError) { try await service.trust(node, isTrusted) } catch { throw .failed("\(error)") }
     }
 
+    package func readKernel<Value: Sendable>(_ body: @Sendable (NodeCore) -> Value) async throws(RPCError) -> Value {
+        do throws(NodeServiceError) { return try await service.read(body) } catch { throw .failed("\(error)") }
+    }
+
+    package func send(_ command: KernelCommand) async throws(RPCError) {
+        do throws(NodeServiceError) { try await service.send(command) } catch { throw .failed("\(error)") }
+    }
+
     package func addPeer(_ node: NodeReference) async throws(RPCError) {
         do throws(NodeServiceError) { try await service.addPeer(node) } catch { throw .failed("\(error)") }
     }

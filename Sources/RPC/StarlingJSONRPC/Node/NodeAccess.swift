@@ -82,6 +82,11 @@ package protocol NodeAccess: Sendable {
 
     /// Begins or ceases to trust a node, which may connect then even if all slots are taken (admin_addTrustedPeer).
     func trust(_ node: NodeReference, _ isTrusted: Bool) async throws(RPCError)
+
+    /// Reads a part of the kernel that snapshots omit.
+    func readKernel<Value: Sendable>(_ body: @Sendable (NodeCore) -> Value) async throws(RPCError) -> Value
+
+    func send(_ command: KernelCommand) async throws(RPCError)
 }
 
 // For nodes of tests, whose pool is small, and which have neither peers nor other blocks.
@@ -93,6 +98,12 @@ extension NodeAccess {
     package func trust(_ node: NodeReference, _ isTrusted: Bool) async throws(RPCError) {
         throw .failed("this node has no peers")
     }
+
+    package func readKernel<Value: Sendable>(_ body: @Sendable (NodeCore) -> Value) async throws(RPCError) -> Value {
+        throw .failed("this node has no peers")
+    }
+
+    package func send(_ command: KernelCommand) async throws(RPCError) { throw .failed("this node has no peers") }
 
     package func followChain(_ changed: @Sendable () -> Void) async {}
     package func readyTransactions(after count: UInt64?) async -> ReadyTransactions { ReadyTransactions(count: 0) }

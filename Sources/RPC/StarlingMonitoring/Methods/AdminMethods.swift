@@ -5,6 +5,7 @@ import Foundation
 import NodeCore
 import NodeNIO
 import NodeRecord
+import PeerBook
 import Reach
 package import StarlingJSONRPC
 
@@ -48,6 +49,26 @@ extension RPCMethod {
             "admin_addTrustedPeer", true,
             "Adds a trusted peer, which can connect even when all peer slots are full."),
         trust("admin_removeTrustedPeer", false, "Removes a node from the trusted peers without disconnecting it."),
+        RPCMethod(
+            "admin_banPeer", ["target", "seconds?"],
+            "Bans and disconnects a node ID, URL, IP address or CIDR range, by default until it is unbanned.",
+            changesNode: true
+        ) { (context, arguments) async throws(RPCError) in
+            let seconds = try arguments.optionalCount(1)
+            guard (1...365 * 86_400).contains(seconds ?? 1) else {
+                throw .invalidParameters("a ban lasts from a second to 365 days; omit the duration for a permanent one")
+            }
+            let target = try await context.node.target(try arguments.text(0))
+            try await context.node.apply(.ban(target, seconds.map { .seconds($0) }))
+            return true
+        },
+        RPCMethod(
+            "admin_unbanPeer", ["target"],
+            "Lifts the manual and automatic bans of a node or range, and clears its score.", changesNode: true
+        ) { (context, arguments) async throws(RPCError) in
+            try await context.node.apply(.lift(try await context.node.target(try arguments.text(0))))
+            return true
+        },
         RPCMethod("admin_datadir", [], "Returns the data directory, or null if the chain is in memory.") {
             (context, _) async throws(RPCError) in
             .optional(context.node.profile.databaseFolder) { folder in

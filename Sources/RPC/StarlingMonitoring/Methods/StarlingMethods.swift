@@ -1,8 +1,10 @@
 import Chain
+import Discovery
 import EthNode
 import Gossip
 import NodeCore
 import NodeNIO
+import NodeRecord
 import PeerBook
 import Primitives
 import SansIO
@@ -115,7 +117,30 @@ extension RPCMethod {
         },
         RPCMethod(
             "starling_peerBans", [],
-            "Returns the banned nodes and IP addresses with the offence and expiry, earliest expiry first."
-        ) { (context, _) async throws(RPCError) in .array(try await context.snapshot().node.bans.map { .ban($0) }) },
+            "Returns the banned nodes and IP addresses with the offence and expiry, earliest expiry first. The operator's have `manual`."
+        ) { (context, _) async throws(RPCError) in
+            let node = try await context.snapshot().node
+            let bans =
+                node.bans.map { ($0.until, JSON.ban($0)) } + node.manualBans.map { ($1, JSON.ban(of: $0, until: $1)) }
+            return .array(bans.sorted { $0.0 < $1.0 }.map(\.1))
+        },
+        RPCMethod(
+            "starling_peerStatus", ["node"],
+            "Explains why a node is or isn't connected: its discovery, last dial, score, next dial and recent events."
+        ) { (context, arguments) async throws(RPCError) in
+            guard case .node(let id) = try await context.node.target(try arguments.text(0)) else {
+                throw .invalidParameters("expected a node ID or URL, not an address")
+            }
+            return .peerReport(try await context.node.readKernel { $0.report(on: id) })
+        },
+        RPCMethod(
+            "starling_discoveryTable", [],
+            "Returns the nodes in the discovery table, with their log distance and the protocols in which they respond."
+        ) { (context, _) async throws(RPCError) in
+            guard let table = try await context.node.readKernel({ $0.discoveryTable }) else {
+                throw .failed("discovery is off (--nodiscover)")
+            }
+            return .array(table.entries.map { .tableEntry($0, distance: table.localID.logDistance(to: $0.contact.id)) })
+        },
     ]
 }

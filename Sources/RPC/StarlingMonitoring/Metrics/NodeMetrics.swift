@@ -1,4 +1,5 @@
 import DevP2P
+import Discovery
 import EthNode
 import Files
 import NodeCore
@@ -26,6 +27,7 @@ struct NodeMetrics: Sendable {
         addNode(&text)
         addPeers(&text)
         addSources(&text)
+        addDiscovery(&text)
         addReach(&text)
         addCapabilities(&text)
         addUpload(&text)
@@ -96,6 +98,28 @@ struct NodeMetrics: Sendable {
             node.journal.countsByReason.map { reason, count in
                 .init(count, [("event", reason.kind.rawValue), ("reason", reason.label)])
             })
+    }
+
+    private func addDiscovery(_ text: inout ExpositionText) {
+        let (entries, live, counters) = node.discovery
+        text.add(
+            .gauge, "starling_discovery_nodes", "Nodes in the discovery table, by state.",
+            [.init(live, [("state", "live")]), .init(entries - live, [("state", "unverified")])])
+        text.add(
+            .counter, "starling_discovery_lookups_total", "Completed discovery lookups.", [.init(counters.lookups)])
+        text.add(
+            .counter, "starling_discovery_queries_total", "Discovery queries for nodes and records, by result.",
+            [
+                .init(counters.queriesAnswered, [("result", "answered")]),
+                .init(counters.queriesFailed, [("result", "failed")]),
+            ])
+        let drops: KeyValuePairs = [
+            "rateLimited": counters.rateLimited, "malformed": counters.malformed, "expired": counters.expired,
+            "unsolicited": counters.unsolicited, "unproved": counters.unproved,
+        ]
+        text.add(
+            .counter, "starling_discovery_dropped_total", "Received discovery packets that were dropped, by reason.",
+            drops.map { .init($1, [("reason", $0)]) })
     }
 
     private func addSources(_ text: inout ExpositionText) {

@@ -146,6 +146,9 @@ extension JSON {
         if let endpoint = event.endpoint { members.append("endpoint", .string(endpoint.description)) }
         members.append("reason", .string(event.reason))
         members.append("label", .string(event.label))
+        if let name = entry.violation?.capability { members.append("protocol", .string(name.description)) }
+        if let message = entry.violation?.message { members.append("message", .string(message)) }
+        if let rule = entry.violation?.rule { members.append("rule", .string(rule)) }
         if let score = event.score { members.append("score", number(score)) }
         return .object(members)
     }

@@ -1,5 +1,5 @@
 import Primitives
-import StarlingJSONRPC
+package import StarlingJSONRPC
 
 /// Formats responses to admin_peers and the starling_peer… methods as tables for `starling peers`.
 ///
@@ -29,8 +29,12 @@ package enum PeerTable {
     package static func bans(_ answer: [UInt8], now: Double) throws(PeerTableError) -> String {
         let rows = try result(answer).map { ban in
             let isNode = ban["id"] != nil
-            let why = ban["offence"]?.string ?? "\(digits(ban["count"]) ?? "-") banned nodes at this address"
-            let left = value(ban["untilMs"]).map { time(max(0, $0 - now) / 1000) } ?? "-"
+            let why =
+                ban["manual"] == .bool(true)
+                ? "manual ban" : ban["offence"]?.string ?? "\(digits(ban["count"]) ?? "-") banned nodes at this address"
+            let left =
+                ban["permanent"] == .bool(true)
+                ? "never" : value(ban["untilMs"]).map { time(max(0, $0 - now) / 1000) } ?? "-"
             return [
                 isNode ? ban["id"]?.string ?? "-" : ban["address"]?.string ?? "-", why, left,
                 isNode ? digits(ban["count"]) ?? "-" : "-",
@@ -64,6 +68,44 @@ package enum PeerTable {
         }
         return table(["source"] + sourceColumns.map(\.title), rows)
     }
+
+    /// The table of a response to starling_discoveryTable; parameters and errors as for `peers`.
+    package static func discovery(_ answer: [UInt8], now: Double) throws(PeerTableError) -> String {
+        let entries = try result(answer)
+        let rows = entries.map { [short($0["id"]), text($0["address"]), digits($0["distance"]) ?? "-", liveness($0)] }
+        return table(["id", "address", "distance", "responds in"], rows)
+            + "\(rows.count) \(rows.count == 1 ? "node" : "nodes"), \(entries.count { $0["live"] != .array([]) }) live\n"
+    }
+
+    /// Formats the result of starling_peerStatus.
+    package static func status(_ status: JSON, now: Double) -> String {
+        func ago(_ json: JSON?) -> String? { value(json).map { time(max(0, now - $0) / 1000) + " ago" } }
+        let found = status["discovered"]
+        let failure = status["lastFailure"]
+        let source = found?["source"]?.string.flatMap { sourceWords[$0] } ?? "-"
+        let wait = value(status["nextDialMs"]).map { max(0, $0 - now) / 1000 }
+        let fields: KeyValuePairs<String, String?> = [
+            "discovered": ago(found?["timeMs"]).map { "\($0), from \(source)" },
+            "address": text(found?["address"]), "responds in": liveness(status), "last dial": ago(status["lastDialMs"]),
+            "last failure": ago(failure?["timeMs"]).map {
+                "\($0): \(text(failure?["reason"])) (\(text(failure?["count"])) in a row)"
+            },
+            "score": digits(status["score"]), "next dial": wait.map { "in \(time($0))" },
+        ]
+        let events = (status["events"]?.array ?? []).suffix(8).map { event in
+            let details = ["reason", "protocol", "message", "rule"].compactMap { event[$0] }.map(text)
+            return [ago(event["timeMs"]) ?? "-", text(event["event"]), details.joined(separator: ", ")]
+        }
+        return table([short(status["id"]), text(status["summary"])], fields.map { [$0, $1 ?? "-"] })
+            + (events.isEmpty ? "" : "\n" + table(["when", "event", "details"], events))
+    }
+
+    private static func liveness(_ entry: JSON) -> String {
+        let names = (entry["live"]?.array ?? []).map(text)
+        return names.isEmpty ? "-" : names.joined(separator: " ")
+    }
+
+    private static func text(_ json: JSON?) -> String { json?.string.map { cut($0, 300) } ?? digits(json) ?? "-" }
 
     private static let sourceColumns = [
         (member: "offered", title: "offered"), (member: "dialable", title: "dialable"),

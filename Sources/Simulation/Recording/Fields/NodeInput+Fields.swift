@@ -4,6 +4,7 @@ import DevP2P
 import EthNode
 import NodeCore
 import NodeLists
+import PeerBook
 import Primitives
 import Reach
 import StarlingAdmission
@@ -73,6 +74,9 @@ extension NodeInput {
         case 38: try .command(fields.take(), ChainCommand.historyStored)
         case 39: try .kernel(.seedDiscovery(fields.take()))
         case 40: try .kernel(.findNode(fields.take()))
+        case 64: try .kernel(.transferProgressed(fields.take()))
+        case 65: try .kernel(.changeBans(.ban(required(BanTarget(fields.take(String.self))), fields.take())))
+        case 66: try .kernel(.changeBans(.lift(required(BanTarget(fields.take(String.self))))))
         case 48: try .command(fields.take(), ChainCommand.allowSenders(fields.take()))
         default: throw MalformedField()
         }
@@ -95,6 +99,9 @@ extension KernelCommand {
         case .admission(let command): out.byte(34).put(command)
         case .setRecordEntry(let key, let rlp): out.byte(35).put(key).bytes(rlp)
         case .seedDiscovery(let id): out.byte(39).put(id)
+        case .transferProgressed(let id): out.byte(64).put(id)
+        case .changeBans(.ban(let target, let duration)): out.byte(65).put(target.description).put(duration)
+        case .changeBans(.lift(let target)): out.byte(66).put(target.description)
         case .findNode(let id): out.byte(40).put(id)
         case .socket(let input): out.byte(36).put(input)
         case .host(let name, let payload):

@@ -46,6 +46,7 @@ extension Lane {
         case .connectionDeadline(let id):
             guard let connection = node.connections[id], connection.scheduled == moment else { return }
             connection.scheduled = nil
+            if connection.isWaiting { connection.machine.outputProgressed(now: node.clock.local(now)) }
             connection.machine.deadlineReached(now: node.clock.local(now))
             flush(id, connection, of: node)
         case .nodeDeadline:

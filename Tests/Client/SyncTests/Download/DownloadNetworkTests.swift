@@ -85,7 +85,7 @@ struct DownloadNetworkTests {
         var network = try TestNetwork(local: Self.short, upTo: 100)
         var longer = Self.short
         longer.extend(by: 3, salt: 8)
-        network.join(try TestPeer(1, chain: longer, vice: .stingy))
+        network.join(try TestPeer(1, chain: longer, vice: .limited(33)))
         network.join(try TestPeer(2, chain: Self.short))
         let time = try network.run(for: .seconds(300)) { $0.head?.number == 600 }
         #expect(network.head?.hash == Self.short.tip.hash)
@@ -116,7 +116,7 @@ struct DownloadNetworkTests {
         var network = try TestNetwork(local: Self.short, upTo: below(100), seed: seed, limits: limits)
         let vices: [Vice] = [
             .none, .none, .forgetful(2), .forgetful(5), .silent, .bodiless, .boaster, .falseBodies, .brokenLinks,
-            .garbage, .excess, .stingy,
+            .garbage, .excess, .limited(33),
         ]
         for id in 1...10 as ClosedRange<UInt64> {
             var chain = Self.short
@@ -251,5 +251,32 @@ struct DownloadNetworkTests {
             DownloadTaskResult(id: task.id, outcome: .failed(.damaged(reason: "test"))), now: network.now)
         #expect(network.downloader.takeActions().isEmpty)
         #expect(network.downloader.deadline == network.now + .seconds(5))
+    }
+
+    @Test(arguments: [1, 2, 31], [1, 2] as [UInt64])
+    func shortHeaderResponsesAreContinued(count: Int, peers: UInt64) throws {
+        var network = try TestNetwork(local: Self.short, upTo: 400)
+        for id in 1...peers { network.join(try TestPeer(id, chain: Self.short, vice: .limited(count))) }
+        try network.run()
+        try expectSynced(network, to: Self.short)
+        #expect(network.offences == [])
+    }
+
+    @Test func aTricklingPeerLosesTheSession() throws {
+        var network = try TestNetwork(local: Self.short, upTo: 0)
+        network.join(try TestPeer(1, chain: Self.short, vice: .limited(1), latency: .seconds(1)))
+        network.join(try TestPeer(2, chain: Self.short))
+        #expect(try network.run() < .seconds(20))
+        try expectSynced(network, to: Self.short)
+    }
+
+    @Test func aFirstBodyThatNobodyOffersDoesNotLiftTheMemoryLimit() throws {
+        var limits = DownloadLimits()
+        limits.maxQueuedBytes = 10_000
+        var network = try TestNetwork(local: Self.short, upTo: 0, limits: limits)
+        network.join(try TestPeer(1, chain: Self.short))
+        network.downloader.earliestChanged(of: .numbered(1), to: 2)
+        try network.run()
+        #expect(network.mostBlocks > 0 && network.peers[1]?.bodiesServed == 0)
     }
 }

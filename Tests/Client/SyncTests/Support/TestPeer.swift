@@ -27,8 +27,9 @@ enum Vice: Hashable, Sendable {
     case garbage
     /// More items than asked for.
     case excess
-    /// Few headers at a time.
-    case stingy
+
+    /// At most this many headers in a response.
+    case limited(Int)
 }
 
 /// A peer of the node under test: a chain of its own, served by the real server.
@@ -75,7 +76,9 @@ struct TestPeer: Sendable {
             let answer = spoiled(bodies)
             bodiesServed += answer.count
             return .blockBodies(requestID: id, answer)
-        case .blockHeaders(let id, let headers): return .blockHeaders(requestID: id, spoiled(headers))
+        case .blockHeaders(let id, let headers):
+
+            return .blockHeaders(requestID: id, spoiled(headers))
         default: return honest
         }
     }
@@ -86,12 +89,12 @@ struct TestPeer: Sendable {
         case .falseBodies: EncodedList(encoded: bodies.items().map { _ in TestChain.genesis.body.rlp })
         case .garbage: EncodedList(encoded: [[0x83, 1, 2, 3]])
         case .excess: EncodedList(encoded: bodies.items() + [TestChain.genesis.body.rlp[...]])
-        case .none, .forgetful, .silent, .boaster, .brokenLinks, .stingy: bodies
+        case .none, .forgetful, .silent, .boaster, .brokenLinks, .limited: bodies
         }
     }
 
     private func spoiled(_ headers: EncodedList<Header>) -> EncodedList<Header> {
-        if vice == .stingy { return EncodedList(encoded: headers.items().prefix(33)) }
+        if case .limited(let count) = vice { return EncodedList(encoded: headers.items().prefix(count)) }
         guard vice == .brokenLinks, var changed = try? headers.decoded(), changed.count > 40 else { return headers }
         changed[changed.count - 2].extraData = [99]
         return EncodedList(changed)

@@ -66,7 +66,7 @@ public struct StateDownloader: Sendable {
     private var pivots: [StatePivot] = []
     private(set) var peers: [ConnectionID: StatePeer] = [:]
     private var parts = StateParts()
-    private var requests = RequestTable<StateRequest>(maxPerPeer: 2, maxCount: 64)
+    var requests = RequestTable<StateRequest>(maxPerPeer: 2, maxCount: 64)
     private var late = LateRequests()
     /// The number of responses that are being checked, one more while accounts and slots are put into their tables.
     private var checking = 0
@@ -199,6 +199,10 @@ public struct StateDownloader: Sendable {
         case .unsolicited: outbox.append(.report(.unsolicitedResponse, by: peer))
         // Others were asked for it.
         case .expected where late.end(requestID): break
+        case .expected(let request) where items.count > StateRequest.maxResponseBytes:
+            outbox.append(.report(.uselessResponse, by: peer))
+            peers[peer.connection]?.fallBehind(now: now)
+            parts.giveBack(request)
         case .expected(let request):
             guard request.message.map({ $0.id.rawValue + 1 == id.rawValue }) ?? false else {
                 outbox.append(.report(.protocolBreach, by: peer))
@@ -300,7 +304,11 @@ public struct StateDownloader: Sendable {
         case .absent where request.pivot == pivot: peers[peer.connection]?.lacked(now: now)
         case .absent: break
         case .invalid:
-            outbox.append(.report(.invalidResponse, by: peer))
+            let message = request.message.map { "response to \($0.id)" }
+            outbox.append(
+                .report(
+                    .invalidResponse,
+                    by: peer.violating("the data doesn't match the state root", in: message, of: "snap")))
             peers[peer.connection]?.pause(now: now)
         }
         if check.verdict == .valid { steps += 1 }

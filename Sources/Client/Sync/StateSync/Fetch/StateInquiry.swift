@@ -51,7 +51,7 @@ package struct StateInquiry: Sendable {
     private var peers: [Peer] = []
     /// The peers that weren't asked yet.
     private var next: [Peer] = []
-    private var requests = RequestTable<StateRequest>(maxPerPeer: 1, maxCount: 16)
+    var requests = RequestTable<StateRequest>(maxPerPeer: 1, maxCount: 16)
     private var pausedUntil: Instant?
     private var outbox = Outbox<Action>()
 
@@ -96,6 +96,8 @@ package struct StateInquiry: Sendable {
         switch requests.answer(requestID, from: peer) {
         case .late: break
         case .unsolicited: outbox.append(.report(.unsolicitedResponse, by: peer))
+        case .expected where items.count > StateRequest.maxResponseBytes:
+            outbox.append(.report(.uselessResponse, by: peer))
         case .expected(let request):
             if id == .accountRange {
                 outbox.append(.check(Check(items: items, request: request, peer: peer)))

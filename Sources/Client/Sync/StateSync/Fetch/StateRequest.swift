@@ -6,6 +6,9 @@ import Trie
 
 /// A request for a part of the state, as it was asked.
 struct StateRequest: Sendable {
+    /// Eight times the largest request. A larger response is dropped unchecked, because checking takes twenty times its size.
+    static let maxResponseBytes: Int = 4 << 20
+
     enum Content: Sendable {
         case accounts(HashRange)
         /// Whole storages; or a part of one.

@@ -65,7 +65,7 @@ export async function open({ connection, name, cluster }) {
   const element = make("article", {}, title, lead, trouble, place, parts);
   const refresh = async () => {
     const [polled, snapshot] = await Promise.all([watch.next(), cluster?.next()]);
-    const state = { ...polled, faultHistory: snapshot?.faultHistory, forkTree: snapshot?.forkTree };
+    const state = { ...polled, faultHistory: snapshot?.faultHistory, forkTree: snapshot?.forkTree, nodes: snapshot?.nodes };
     say(title, `Block ${number(state.height)}`);
     say(lead, summary(name, state));
     say(place, sentence(state.status?.reach?.text));

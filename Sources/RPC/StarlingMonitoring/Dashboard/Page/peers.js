@@ -58,10 +58,10 @@ const losses = { disconnected: "Disconnected", banned: "Banned", evicted: "Evict
 export function drops() {
   const list = make("ul", { class: "log" });
   const element = section("Recent disconnects", list);
-  element.refresh = ({ events, peers }) => {
+  element.refresh = ({ events, peers, nodes }) => {
     const lost = events.filter((event) => event.event in losses).slice(-8).reverse();
     element.hidden = lost.length === 0;
-    const names = new Map((peers ?? []).map((peer) => [peer.id, peer.name]));
+    const names = new Map([...peers ?? [], ...nodes ?? []].map((peer) => [peer.id, peer.name]));
     keep(list, lost, (event) => event.number, (event) => {
       const time = make("time");
       const who = event.id ? names.get(event.id) ?? event.id.slice(0, 8) : event.endpoint ?? "";

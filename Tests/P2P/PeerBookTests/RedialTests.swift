@@ -1,0 +1,53 @@
+import DevP2P
+import EthCrypto
+import NodeRecord
+import Primitives
+import SansIO
+import Testing
+
+@testable import PeerBook
+
+@Suite struct RedialTests {
+    @Test(arguments: [nil, CloseCause.remote(.tooManyPeers)])
+    func aNodeWithoutPeersKeepsDialingEachMinute(cause: CloseCause?) throws {
+        var rounds = Rounds()
+        rounds.book.addCandidate(Node(1).contact, now: rounds.now)
+        for _ in 0..<50 {
+            let dial = try #require(rounds.dials(after: .seconds(68)).first)
+            rounds.book.end(dial.connection, cause, now: rounds.now)
+        }
+        let status = rounds.book.dialStatus(of: Node(1).id, discovered: nil, now: rounds.now)
+        #expect(status.failures == 50 && status.lastDial == rounds.now && status.candidate?.since == .start)
+        #expect(try #require(status.nextDial) >= rounds.now + .seconds(60))
+    }
+
+    @Test func eachAddressOfARecordIsTriedOnceBeforeTheBackoff() throws {
+        var draft = NodeRecordDraft()
+        for ip in [Node(1).contact.ip, .v6(0x2a00 << 48, 1)] { draft.setAddress(ip) }
+        for key in ["tcp", "udp"] { draft.set(key, integer: 30_303) }
+        var contact = Node(1).contact
+        contact.record = try draft.signed(seq: 1, by: Node(1).key)
+        contact.udpPort = 40_404
+        var rounds = Rounds()
+        rounds.book.addCandidate(contact, now: rounds.now)
+        var dialed: [String] = []
+        while dialed.count < 9, let dial = rounds.dials().first {
+            dialed.append("\(dial.endpoint)")
+            rounds.book.dialFailed(dial.connection, now: rounds.now)
+        }
+        #expect(dialed == ["34.1.0.1:30303", "[2a00::1]:30303", "34.1.0.1:40404"])
+        #expect(rounds.dials(after: .seconds(68)).map(\.endpoint) == [contact.tcpEndpoint])
+    }
+
+    @Test func losingTheLastPeerWithBlocksBringsTheIdlerCheckForward() {
+        var rounds = Rounds(PeerLimits(maxPeers: 3))
+        rounds.book.addCandidate(Node(1).contact, now: rounds.now)
+        for dial in rounds.dials() { #expect(rounds.complete(dial) == nil) }
+        let honest = rounds.accept(Node(2)).connection
+        rounds.book.credit(.firstBlock, to: honest, now: rounds.now)
+        rounds.book.deadlineReached(now: .start + .seconds(5))
+        #expect(rounds.book.rotation.nextIdlerCheck == .start + .seconds(20))
+        rounds.book.disconnected(honest, .remote(.tooManyPeers), now: .start + .seconds(6))
+        #expect(rounds.book.rotation.nextIdlerCheck == .start + .seconds(11))
+    }
+}
