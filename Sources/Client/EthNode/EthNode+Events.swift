@@ -103,10 +103,7 @@ extension EthNode {
         let number = block.header.number
         switch block.source.path {
         // The other protocols enforce their own rate limits.
-        case .eth:
-            guard intake.mayPush(peer, now: node.now) else {
-                return node.report(.spam, by: peer.violating("too many unrequested blocks", in: "NewBlock"))
-            }
+        case .eth: guard intake.mayPush(peer, now: node.now) else { return node.report(.spam, by: peer.floodingBlocks) }
         case .gossip, .pieces:
             node.emit(.blockArrived(hash: block.hash, number: number, at: node.now, sealedHere: false))
         }

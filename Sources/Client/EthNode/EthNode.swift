@@ -191,10 +191,7 @@ public struct EthNode: CapabilityHosting {
 
     private mutating func deadlineReached() {
         let areBlocksDue = node.polling.isDue(now: node.now)
-        if areBlocksDue {
-            if let transfers = node.kernel.transfers { downloads.extendTimeouts(transfers) }
-            downloads.deadlineReached(now: node.now)
-        }
+        if areBlocksDue { downloads.deadlineReached(now: node.now, transfers: node.kernel.transfers) }
         transactions.gossip.deadlineReached(pool: transactions.pool, now: node.now)
         for host in node.hosts.roster.hosts where node.hosts.roster.isDue(host, now: node.now) {
             node.call(host, .deadlineReached)

@@ -55,7 +55,23 @@ extension NodeConfiguration {
         limits.followsMovedPeers = reach != nil
         (limits.minNodeIDWork, limits.maxBrowsers) = (minNodeIDWork, browsers?.maxPeers ?? 0)
         limits.scaleTimeouts(by: timeoutScale)
-        return PeerBook(limits: limits, table: reputation, localID: key.publicKey.nodeID, random: random, now: now)
+        var book = PeerBook(limits: limits, table: reputation, localID: key.publicKey.nodeID, random: random, now: now)
+        book.reachable = addresses.reachable
+        book.setUnfiltered(bootnodes.map(\.publicKey.nodeID))
+        return book
+    }
+
+    /// The URL under which a node is configured as a bootnode, if that has a TCP port.
+    func bootnode(_ contact: NodeContact) -> EnodeURL? {
+        bootnodes.first { $0.publicKey == contact.publicKey }
+            .flatMap { $0.name ?? $0.contact?.enode }.flatMap { $0.tcpPort == 0 ? nil : $0 }
+    }
+
+    /// Prefers the port in a bootnode's URL to its record's, because a container doesn't know where it is published.
+    func withURLPort(_ found: NodeContact) -> NodeContact {
+        var contact = found
+        if let url = bootnode(found), found.tcpPort != 0, url.udpPort == found.udpPort { contact.tcpPort = url.tcpPort }
+        return contact
     }
 
     func makeDiscovery(seal: any PacketSealV4, random: NodeRandom, now: Instant) throws(NodeError) -> NodeDiscovery {

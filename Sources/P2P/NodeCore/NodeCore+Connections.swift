@@ -159,9 +159,7 @@ extension NodeCore {
         guard let connection = connections.removeValue(forKey: id) else { return }
         upload.remove(id)
         peers.disconnected(id, cause, now: now)
-        if case .protocolError(let error) = cause {
-            drainPeerBook(after: OffenceDetail(id, capability: CapabilityName("p2p", version: 5), rule: "\(error)"))
-        }
+        if let detail = OffenceDetail(id, cause) { drainPeerBook(after: detail) }
         hosts.gate?.capability.closed(id)
         for index in connection.hello?.shared ?? [] { call(at: index, .left(id, index: index)) }
         guard let peer = connection.peer else { return }
@@ -173,15 +171,10 @@ extension NodeCore {
 
     mutating func report(_ offence: Offence, by id: ConnectionID) {
         let connection = connections[id]
-        var detail =
-            violations.firstIndex { $0.connection == id }.map { violations.remove(at: $0) } ?? OffenceDetail(id)
+        let detail = violations.take(offence, by: id)
         let verdict = peers.report(offence, by: id, now: now)
         guard verdict != .excused else { return }
-        detail.rule = detail.rule ?? offence.rule
-        if var peer = connection?.peer ?? connection?.session?.peer {
-            peer.traits.violation = detail
-            emit(.offence(peer, offence))
-        }
+        if let peer = connection?.peer ?? connection?.session?.peer { emit(.offence(peer.with(detail), offence)) }
         if case .disconnect(let reason) = verdict { close(id, reason) }
         drainPeerBook(after: detail)
     }
@@ -211,16 +204,31 @@ extension NodeCore {
             case .disconnect(let id, let reason): close(id, reason)
             case .demandAnswer(let id): if connections.isOpen(id) { append(.demandAnswer(id)) }
             case .event(let event):
-                journal.note(
-                    event, at: now, violation: detail.flatMap { [.offence, .banned].contains(event.kind) ? $0 : nil })
-                switch event {
-                case .candidateDropped(let id, .pushedOut), .candidateDropped(let id, .givenUp),
-                    .candidateRefused(let id, .banned), .candidateRefused(let id, .hearsayFull):
-                    discovery.announceAgain(id)
-                default: break
-                }
+                journal.note(event, at: now, violation: detail)
+                if let id = event.droppedForNow { discovery.announceAgain(id) }
                 emit(.peerBook(event))
             }
+        }
+    }
+}
+
+extension [OffenceDetail] {
+    /// Removes and returns the details of a connection's next offence.
+    fileprivate mutating func take(_ offence: Offence, by id: ConnectionID) -> OffenceDetail {
+        var detail = firstIndex { $0.connection == id }.map { remove(at: $0) } ?? OffenceDetail(id)
+        detail.rule = detail.rule ?? offence.rule
+        return detail
+    }
+}
+
+extension PeerEvent {
+    /// The node that has lost or missed its place among the candidates for a temporary reason.
+    fileprivate var droppedForNow: NodeID? {
+        switch self {
+        case .candidateDropped(let id, .pushedOut), .candidateDropped(let id, .givenUp),
+            .candidateRefused(let id, .banned), .candidateRefused(let id, .hearsayFull):
+            id
+        default: nil
         }
     }
 }

@@ -28,12 +28,6 @@ extension NodeCore {
         discovery.sample?.demand = peers.candidateDemand
     }
 
-    /// The URL under which a node is configured as a bootnode, if that has a TCP port.
-    private func bootnode(_ contact: NodeContact) -> EnodeURL? {
-        configuration.bootnodes.first { $0.publicKey == contact.publicKey }
-            .flatMap { $0.name ?? $0.contact?.enode }.flatMap { $0.tcpPort == 0 ? nil : $0 }
-    }
-
     private mutating func perform(_ effect: DiscoveryEffect) {
         switch effect {
         case .send(let bytes, let to):
@@ -41,23 +35,23 @@ extension NodeCore {
             upload.recordControl(bytes: bytes.count, now: now)
             append(.sendDatagram(bytes, to: to))
         case .entryPointSilent(let contact):
-            guard bootnode(contact) != nil, peers.contact(of: contact.id) == nil else { return }
+            guard configuration.bootnode(contact) != nil, peers.contact(of: contact.id) == nil else { return }
             peers.addCandidate(contact, from: .bootnode, now: now)
-        case .found(var contact, let version):
-            if let url = bootnode(contact) {
-                // A container doesn't know the port under which it is published.
-                if contact.tcpPort != 0, url.udpPort == contact.udpPort { contact.tcpPort = url.tcpPort }
-                peers.returned(contact.id, to: contact.ip, now: now)
-            }
-            // Without a signed record, the TCP port is unverified.
-            let source: ContactSource =
-                contact.record == nil ? .hearsay(by: contact.id) : version == .v4 ? .discv4 : .discv5
-            peers.addCandidate(contact, from: source, now: now)
+        case .found(let contact, let version):
+            if configuration.bootnode(contact) != nil { peers.returned(contact.id, to: contact.ip, now: now) }
+            peers.addCandidate(configuration.withURLPort(contact), from: contact.source(version), now: now)
             reach?.found(contact, now: time.now)
             if contact.record != nil { callAll(.nodeFound(contact)) }
         case .returned(let id, let ip): peers.returned(id, to: ip, now: now)
         case .talkRequested(let request): talkRequested(request)
         case .talkEnded(let ticket, let response): talkEnded(ticket, response)
         }
+    }
+}
+
+extension NodeContact {
+    /// Without a signed record, the TCP port is unverified.
+    fileprivate func source(_ version: DiscoveryVersion) -> ContactSource {
+        record == nil ? .hearsay(by: id) : version == .v4 ? .discv4 : .discv5
     }
 }

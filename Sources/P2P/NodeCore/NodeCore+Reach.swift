@@ -23,6 +23,20 @@ extension KernelEffect {
     }
 }
 
+extension LocalEndpoint {
+    fileprivate mutating func apply(_ input: ReachInput) {
+        switch input {
+        case .addresses(let addresses, _): interfaces = addresses
+        case .woke: break
+        case .forwarded(let forwarding) where forwarding.method == .stun: assume(forwarding.endpoint.ip)
+        case .forwarded(let forwarding):
+            let udp = Endpoint(ip: forwarding.endpoint.ip, port: forwarding.udpPort)
+            setForwarded(udp: udp, tcpPort: forwarding.endpoint.port)
+        case .notForwarded(let family, _): endForwarding(in: family)
+        }
+    }
+}
+
 // Connects `Reach` to discovery, the peer book and the connections.
 extension NodeCore {
     /// `reach/1` is the first capability in the node's list.
@@ -48,18 +62,11 @@ extension NodeCore {
     }
 
     mutating func handle(_ input: ReachInput) {
-        switch input {
-        case .addresses(let addresses, let reachable):
+        if case .addresses(_, let reachable) = input {
             discovery.reachable = reachable
-            discovery.setInterfaces(addresses)
             peers.reachable = reachable
-        case .woke: break
-        case .forwarded(let forwarding) where forwarding.method == .stun: discovery.assume(forwarding.endpoint.ip)
-        case .forwarded(let forwarding):
-            let udp = Endpoint(ip: forwarding.endpoint.ip, port: forwarding.udpPort)
-            discovery.setForwarded(udp: udp, tcpPort: forwarding.endpoint.port)
-        case .notForwarded(let family, _): discovery.endForwarding(in: family)
         }
+        discovery.changeEndpoint { $0.apply(input) }
         if reach?.handle(input, now: time.now) == true { networkChanged() }
     }
 
@@ -105,11 +112,8 @@ extension NodeCore {
                 reach?.dialed(endpoint.ip, now: time.now)
             }
             append(.reach(order))
-        case .event(let event):
-            if case .judged(let verdict) = event, verdict.isReachable == true, let ip = verdict.endpoint?.ip {
-                discovery.reached(at: ip)
-            }
-            append(.notice(.reach(event)))
+        case .addressConfirmed(let ip): discovery.changeEndpoint { $0.reached(at: ip) }
+        case .event(let event): append(.notice(.reach(event)))
         }
     }
 }

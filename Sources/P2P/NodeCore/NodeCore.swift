@@ -74,8 +74,6 @@ public struct NodeCore: Sendable {
         peers = configuration.makePeerBook(random: random.fork(), now: now)
         archive = PeerArchive(store, now: now)
         discovery = try configuration.makeDiscovery(seal: seal, random: random.fork(), now: now)
-        peers.setUnfiltered(configuration.bootnodes.map(\.publicKey.nodeID))
-        peers.reachable = configuration.addresses.reachable
         dns = DNSSources(configuration.peerSources, now: now)
         self.configuration = configuration
         upload = Upload(configuration.uploadLimits, maxServing: configuration.maxServing, now: now)
@@ -180,7 +178,7 @@ public struct NodeCore: Sendable {
             discovery.meet(contact, now: now)
         case .transferProgressed(let id): if connections.isOpen(id) { transfers[id] = now }
         case .changeBans(let change):
-            peers.apply(change, now: now)
+            change.apply(to: &peers, now: time.now)
             if !isStopping { savePeers() }
         case .findNode(let id): if configuration.discoveryEnabled { discovery.search(for: id, now: now) }
         case .setRecordEntry(let key, let rlp): try? discovery.setEntry(key, rlp: rlp.isEmpty ? nil : rlp)

@@ -56,6 +56,15 @@ public struct NodeSnapshot: Sendable {
         self.unixTime = unixTime
     }
 
+    fileprivate init(withStatisticsOf core: NodeCore, now: Instant) {
+        self.init(of: core, now: now)
+        capabilities = core.capabilityStatuses
+        metrics = core.hosts.all.flatMap(\.namedMetrics)
+        sources = PeerInspector(core.peers).sources(of: peers.map(\.peer.id))
+        manualBans = core.peers.manualBans.active(now: now)
+        discovery = (core.discovery.table.count, core.discovery.table.liveCount, core.discovery.counters)
+    }
+
     fileprivate init(of core: NodeCore, now: Instant) {
         self.init(core.status, takenAt: now, unixTime: core.time.wall.unixTime(at: now))
         peers = core.peerStatuses
@@ -129,15 +138,7 @@ extension NodeCore {
     ///
     /// - Complexity: O(peers log peers + candidates + scored nodes), and the parts of the hosts: well below a
     ///   millisecond with 50 peers.
-    public func snapshot(now: Instant) -> NodeSnapshot {
-        var snapshot = snapshotWithoutStatistics(now: now)
-        snapshot.capabilities = capabilityStatuses
-        snapshot.manualBans = peers.manualBans(now: now)
-        snapshot.discovery = (discovery.table.count, discovery.table.liveCount, discovery.counters)
-        snapshot.metrics = hosts.all.flatMap(\.namedMetrics)
-        snapshot.sources = peers.sources(of: snapshot.peers.map(\.peer.id))
-        return snapshot
-    }
+    public func snapshot(now: Instant) -> NodeSnapshot { NodeSnapshot(withStatisticsOf: self, now: now) }
 
     /// Returns a snapshot without `capabilities`, `metrics` and `sources`, in less than half the time.
     package func snapshotWithoutStatistics(now: Instant) -> NodeSnapshot { NodeSnapshot(of: self, now: now) }

@@ -51,6 +51,16 @@ public struct PeerStatus: Sendable {
     }
 }
 
+extension PeerStatus {
+    /// Returns nil unless the session is open.
+    fileprivate init?(_ connection: Connection, reputation: PeerReputation?, hosts: HostTable, peers: PeerBook) {
+        guard let peer = connection.peer, let hello = connection.hello else { return nil }
+        self.init(
+            peer: peer, capabilities: hello.shared.map { hosts.roster.descriptors[$0].name }, since: connection.since,
+            reputation: reputation, isTrusted: peers.isTrusted(peer.id), isStatic: peers.isStatic(peer.id))
+    }
+}
+
 /// Statistics of one version of a capability.
 public struct CapabilityStatus: Sendable, Hashable {
     /// The name and version.
@@ -98,11 +108,7 @@ extension NodeCore {
     public var peerStatuses: [PeerStatus] {
         let reputations = peers.reputations(now: now)
         return connections.sorted { $0.key < $1.key }.compactMap { id, connection in
-            guard let peer = connection.peer, let hello = connection.hello else { return nil }
-            return PeerStatus(
-                peer: peer, capabilities: hello.shared.map { hosts.roster.descriptors[$0].name },
-                since: connection.since, reputation: reputations[id],
-                isTrusted: peers.isTrusted(peer.id), isStatic: peers.isStatic(peer.id))
+            PeerStatus(connection, reputation: reputations[id], hosts: hosts, peers: peers)
         }
     }
 

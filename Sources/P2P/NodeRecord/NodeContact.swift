@@ -60,9 +60,9 @@ public struct NodeContact: Hashable, Sendable {
     }
 
     /// Returns the contact at its record's address of the other family; nil if that is missing, unreachable or more private.
-    package func inOtherFamily(_ reachable: AddressFamilies) -> NodeContact? {
+    package func inOtherFamily(_ reachable: AddressFamilies, port: KeyPath<NodeContact, UInt16>) -> NodeContact? {
         record.flatMap { NodeContact($0, in: reachable.subtracting(AddressFamilies(of: ip))) }
-            .flatMap { RelayRules.mayName($0.ip, port: $0.tcpPort, from: ip) ? $0 : nil }
+            .flatMap { RelayRules.mayName($0.ip, port: $0[keyPath: port], from: ip) ? $0 : nil }
     }
 
     /// The discovery endpoint.

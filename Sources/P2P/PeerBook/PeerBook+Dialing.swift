@@ -36,7 +36,7 @@ extension PeerBook {
         while connections.dialingCount < limits.maxActiveDials, let candidate = takeCandidate(now: now) {
             let id = candidate.contact.id
             guard isAllowed(candidate.contact, isOperatorPeer(id)) else {
-                candidates.release(id, at: now + .seconds(30))
+                candidates.skipAddress(of: id, in: reachable, until: now + .seconds(30))
                 continue
             }
             let target = DialTarget(
@@ -87,7 +87,7 @@ extension PeerBook {
             // A static node that waits for a slot must not block trusted ones, which need none.
             case .noSlot: return candidates.firstReadyStatic { trusted.contains($0) && checkDial($0, now: now) == nil }
             case .alreadyConnected: candidates.setBusy(id)
-            case .notCandidate(.banned): candidates.release(id, at: now + .seconds(30))
+            case .notCandidate(.banned): candidates.skipAddress(of: id, in: reachable, until: now + .seconds(30))
             case .notCandidate(let refusal):
                 emit(.candidateRefused(id, refusal))
                 candidates.remove(id)

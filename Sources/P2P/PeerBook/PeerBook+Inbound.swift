@@ -30,7 +30,7 @@ extension PeerBook {
 
     /// Why an address may not connect now, however much room there is.
     private func inboundRefusal(of link: ConnectionTable.Link, now: Instant) -> InboundRefusal? {
-        if isBannedByOperator(nil, at: link.endpoint.ip, now: now) { return .addressBanned }
+        if manualBans.matches(nil, at: link.endpoint.ip, now: now) { return .addressBanned }
         if standings.isBanned(link.endpoint.ip, table, now: now) { return .addressBanned }
         return !link.isBrowser && connections.isThrottled(link.endpoint.ip) ? .throttled : nil
     }

@@ -14,7 +14,7 @@ extension PeerBook {
     /// - Complexity: O(n log n) in the number of records.
     package mutating func collectRecords(now: Instant) -> [PeerRecord] {
         for link in connections.ready { updateContact(of: link, now: now) }
-        var records: [PeerRecord] = []
+        var records = manualBans.records(now: now)
         for (id, standing) in standings.nodes where !standing.isForgotten(table, now: now) {
             records.append(standing.record(of: id))
         }
@@ -22,9 +22,6 @@ extension PeerBook {
             records.append(entry.record(of: subnet))
         }
         for (ip, ban) in standings.addresses where ban.until > now { records.append(ban.record(of: ip)) }
-        for (target, until) in manualBans where until > now {
-            records.append(.make(.manualBan, Array("\(target)".utf8)) { $0.write(until.recorded) })
-        }
         let anchors = anchors(now: now).map(\.id)
         for (id, entry) in contacts.entries {
             records.append(entry.record(anchorRank: anchors.firstIndex(of: id).map { $0 + 1 }))
@@ -107,9 +104,7 @@ extension PeerBook {
                 entry.contact, isProven: entry.isProven, contribution: entry.contribution, met: entry.lastMet)
             guard addCandidate(entry.contact, from: .memory, now: now) == nil, let rank else { return nil }
             return (rank, id)
-        case (.manualBan, _, _):
-            guard let target = BanTarget(String(decoding: subject, as: UTF8.self)) else { throw .unknownKey }
-            manualBans[target] = try record.read { (list) throws(RLPError) in try list.instant() }
+        case (.manualBan, _, _): try manualBans.restore(record)
         default: throw .unknownKey
         }
         return nil

@@ -14,6 +14,10 @@ extension PeerBook {
     /// When the ban of a node ends; nil if it isn't banned.
     package func ban(of id: NodeID, now: Instant) -> Instant? { standings.ban(of: id, now: now)?.until }
 
+    func isBannedByOperator(_ id: NodeID, at ip: IPAddress, now: Instant) -> Bool {
+        manualBans.matches(id, at: ip, now: now) && !isOperatorPeer(id)
+    }
+
     /// Whether a node's gossip is dropped for now, and its requests are answered sparingly.
     package func isIgnored(_ id: NodeID, now: Instant) -> Bool {
         guard !trusted.contains(id), let standing = standings[id] else { return false }
@@ -70,7 +74,7 @@ extension PeerBook {
     /// Forgets the offences of a node that the operator wants.
     mutating func pardon(_ id: NodeID, now: Instant) {
         let score = score(of: id, now: now)
-        let wasBanned = manualBans.removeValue(forKey: .node(id)) != nil
+        let wasBanned = manualBans.expiries.removeValue(forKey: .node(id)) != nil
         if wasBanned || score > 0 || standings.ban(of: id, now: now) != nil { emit(.pardoned(id, score: score)) }
         standings.pardon(id, now: now)
     }

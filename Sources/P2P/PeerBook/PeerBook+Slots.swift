@@ -60,7 +60,7 @@ extension PeerBook {
     /// Whether a peer would give way to a node that has dialed this one.
     func hasReplacement(for link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, now: Instant) -> Bool {
         guard link.isInbound, !link.isBrowser else { return false }
-        let newcomer = newcomer(link, as: id, isBehind: isBehind, now: now)
+        let newcomer = Rotation.Newcomer(link, as: id, isBehind: isBehind, in: self, now: now)
         return rotation.replacement(for: newcomer, among: slotHolders(now: now), now: now) != nil
     }
 
@@ -70,7 +70,7 @@ extension PeerBook {
     mutating func replacePeer(for link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, now: Instant) -> Bool {
         guard link.isInbound, !link.isBrowser else { return false }
         let peers = slotHolders(now: now)
-        let newcomer = newcomer(link, as: id, isBehind: isBehind, now: now)
+        let newcomer = Rotation.Newcomer(link, as: id, isBehind: isBehind, in: self, now: now)
         guard let peer = rotation.takeReplacement(for: newcomer, among: peers, now: now) else { return false }
         if rotation.isIdle(peer, among: peers, now: now) {
             dropIdler(peer, .tooManyPeers, now: now)
@@ -80,11 +80,11 @@ extension PeerBook {
         return true
     }
 
-    private func newcomer(
-        _ link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, now: Instant
-    ) -> Rotation.Newcomer {
-        Rotation.Newcomer(
-            id: id, ip: link.endpoint.ip,
-            contribution: isIgnored(id, now: now) ? .nothing : contacts.contribution(of: id), isBehind: isBehind)
+}
+
+extension Rotation.Newcomer {
+    fileprivate init(_ link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, in book: PeerBook, now: Instant) {
+        let contribution = book.isIgnored(id, now: now) ? .nothing : book.contacts.contribution(of: id)
+        self.init(id: id, ip: link.endpoint.ip, contribution: contribution, isBehind: isBehind)
     }
 }

@@ -38,8 +38,7 @@ package struct PeerBook: Sendable {
     var rotation: Rotation
     var standings: Standings
     var subnetScores: SubnetScores
-    /// The operator's bans, with their expiry.
-    var manualBans: [BanTarget: Instant] = [:]
+    package internal(set) var manualBans: ManualBans = .init()
     var removalQuota: RemovalQuota
     package internal(set) var trusted: Set<NodeID> = []
     /// The static nodes that were given by host name. They are candidates only once the name is resolved.

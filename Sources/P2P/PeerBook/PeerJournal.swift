@@ -67,6 +67,7 @@ public struct PeerJournal: Sendable {
         var kept = entries.removeValue(forKey: kind) ?? []
         // At twice the capacity the older half goes, so that entries aren't moved each time.
         if kept.count >= 2 * Self.capacityPerKind { kept.removeFirst(Self.capacityPerKind) }
+        let violation = kind == .offence || kind == .banned ? violation : nil
         kept.append(Entry(number: lastNumber, at: now, event: event, violation: violation))
         entries[kind] = kept
     }

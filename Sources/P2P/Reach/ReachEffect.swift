@@ -17,6 +17,8 @@ package enum ReachEffect: Sendable {
     /// Pass this on to the driver.
     case order(ReachOrder)
     case event(ReachEvent)
+    /// Nodes in two subnets have dialed this node back at the address.
+    case addressConfirmed(IPAddress)
 }
 
 /// What a driver does for `Reach`.

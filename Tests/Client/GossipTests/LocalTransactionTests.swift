@@ -87,6 +87,18 @@ private struct LocalPool {
         #expect(node.local.takeSuperseded().map(\.transaction) == [new] && node.local.takeReport()?.revived == [old])
     }
 
+    @Test func aReplacedOneReturnsIfItsRivalLeavesTheChain() throws {
+        var node = LocalPool()
+        let own = wallet.transfer(0)
+        let rival = wallet.transfer(0, value: 2)
+        try node.submit(wallet, own)
+        node.newHead(mined: [rival], accounts: [wallet.address: PoolAccount(nonce: 1, balance: ether)])
+        for item in node.local.takeSuperseded() { node.local.noteReplaced(item, by: rival.hash) }
+        #expect(node.local.status(of: own.hash, in: node.pool) == .replaced(by: rival.hash))
+        #expect(node.local.reclaim([rival], now: node.now).map(\.hash) == [own.hash, rival.hash])
+        #expect(node.local.isActive(own.hash) && node.local.takeReport()?.revived == [own])
+    }
+
     @Test func oneThatLosesItsFundsWaitsForThem() throws {
         var node = LocalPool()
         try node.submit(wallet, wallet.transfer(0))

@@ -47,3 +47,9 @@ import Testing
         #expect(rounds.book.addCandidate(Node(2).contact, now: rounds.now + .seconds(60)) == nil)
     }
 }
+
+extension PeerBook {
+    fileprivate mutating func apply(_ change: BanChange, now: Instant) { change.apply(to: &self, now: now) }
+
+    fileprivate func obstacle(to change: BanChange, now: Instant) -> String? { change.obstacle(in: self, now: now) }
+}

@@ -16,7 +16,7 @@ import Testing
             let dial = try #require(rounds.dials(after: .seconds(68)).first)
             rounds.book.end(dial.connection, cause, now: rounds.now)
         }
-        let status = rounds.book.dialStatus(of: Node(1).id, discovered: nil, now: rounds.now)
+        let status = PeerInspector(rounds.book).dialStatus(of: Node(1).id, discovered: nil, now: rounds.now)
         #expect(status.failures == 50 && status.lastDial == rounds.now && status.candidate?.since == .start)
         #expect(try #require(status.nextDial) >= rounds.now + .seconds(60))
     }
@@ -49,5 +49,23 @@ import Testing
         #expect(rounds.book.rotation.nextIdlerCheck == .start + .seconds(20))
         rounds.book.disconnected(honest, .remote(.tooManyPeers), now: .start + .seconds(6))
         #expect(rounds.book.rotation.nextIdlerCheck == .start + .seconds(11))
+    }
+
+    @Test func anAddressThatThePolicyRefusesIsSkipped() throws {
+        var draft = NodeRecordDraft()
+        draft.setAddress(.v6(0x2a00 << 48, 1))
+        draft.set("tcp", integer: 30_303)
+        var contact = Node(1).contact
+        contact.record = try draft.signed(seq: 1, by: Node(1).key)
+        var rounds = Rounds()
+        rounds.book.addStatic(contact, now: rounds.now)
+        for dial in rounds.dials() { rounds.book.dialFailed(dial.connection, now: rounds.now) }
+        let refused = rounds.book.startDials(now: rounds.now) { contact, _ in
+            contact.ip.isV4
+        } nextConnection: {
+            ConnectionID(rawValue: 9)
+        }
+        #expect(refused.isEmpty)
+        #expect(rounds.dials(after: .seconds(30)).map(\.endpoint) == [contact.tcpEndpoint])
     }
 }

@@ -17,7 +17,7 @@ struct SourceTests {
         rounds.book.addCandidate(Node(3).contact, from: .discv4, now: rounds.now)
         rounds.book.addCandidate(Node(5).contact, from: .discv4, now: rounds.now)
         rounds.book.addStatic(Node(5).contact, now: rounds.now)
-        let sources = rounds.book.sources(of: [Node(2).id, Node(7).id])
+        let sources = PeerInspector(rounds.book).sources(of: [Node(2).id, Node(7).id])
         #expect(
             sources == [
                 PeerSource(.operator, offered: 1, dialable: 1, onChain: 1, known: 2, connected: 0),
@@ -39,7 +39,7 @@ struct SourceTests {
         rounds.book.addCandidate(Node(1).contact, from: .discv5, now: rounds.now)
         rounds.book.addCandidate(Node(2, port: 0).contact, from: .discv5, now: rounds.now)
         #expect(rounds.book.addCandidate(boot, from: .discv5, now: rounds.now) == nil, "the operator has named it")
-        let source = try #require(rounds.book.sources(of: []).first { $0.kind == .discv5 })
+        let source = try #require(PeerInspector(rounds.book).sources(of: []).first { $0.kind == .discv5 })
         #expect(source == PeerSource(.discv5, offered: 3, dialable: 2, onChain: 1, known: 1, connected: 0))
     }
 
@@ -59,7 +59,8 @@ struct SourceTests {
         for number in 1...30 as ClosedRange<UInt64> {
             rounds.book.addCandidate(Node(number).contact, from: .discv4, now: rounds.now)
         }
-        let known = Dictionary(uniqueKeysWithValues: rounds.book.sources(of: []).map { ($0.kind, $0.known) })
+        let known = Dictionary(
+            uniqueKeysWithValues: PeerInspector(rounds.book).sources(of: []).map { ($0.kind, $0.known) })
         #expect(known[.discv4] == 30 && known[.discv5] == 34)
     }
 }

@@ -76,7 +76,7 @@ struct PeersCommand: AsyncParsableCommand {
 
         @Argument(help: Self.subjectHelp) var subject: String
         @Option(
-            name: .customLong("for"),
+            name: .customLong("duration"),
             help: ArgumentHelp("Duration, such as 90m. Default: until 'peers unban'.", valueName: "time"),
             transform: DurationArgument.seconds)
         var seconds: Double?

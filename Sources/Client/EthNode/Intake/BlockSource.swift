@@ -73,3 +73,7 @@ struct BlockSource: Sendable {
         }
     }
 }
+
+extension Peer {
+    var floodingBlocks: Peer { violating("too many unrequested blocks", in: "NewBlock") }
+}

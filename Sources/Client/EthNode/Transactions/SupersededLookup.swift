@@ -33,8 +33,8 @@ struct SupersededLookup: Sendable {
         where local.isActive(item.transaction.hash) && !pool.contains(item.transaction.hash) {
             if case .mined(let block) = status {
                 local.noteMined(PooledTransaction(item.transaction), block: block)
-            } else {
-                local.finish(item.transaction, sender: item.sender, as: status)
+            } else if case .replaced(let rival) = status {
+                local.noteReplaced(item, by: rival)
             }
         }
     }

@@ -22,8 +22,10 @@ package struct LocalTransactions: Sendable {
 
     /// A transaction whose nonce the chain has passed, although the node hasn't seen it in a block.
     package struct Superseded: Sendable {
-        package let transaction: Transaction
+        package let pooled: PooledTransaction
         package let sender: Address
+
+        package var transaction: Transaction { pooled.transaction }
     }
 
     /// When each was accepted that is in the pool, or on its way there or to its final status.
@@ -211,18 +213,30 @@ package struct LocalTransactions: Sendable {
         mined.addSidecar(of: pooled, block: block)
     }
 
+    /// Reports a transaction as replaced by a mined one. It returns if a reorganization removes that one.
+    package mutating func noteReplaced(_ item: Superseded, by rival: Hash32?) {
+        finish(item.transaction, sender: item.sender, as: .replaced(by: rival))
+        if let rival { mined.addReplaced(item.pooled, by: rival) }
+    }
+
     /// Returns the transactions of abandoned blocks as they can go back to the pool: with their sidecars, and without
     /// those whose sidecars are gone. Local ones are active again.
     package mutating func reclaim(_ abandoned: [Transaction], now: Instant) -> [PooledTransaction] {
-        mined.remove(abandoned).compactMap { pooled, isLocal in
-            if isLocal { active[pooled.hash] = now }
-            guard pooled.transaction.type == .blob, pooled.sidecar == nil else { return pooled }
-            let reason: String = "its block has left the chain, and the node no longer has its blobs; send it again"
-            if isLocal {
-                finish(pooled.transaction, sender: try? pooled.transaction.sender(), as: .dropped(reason: reason))
-            }
-            return nil
+        let revived = mined.takeReplaced(by: abandoned)
+        for pooled in revived {
+            track(pooled.transaction, sender: nil, now: now)
+            report.revived.append(pooled.transaction)
         }
+        return revived
+            + mined.remove(abandoned).compactMap { pooled, isLocal in
+                if isLocal { active[pooled.hash] = now }
+                guard pooled.transaction.type == .blob, pooled.sidecar == nil else { return pooled }
+                let reason: String = "its block has left the chain, and the node no longer has its blobs; send it again"
+                if isLocal {
+                    finish(pooled.transaction, sender: try? pooled.transaction.sender(), as: .dropped(reason: reason))
+                }
+                return nil
+            }
     }
 
     /// Updates the parked transactions to a new head: ends those that can't be mined any more or have expired.
@@ -242,7 +256,7 @@ package struct LocalTransactions: Sendable {
             while let first = parked.sender(address)?.entries.first, first.nonce < account.nonce {
                 parked.remove(first.transaction.hash)
                 active[first.transaction.hash] = first.accepted
-                superseded.append(Superseded(transaction: first.transaction.transaction, sender: address))
+                superseded.append(Superseded(pooled: first.transaction, sender: address))
             }
             if isForkFinal, pool.head.fork != checkedFork || isExpiryDue { dropInvalid(of: address, at: pool.head) }
             if isExpiryDue { expire(address, pool: pool, now: now) }

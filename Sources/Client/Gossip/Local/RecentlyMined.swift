@@ -10,6 +10,7 @@ package struct RecentlyMined: Sendable {
     /// The limits for local transactions, which stay in the journal meanwhile.
     private static let maxLocals: (count: Int, bytes: Int) = (65_536, 64 << 20)
     private static let maxBlobBytes: Int = 128 << 20
+    private static let maxReplacedBytes: Int = 4 << 20
 
     private var locals: Set<Hash32> = []
     /// Oldest first.
@@ -17,6 +18,26 @@ package struct RecentlyMined: Sendable {
     private var localBytes: Int = 0
     /// Oldest first.
     private var blobs: [(transaction: PooledTransaction, block: UInt64)] = []
+
+    /// Local transactions whose nonces went to other mined ones, oldest first.
+    private var replaced: Deque<(transaction: PooledTransaction, rival: Hash32)> = []
+    private var replacedBytes: Int = 0
+
+    mutating func addReplaced(_ transaction: PooledTransaction, by rival: Hash32) {
+        replaced.append((transaction, rival))
+        replacedBytes += transaction.size
+        while replacedBytes > Self.maxReplacedBytes { replacedBytes -= replaced.removeFirst().transaction.size }
+    }
+
+    /// Removes and returns the transactions whose rivals have left the chain.
+    mutating func takeReplaced(by abandoned: [Transaction]) -> [PooledTransaction] {
+        guard !replaced.isEmpty, !abandoned.isEmpty else { return [] }
+        let rivals = Set(abandoned.map(\.hash))
+        let taken = replaced.filter { rivals.contains($0.rival) }.map(\.transaction)
+        replaced.removeAll { rivals.contains($0.rival) }
+        replacedBytes -= taken.reduce(0) { $0 + $1.size }
+        return taken
+    }
 
     func isLocal(_ hash: Hash32) -> Bool { locals.contains(hash) }
 

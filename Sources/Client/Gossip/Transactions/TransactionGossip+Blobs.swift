@@ -33,9 +33,7 @@ extension TransactionGossip {
             deliver([transaction], from: peer, pool: pool, now: now)
             if validating[transaction.hash] == nil { _ = cells.takeProver(of: transaction.hash) }
         case .missing: break
-        case .breach:
-            actions.append(
-                .offence(.protocolBreach, by: peer.violating("the cells don't match the request", in: "Cells")))
+        case .breach: actions.append(.fault(.falseCells, by: peer))
         }
         cells.advance(peers, &actions, now: now)
     }

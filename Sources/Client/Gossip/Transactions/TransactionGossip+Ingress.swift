@@ -13,9 +13,7 @@ extension TransactionGossip {
         // Blob transactions are never sent unrequested (EIP-4844), and no message contains a transaction twice.
         guard transactions.allSatisfy({ $0.type != .blob }), Set(transactions.map(\.hash)).count == transactions.count
         else {
-            actions.append(
-                .offence(
-                    .protocolBreach, by: peer.violating("a transaction is repeated or has blobs", in: "Transactions")))
+            actions.append(.fault(.badPush, by: peer))
             return
         }
         deliver(transactions.map { PooledTransaction($0) }, from: peer, isPushed: true, pool: pool, now: now)
@@ -52,10 +50,7 @@ extension TransactionGossip {
         guard !fetcher.wasGivenUp(id, at: peer) else { return }
         // go-ethereum disconnects for a response without a request, and for one with more items than requested.
         guard let flight = fetcher.answered(id, by: peer), list.count <= flight.hashes.count else {
-            actions.append(
-                .offence(
-                    .protocolBreach,
-                    by: peer.violating("more transactions than were requested", in: "PooledTransactions")))
+            actions.append(.fault(.excess, by: peer))
             return
         }
         let transactions = list.decoded(from: peer, &actions) ?? []
@@ -63,16 +58,9 @@ extension TransactionGossip {
         fetcher.settle(flight, delivered: hashes, by: peer)
         let version = EthVersion(of: peer)
         if hashes.count < transactions.count || !transactions.allSatisfy(version.allows) {
-            actions.append(
-                .offence(
-                    .protocolBreach,
-                    by: peer.violating(
-                        "a transaction is repeated, or has the form of another version", in: "PooledTransactions")))
+            actions.append(.fault(.badResponse, by: peer))
         } else if !hashes.isSubset(of: flight.hashes) {
-            actions.append(
-                .offence(
-                    .unsolicitedResponse, by: peer.violating("a transaction wasn't requested", in: "PooledTransactions")
-                ))
+            actions.append(.fault(.unrequested, by: peer))
         } else {
             if !transactions.isEmpty {
                 let latency = now - flight.sentAt
@@ -112,10 +100,7 @@ extension TransactionGossip {
             if transaction.transaction.type != .blob {
                 _ = announcers(of: transaction)
             } else if !fetcher.checking(transaction, from: peer) {
-                actions.append(
-                    .offence(
-                        .protocolBreach,
-                        by: peer.violating("the type or size differs from the announcement", in: "PooledTransactions")))
+                actions.append(.fault(.misannounced, by: peer))
             }
             guard isUnknown(transaction.hash, pool: pool, now: now) else { continue }
             if fresh.count < room {
@@ -140,13 +125,7 @@ extension TransactionGossip {
     /// committed an offence.
     mutating func announcers(of transaction: PooledTransaction) -> [Peer] {
         let announcers = fetcher.arrived(transaction)
-        for (peer, isHonest) in announcers where !isHonest {
-            actions.append(
-                .offence(
-                    .protocolBreach,
-                    by: peer.violating(
-                        "the type or size differs from the transaction", in: "NewPooledTransactionHashes")))
-        }
+        for (peer, isHonest) in announcers where !isHonest { actions.append(.fault(.misannounced, by: peer)) }
         return announcers.filter(\.isHonest).map(\.peer)
     }
 
@@ -173,7 +152,7 @@ extension EncodedList {
         do throws(WireError) {
             return try decoded()
         } catch {
-            out.append(.offence(error.offence, by: peer.violating("\(error)", in: "Transactions")))
+            out.append(.fault(.malformed(error), by: peer))
             return nil
         }
     }

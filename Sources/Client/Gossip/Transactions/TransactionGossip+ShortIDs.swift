@@ -18,7 +18,7 @@ extension TransactionGossip {
         switch outcome {
         case .held(let hashes): for hash in hashes { peers.record(hash, at: index) }
         case .expand(let hashes): egress.announce(hashes, to: [peers.states[index].peer], pool, &actions)
-        case .violation: actions.append(.offence(.protocolBreach, by: peer.violating(in: "short IDs", of: "st.txids")))
+        case .violation: actions.append(.fault(.shortIDs, by: peer))
         }
     }
 }

@@ -151,8 +151,7 @@ public struct TransactionGossip: Sendable {
             peers.fetchAgain(transaction, from: others, now: now)
         }
         if let liar = cells.culprit(of: hash, error, sender: peer) {
-            actions.append(
-                .offence(.protocolBreach, by: liar.violating("the cells don't match their proofs", in: "Cells")))
+            actions.append(.fault(.falseCells, by: liar))
         }
         if error?.allowsOtherCopy ?? false {
             if fetcher.retry(hash) { fetcher.advance(&actions, now: now) }
@@ -161,19 +160,12 @@ public struct TransactionGossip: Sendable {
         }
         guard let peer, let index = peers.index(of: peer) else { return }
         if let check { countValidating(-1, bytes: -check.bytes, of: index) }
-        if error?.isInvalid ?? false {
-            actions.append(
-                .offence(
-                    .invalidTransaction,
-                    by: peer.violating("transaction \(hash): \(error?.description ?? "")", in: "Transactions")))
-        }
+        if let error, error.isInvalid { actions.append(.fault(.invalid(error), by: peer)) }
         // On a busy node a block may overtake thousands of transactions that wait for their check.
         if error != nil, included.contains(hash) { return }
         let isEvidence: Bool = egress.head.map { $0.hash == check?.head } ?? true
         switch peers.states[index].worth.note(error, isEvidence: isEvidence, window: limits.judgedTransactions) {
-        case .spam?:
-            actions.append(
-                .offence(.spam, by: peer.violating("nearly all transactions are unpayable", in: "Transactions")))
+        case .spam?: actions.append(.fault(.unpayable, by: peer))
         case .worthless?: peers.states[index].throttledUntil = now + TransactionWorth.throttleTime
         case nil: break
         }

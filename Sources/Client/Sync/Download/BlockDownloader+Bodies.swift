@@ -118,6 +118,7 @@ extension BlockDownloader {
     mutating func noteValid(_ count: Int) {
         guard count > 0, let id = session?.master.connection else { return }
         session?.validBlocks += count
+        session?.slowSince = nil
         guard let failures = peers[id]?.failures else { return }
         peers[id]?.validBlocks += count
         peers[id]?.failures = min(failures, 1)

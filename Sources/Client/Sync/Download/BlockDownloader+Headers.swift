@@ -17,10 +17,7 @@ extension BlockDownloader {
             stopHeaders(now)
             return
         }
-        session?.isAwaitingHeaders = true
-        let since = current.partialBatch == nil ? start : current.askedAt
-        session?.askedAt = since
-        session?.patience = max(now, since + limits.headersPatience)
+        session?.awaitHeaders(from: start, limits, now: now)
         outbox.append(.send(.getBlockHeaders(requestID: id, request), to: current.master))
     }
 
@@ -57,7 +54,7 @@ extension BlockDownloader {
                 session?.phase = .fetching
                 session?.frontier = ancestor
                 take(followers, hashes.suffix(followers.count))
-                let isLast = isLast(headers, of: request)
+                let isLast = session?.isLast(headers, of: request, head: head(of: current.master), limits) ?? true
                 session?.isExhausted = isLast
             }
         case .fetching:
@@ -72,26 +69,10 @@ extension BlockDownloader {
                 return
             }
             take(headers, hashes[...])
-            let count = (current.partialBatch ?? 0) + headers.count - (known.map { $0 + 1 } ?? 0)
-            let isComplete = count >= limits.headersPerRequest || known == nil && fillsResponse(headers)
-            session?.partialBatch = isComplete ? nil : count
-            let isLast = isLast(headers, of: request)
+            session?.count(headers, known: known, limits, now: now)
+            let isLast = session?.isLast(headers, of: request, head: head(of: current.master), limits) ?? true
             session?.isExhausted = isLast
         }
-    }
-
-    /// Whether a response ends the headers: the peer has no more, or no more are wanted.
-    private func isLast(_ headers: [Header], of request: HeadersRequest) -> Bool {
-        guard let last = headers.last, last.number < limits.lastBlock else { return true }
-        guard headers.count < Int(clamping: request.limit), !fillsResponse(headers) else { return false }
-        // A short response is continued from its end, unless it has reached the announced head.
-        guard let session, let head = peers[session.master.connection]?.head else { return true }
-        return head.number.map { last.number >= $0 } ?? (session.isProbe || session.headShown != nil)
-    }
-
-    /// Whether the headers are so large that a response has room for no more.
-    private func fillsResponse(_ headers: [Header]) -> Bool {
-        headers.reduce(0) { $0 + 700 + $1.extraData.count } >= EthLimits.softResponseBytes
     }
 
     private func reference(_ headers: [Header], _ hashes: [Hash32]) -> BlockID {

@@ -198,6 +198,7 @@ extension BlockDownloader {
     mutating func end(_ now: Instant, backOff: Bool) {
         guard let ended = session else { return }
         session = nil
+        if ended.slowSince != nil { transferAllowance = min(max(transferAllowance * 4, .seconds(16)), .seconds(256)) }
         queue = BlockQueue(minBodyEstimate: limits.minBodyEstimate)
         tasks = [:]
         for id in order {
@@ -232,6 +233,7 @@ extension BlockDownloader {
             peers[id]?.fruitlessRuns = 0
             if entry.head.hash == current.headShown {
                 markHeadKnown(id)
+                transferAllowance = .zero
             } else {
                 // It has announced more than it has shown. Other peers come first now, so that a peer can't hold up the
                 // download by showing its chain bit by bit.

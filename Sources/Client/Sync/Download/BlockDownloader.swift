@@ -69,6 +69,9 @@ public struct BlockDownloader: Sendable {
     /// The running import, which may outlive its session.
     var importing: Import?
     var pruning: Pruning = Pruning()
+    /// For how long an arriving response keeps other peers from being asked. It grows with each session that ends during one: either
+    /// a peer trickles, and the next one resets this, or the local link is slow, and switching only repeats the transfer.
+    var transferAllowance: Duration = .zero
     var lastID: UInt64 = 0
     var outbox = Outbox<DownloadAction>()
 
@@ -297,6 +300,15 @@ public struct BlockDownloader: Sendable {
             announceProgress()
         }
         proceed(now)
+    }
+
+    /// Allows for responses that are still arriving (`HostContext.transfers`).
+    mutating func extendTimeouts(_ transfers: [ConnectionID: Instant], now: Instant) {
+        requests.extendTimeouts(transfers)
+        guard transfers.keys.contains(where: { peers[$0].map { requests.count(of: $0.peer) > 0 } == true }) else {
+            return
+        }
+        session?.awaitTransfer(allowance: transferAllowance, limits, now: now)
     }
 
     /// Handles timeouts. Call it when `deadline` is reached.

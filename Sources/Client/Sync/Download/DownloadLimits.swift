@@ -1,5 +1,3 @@
-import DevP2P
-
 /// The limits and timeouts of a download.
 public struct DownloadLimits: Sendable, Hashable {
     /// The number of the last block to download.
@@ -67,9 +65,8 @@ public struct DownloadLimits: Sendable, Hashable {
 
     public init() {}
 
-    /// The patience with a peer after `failures` consecutive failures. It grows to the longest extension of the request's timeout.
-    func patience(_ first: Duration, upTo timeout: Duration, failures: Int) -> Duration {
-        let limit = timeout * TransferProgress.maxTimeoutFactor
+    /// The patience with a peer after `failures` consecutive failures.
+    func patience(_ first: Duration, upTo limit: Duration, failures: Int) -> Duration {
         var patience = first
         for _ in 0..<min(failures, 16) where patience < limit { patience = patience + patience }
         return min(patience, limit)

@@ -1,5 +1,6 @@
 import Chain
 import DevP2P
+import EthWire
 import Primitives
 import SansIO
 import Storage
@@ -28,9 +29,12 @@ struct DownloadSession: Sendable {
     var isAwaitingHeaders = false
     /// When the wait for the current batch of headers began.
     var askedAt: Instant
-    /// The number of new headers in an incomplete batch. Short responses and known headers don't restart the wait, or a peer could
+    /// The number of new headers in an incomplete batch, and the time spent waiting for them.
+    /// Short responses and known headers don't restart the wait, or a peer could
     /// keep the session with them.
-    var partialBatch: Int?
+    var partialBatch: (count: Int, waited: Duration)?
+    /// When a slow transfer was first noticed since the last valid block.
+    var slowSince: Instant?
     /// When to check whether to follow another peer, while a request for headers is pending.
     var patience: Instant?
     /// The first queued block, while its body is requested, and since when the queue has waited for it.
@@ -63,6 +67,38 @@ struct DownloadSession: Sendable {
         target = head.number ?? local.number
     }
 
+    /// Restarts the waits for other peers, for up to `allowance`, because a response is still arriving.
+    mutating func awaitTransfer(allowance: Duration, _ limits: DownloadLimits, now: Instant) {
+        let began = slowSince ?? now
+        slowSince = began
+        guard now < began + allowance else { return }
+        front = front.map { ($0.number, max($0.since, now)) }
+        stall = stall.map { ($0.number, max($0.since, now), max($0.since, now) + limits.stallPatience) }
+        askedAt = max(askedAt, now)
+        if isAwaitingHeaders { patience = askedAt + limits.headersPatience }
+    }
+
+    mutating func awaitHeaders(from start: Instant, _ limits: DownloadLimits, now: Instant) {
+        isAwaitingHeaders = true
+        askedAt = start + (.zero - (partialBatch?.waited ?? .zero))
+        patience = max(now, askedAt + limits.headersPatience)
+    }
+
+    /// Adds a response to the current batch of headers.
+    mutating func count(_ headers: [Header], known: Int?, _ limits: DownloadLimits, now: Instant) {
+        let count = (partialBatch?.count ?? 0) + headers.count - (known.map { $0 + 1 } ?? 0)
+        let isComplete = count >= limits.headersPerRequest || known == nil && headers.fillsResponse
+        partialBatch = isComplete ? nil : (count, max(.zero, now - askedAt))
+    }
+
+    /// Whether a response ends the headers: the peer has no more, or no more are wanted.
+    func isLast(_ headers: [Header], of request: HeadersRequest, head: PeerHead?, _ limits: DownloadLimits) -> Bool {
+        guard let head, let last = headers.last, last.number < limits.lastBlock else { return true }
+        guard headers.count < Int(clamping: request.limit), !headers.fillsResponse else { return false }
+        // A short response is continued from its end, unless it has reached the announced head.
+        return head.number.map { last.number >= $0 } ?? (isProbe || headShown != nil)
+    }
+
     /// Records since when the queue has waited for the body of the first block.
     mutating func noteFront(of queue: BlockQueue, patience: Duration, now: Instant) {
         let start = max(now, busyUntil)
@@ -74,4 +110,9 @@ struct DownloadSession: Sendable {
         guard queue.isFirstUnderway, let number = queue.firstNumber else { return front = nil }
         if front?.number != number { front = (number, start) }
     }
+}
+
+extension [Header] {
+    /// Whether the headers are so large that a response has room for no more.
+    fileprivate var fillsResponse: Bool { reduce(0) { $0 + 700 + $1.extraData.count } >= EthLimits.softResponseBytes }
 }

@@ -77,16 +77,18 @@ package struct Downloads: Sendable {
     package func oldestOffered(reaching block: UInt64) -> UInt64? { bodies.oldestOffered(reaching: block) }
 
     /// Postpones the timeouts of requests to peers that are still sending (`HostContext.transfers`).
-    package mutating func extendTimeouts(_ transfers: [ConnectionID: Instant]) {
-        blocks.requests.extendTimeouts(transfers)
-        headers.requests.extendTimeouts(transfers)
+    private mutating func extendTimeouts(_ transfers: [ConnectionID: Instant], now: Instant) {
+        blocks.extendTimeouts(transfers, now: now)
+        // A poll waits for all of its peers, so one must not prolong it.
+        headers.requests.extendTimeouts(transfers) { if case .poll = $0 { false } else { true } }
         updateRecordDownloaders { $0.requests.extendTimeouts(transfers) }
         states.downloader.requests.extendTimeouts(transfers)
         states.inquiry.requests.extendTimeouts(transfers)
     }
 
     /// Handles timeouts. Call it when `deadline` is reached.
-    package mutating func deadlineReached(now: Instant) {
+    package mutating func deadlineReached(now: Instant, transfers: [ConnectionID: Instant]? = nil) {
+        if let transfers { extendTimeouts(transfers, now: now) }
         blocks.deadlineReached(now: now)
         headers.deadlineReached(now: now)
         updateRecordDownloaders { $0.deadlineReached(now: now) }

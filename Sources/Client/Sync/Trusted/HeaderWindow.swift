@@ -35,6 +35,9 @@ struct HeaderWindow: Sendable {
     /// The lowest number to request.
     private var floor: UInt64 = 1
 
+    /// How often the first part has gone to another peer.
+    private var replacements: Int = 0
+
     /// An empty window.
     init() {}
 
@@ -69,9 +72,16 @@ struct HeaderWindow: Sendable {
         }
     }
 
-    /// Since when the first part has been requested; nil if it isn't.
-    var waitingSince: Instant? {
-        if case .requested(_, _, let since)? = parts.first?.state { since } else { nil }
+    /// When to ask another peer for the first part; nil if it isn't requested. The patience doubles each time, or peers would
+    /// keep replacing each other on a slow link.
+    func replacementTime(patience: Duration) -> Instant? {
+        guard case .requested(_, _, let since)? = parts.first?.state else { return nil }
+        return since + patience * (1 << min(replacements, 6))
+    }
+
+    /// Large headers are only accepted by hash, because those are verified at once.
+    static func areLarge(_ headers: EncodedList<Header>) -> Bool {
+        headers.payload.count > headers.count * maxHeaderBytes
     }
 
     /// Chooses headers to request from a peer.
@@ -121,6 +131,7 @@ struct HeaderWindow: Sendable {
     /// - Returns: the connection of the peer that was asked.
     mutating func giveUpFirst() -> ConnectionID? {
         guard case .requested(_, let connection, _)? = parts.first?.state else { return nil }
+        replacements += 1
         parts[0].state = .missing
         return connection
     }
@@ -128,6 +139,7 @@ struct HeaderWindow: Sendable {
     /// Removes headers from the first part that are stored now. The rest of the part is missing again.
     mutating func advance(by count: Int) {
         guard let first = parts.first, count > 0 else { return }
+        replacements = 0
         let rest = first.count - min(first.count, UInt64(count))
         if rest > 0 {
             parts[0] = Part(top: first.top - UInt64(count), count: rest, state: .missing)

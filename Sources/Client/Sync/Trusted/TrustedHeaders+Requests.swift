@@ -15,7 +15,7 @@ extension TrustedHeaders {
         if followsPeers { note(poll.next) }
         guard goal != .idle, next != nil else { return earliest }
         note(peers.values.filter { !$0.isBusy }.map(\.pausedUntil).filter { $0 > lastCall }.min())
-        note(window.waitingSince.map { $0 + stallPatience }.flatMap { $0 > lastCall ? $0 : nil })
+        note(window.replacementTime(patience: stallPatience).flatMap { $0 > lastCall ? $0 : nil })
         return earliest
     }
 
@@ -93,9 +93,8 @@ extension TrustedHeaders {
 
     /// The first headers are late, and all others wait for them. That is no offence, but another peer is asked too.
     private mutating func replaceLatePeer(_ now: Instant) {
-        guard let since = window.waitingSince, now - since >= stallPatience, let slow = window.giveUpFirst() else {
-            return
-        }
+        guard let due = window.replacementTime(patience: stallPatience), due <= now, let slow = window.giveUpFirst()
+        else { return }
         peers[slow]?.size.timedOut()
     }
 

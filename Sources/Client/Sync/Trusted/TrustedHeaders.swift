@@ -191,10 +191,7 @@ public struct TrustedHeaders: Sendable {
                 giveUp(requestID, of: peer, now)
                 break
             }
-            // Large headers are only accepted by hash, because those are verified at once.
-            if headers.payload.count > headers.count * HeaderWindow.maxHeaderBytes {
-                peers[peer.connection]?.isAstray = true
-            }
+            if HeaderWindow.areLarge(headers) { peers[peer.connection]?.isAstray = true }
             peers[peer.connection]?.size.responded(headers.count, of: count, after: now - sentAt)
             outbox.append(
                 .credit(.usefulResponse, to: peer, bytes: headers.payload.count, latency: now - sentAt))

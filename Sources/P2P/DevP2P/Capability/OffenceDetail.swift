@@ -18,6 +18,12 @@ package struct OffenceDetail: Sendable, Hashable {
         self.rule = rule
     }
 
+    /// Returns nil unless the connection ended with a violation of the base protocol.
+    package init?(_ connection: ConnectionID, _ cause: CloseCause) {
+        guard case .protocolError(let error) = cause else { return nil }
+        self.init(connection, capability: CapabilityName("p2p", version: 5), rule: "\(error)")
+    }
+
     /// For example `eth/70 Status: Status must be sent first, and only once`.
     package var text: String {
         let place = [capability?.description, message].compactMap(\.self).joined(separator: " ")
@@ -34,9 +40,14 @@ extension Peer {
     ///   - protocolName: by default, that of the reporting capability.
     package func violating(_ rule: String? = nil, in message: String? = nil, of protocolName: String? = nil) -> Peer {
         guard traits.violation == nil else { return self }
+        return with(
+            OffenceDetail(
+                connection, capability: shared.first { $0.name == protocolName }, message: message, rule: rule))
+    }
+
+    package func with(_ detail: OffenceDetail) -> Peer {
         var peer = self
-        peer.traits.violation = OffenceDetail(
-            connection, capability: shared.first { $0.name == protocolName }, message: message, rule: rule)
+        peer.traits.violation = detail
         return peer
     }
 }

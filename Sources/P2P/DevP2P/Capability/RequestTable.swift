@@ -109,9 +109,13 @@ public struct RequestTable<Pending: Sendable>: Sendable {
     ///
     /// - Parameter transfers: `HostContext.transfers`.
     /// - Complexity: O(n log n).
-    package mutating func extendTimeouts(_ transfers: [ConnectionID: Instant]) {
+    package mutating func extendTimeouts(
+        _ transfers: [ConnectionID: Instant], where matches: (Pending) -> Bool = { _ in true }
+    ) {
         for id in entries.keys.sorted() {
-            guard let entry = entries[id], let progress = transfers[entry.connection], let due = deadlines[id] else {
+            guard let entry = entries[id], let progress = transfers[entry.connection], let due = deadlines[id],
+                matches(entry.pending)
+            else {
                 continue
             }
             deadlines.set(id, to: max(due, min(progress + TransferProgress.grace, entry.latest)))

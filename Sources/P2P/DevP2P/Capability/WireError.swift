@@ -22,7 +22,7 @@ extension WireError {
     public static func decode<Value: RLPDecodable>(
         _ type: Value.Type = Value.self, from payload: ArraySlice<UInt8>
     ) throws(WireError) -> Value {
-        var reader = RLPReader(payload)
+        var reader = RLPReader(ignoringPadding: payload)
         do {
             return try Value(from: &reader)
         } catch {
@@ -37,7 +37,7 @@ extension WireError {
     public static func decodeList<Value>(
         _ payload: ArraySlice<UInt8>, _ body: (inout RLPReader) throws(RLPError) -> Value
     ) throws(WireError) -> Value {
-        var reader = RLPReader(payload)
+        var reader = RLPReader(ignoringPadding: payload)
         do {
             var list = try reader.readList()
             let value = try body(&list)

@@ -12,7 +12,7 @@ struct ConnectionTimers: Sendable {
     var flush = Instant.distantFuture
 
     /// Whether output waits behind earlier bytes, which the peer is reading.
-    private(set) var isOutputSlow: Bool = false
+    private var isOutputSlow: Bool = false
     private let limits: ConnectionLimits
 
     init(_ limits: ConnectionLimits, now: Instant) {
@@ -60,7 +60,8 @@ struct ConnectionTimers: Sendable {
     mutating func takePing(_ now: Instant) -> Bool {
         guard let ping, ping <= now else { return false }
         self.ping = now + limits.pingInterval
-        return true
+        // Pings would pile up behind a long transfer, and arrive as a flood.
+        return !isOutputSlow
     }
 
     /// What has timed out; nil for nothing.

@@ -15,7 +15,6 @@ extension PeerConnection {
                 progress.record(bytes.count, endsWithinFrame: codec?.isWithinFrame() == true, now: now)
             {
                 timers.frameReceived(now)
-                hasProgressed = true
             }
         case .ended: break
         }

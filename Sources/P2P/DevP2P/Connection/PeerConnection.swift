@@ -63,7 +63,6 @@ public struct PeerConnection: ~Copyable, Sendable {
     var pings: TokenBucket
     var timers: ConnectionTimers
     var progress: TransferProgress = .init()
-    var hasProgressed: Bool = false
 
     /// Creates the initiator's end: the one that dialed the peer with `remoteKey`. Its first bytes are ready for
     /// `takeBytes`.
@@ -213,7 +212,7 @@ public struct PeerConnection: ~Copyable, Sendable {
     }
 
     /// Returns whether a slow transfer from the peer has progressed since the last call. That happens at most once a second.
-    package mutating func takeProgress() -> Bool { exchange(&hasProgressed, with: false) }
+    package mutating func takeProgress() -> Bool { exchange(&progress.isUnreported, with: false) }
 
     /// The maximum capacity of an empty output buffer that is kept for reuse.
     private static let keptCapacity = 1 << 18
@@ -249,8 +248,6 @@ public struct PeerConnection: ~Copyable, Sendable {
             end(.timeout(timedOut), telling: timedOut == .idle ? .timeout : nil, now: now)
         } else if case .ready = phase, timers.takePing(now) {
             releaseMemory()
-            // Pings would pile up behind a long transfer, and arrive as a flood.
-            guard !timers.isOutputSlow else { return }
             send(code: BaseMessage.ping, payload: BaseMessage.emptyList(isCompressed: isCompressed), now: now)
         }
     }

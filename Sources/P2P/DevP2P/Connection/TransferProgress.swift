@@ -14,6 +14,8 @@ package struct TransferProgress: Sendable {
     private var waitingSince: Instant?
     private var waited: Duration = .zero
     private var bytes: Int = 0
+    /// Whether the driver has yet to learn of the latest progress.
+    var isUnreported: Bool = false
 
     /// Records a read. Returns true after each second that was spent within frames, unless too few bytes arrived in it.
     mutating func record(_ count: Int, endsWithinFrame: Bool, now: Instant) -> Bool {
@@ -21,6 +23,9 @@ package struct TransferProgress: Sendable {
         waited += now - since
         bytes += count
         guard waited >= Self.interval else { return false }
-        return Double(exchange(&bytes, with: 0)) >= Self.minBytesPerSecond * exchange(&waited, with: .zero).inSeconds
+        let rate = Double(exchange(&bytes, with: 0)) / exchange(&waited, with: .zero).inSeconds
+        guard rate >= Self.minBytesPerSecond else { return false }
+        isUnreported = true
+        return true
     }
 }

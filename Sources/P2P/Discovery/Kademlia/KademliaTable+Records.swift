@@ -3,6 +3,12 @@ import Primitives
 import SansIO
 
 extension KademliaTable {
+    /// The table's contact of the node, which may have its record, if it is at the same endpoint; otherwise `contact`.
+    func known(_ contact: NodeContact) -> NodeContact {
+        guard let entry = self[contact.id]?.contact, entry.udpEndpoint == contact.udpEndpoint else { return contact }
+        return entry
+    }
+
     /// The records of nodes at the requested distances, at most 16 (discv5-wire.md, "FINDNODE Request"). A node whose
     /// record doesn't name the endpoint at which it answers is left out: others wouldn't reach it.
     func records(for request: RecordRequest, own: NodeRecord, random: inout NodeRandom) -> [NodeRecord] {

@@ -1,9 +1,9 @@
 import NodeRecord
-import Primitives
+package import Primitives
 import SansIO
 
 /// The endpoint that this node advertises, of each family of addresses: forwarded by a router, learned from peers, or configured.
-struct LocalEndpoint: Sendable {
+package struct LocalEndpoint: Sendable {
     /// Where a router forwards the node's ports.
     struct Forwarded: Sendable {
         let udp: Endpoint
@@ -19,7 +19,7 @@ struct LocalEndpoint: Sendable {
     let udpPort: UInt16
     let tcpPort: UInt16
     /// The addresses of this machine. One statement is enough for these, since it can't direct anybody to another host.
-    var interfaces: [IPAddress] = []
+    package var interfaces: [IPAddress] = []
     /// Addresses with less evidence than ten statements. They replace only a configured address of a narrower scope.
     private var provisionalV4: IPAddress?
     private var provisionalV6: IPAddress?
@@ -47,12 +47,19 @@ struct LocalEndpoint: Sendable {
     /// The advertised endpoint of discovery, if there is one.
     var endpoint: Endpoint? { endpointV4 ?? endpointV6 }
 
-    mutating func setForwarded(_ forwarded: Forwarded?, in family: AddressFamilies) {
+    /// Advertises where a router forwards the node's ports, whatever peers see.
+    package mutating func setForwarded(udp: Endpoint, tcpPort: UInt16) {
+        setForwarded(Forwarded(udp: udp, tcpPort: tcpPort), in: AddressFamilies(of: udp.ip))
+    }
+
+    package mutating func endForwarding(in family: AddressFamilies) { setForwarded(nil, in: family) }
+
+    private mutating func setForwarded(_ forwarded: Forwarded?, in family: AddressFamilies) {
         if family == .v4 { forwardedV4 = forwarded } else { forwardedV6 = forwarded }
     }
 
     /// Announces an address until peers have named another one.
-    mutating func assume(_ ip: IPAddress) {
+    package mutating func assume(_ ip: IPAddress) {
         if ip.isV4 {
             (v4, learnedV4, provisionalV4) = (ip, nil, nil)
         } else {
@@ -60,9 +67,9 @@ struct LocalEndpoint: Sendable {
         }
     }
 
-    /// Advertises an address at which one node has reached this one, unless a better one is known. Returns whether it is new.
+    /// Advertises an address at which other nodes have reached this one, unless a better one is known. Returns whether it is new.
     @discardableResult
-    mutating func reached(at ip: IPAddress) -> Bool {
+    package mutating func reached(at ip: IPAddress) -> Bool {
         let configured = (ip.isV4 ? v4 : v6) ?? .loopback
         guard learned.contains(ip), !ip.isLinkLocal, ip.scope > configured.scope else { return false }
         if let current = ip.isV4 ? provisionalV4 : provisionalV6 {

@@ -6,10 +6,7 @@ import SansIO
 extension NodeDiscovery {
     /// Announces a verified node, after fetching its record if it has a newer one than is known.
     mutating func report(_ contact: NodeContact, seq: UInt64?, by version: DiscoveryVersion) {
-        let endpoint = contact.udpEndpoint
-        if let former = announced[contact.id], !former.isDropped, former.endpoint == endpoint, former.seq >= seq ?? 0,
-            former.tcpPort == contact.tcpPort || contact.record == nil
-        {
+        if let former = announced[contact.id], former.covers(contact, seq: seq) {
             // Written again so that it counts as one of the latest.
             announced[contact.id] = former
         } else if seq ?? 0 > contact.seq {
@@ -45,7 +42,7 @@ extension NodeDiscovery {
     mutating func recordQueryEnded(_ contact: NodeContact, _ record: NodeRecord?, by version: DiscoveryVersion) {
         if record == nil { counters.queriesFailed += 1 } else { counters.queriesAnswered += 1 }
         recordFetches.ended(contact.id)
-        var contact = known(contact)
+        var contact = table.known(contact)
         if let record, record.seq > contact.seq {
             contact.record = record
             contact.tcpPort = record.tcpPort(for: contact.ip) ?? contact.tcpPort
@@ -54,20 +51,8 @@ extension NodeDiscovery {
         announce(contact, by: version)
     }
 
-    /// The table's contact of the node, which may have its record, if it is at the same endpoint; otherwise `contact`.
-    func known(_ contact: NodeContact) -> NodeContact {
-        guard let entry = table[contact.id]?.contact, entry.udpEndpoint == contact.udpEndpoint else { return contact }
-        return entry
-    }
-
     private mutating func announce(_ contact: NodeContact, by version: DiscoveryVersion) {
-        var announcement = Announcement(
-            endpoint: contact.udpEndpoint, tcpPort: contact.tcpPort, seq: contact.seq)
-        if let former = announced[contact.id] {
-            announcement.isSilent = former.isSilent
-            guard former != announcement, former.endpoint != announcement.endpoint || former.seq <= announcement.seq
-            else { return }
-        }
+        guard let announcement = Announcement(contact, after: announced[contact.id]) else { return }
         announced[contact.id] = announcement
         counters.found += 1
         outbox.append(.found(contact, by: version))

@@ -80,7 +80,7 @@ extension NodeDiscovery {
         }
         if enqueueInSample(.init(contact: contact, version: version, seq: seq), isVerified: true) { return }
         if announced[contact.id] == nil { lookups.discovered(liveCount: knownCount, now: now, random: &random) }
-        report(known(contact), seq: seq, by: version)
+        report(table.known(contact), seq: seq, by: version)
     }
 
     private mutating func unreachable(_ contact: NodeContact, by version: DiscoveryVersion, now: Instant) {
@@ -88,12 +88,9 @@ extension NodeDiscovery {
         guard !move(awayFrom: contact, now: now) else { return }
         let isEntryPoint = lookups.isEntryPoint(contact.udpEndpoint)
         if isEntryPoint, table[contact.id]?.isLive != true { outbox.append(.entryPointSilent(contact)) }
-        if let other = contact.inOtherFamily(local.reachable) {
-            if isEntryPoint, !lookups.isEntryPoint(other.udpEndpoint) {
-                verifications.addEntryPoint(other, by: version)
-            } else {
-                verifications.add(other, by: version, now: now)
-            }
+        if let other = contact.inOtherFamily(local.reachable, port: \.udpPort) {
+            let isForced = isEntryPoint && !lookups.isEntryPoint(other.udpEndpoint)
+            isForced ? verifications.addEntryPoint(other, by: version) : verifications.add(other, by: version, now: now)
         }
         let promoted = table.checkFailed(
             contact.id, at: contact.udpEndpoint, by: version, now: now, random: &random)
@@ -126,7 +123,7 @@ extension NodeDiscovery {
         table.add(
             rival.contact, from: .firstHand, isLive: true, by: DiscoveryVersions(rival.version), now: now,
             random: &random)
-        report(known(rival.contact), seq: rival.seq, by: rival.version)
+        report(table.known(rival.contact), seq: rival.seq, by: rival.version)
         return true
     }
 
@@ -142,7 +139,9 @@ extension NodeDiscovery {
             table.add(contact, from: .firstHand, by: DiscoveryVersions(version), now: now, random: &random)
             if table[contact.id]?.isLive == false { ping(contact, isReturn: true, by: version, now: now) }
         }
-        if let former = announced[contact.id], let seq, seq > former.seq { fetchRecord(known(contact), by: version) }
+        if let former = announced[contact.id], let seq, seq > former.seq {
+            fetchRecord(table.known(contact), by: version)
+        }
     }
 
     private mutating func nodeQueryEnded(

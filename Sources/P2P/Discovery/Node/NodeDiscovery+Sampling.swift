@@ -18,6 +18,8 @@ extension NodeDiscovery {
     /// Draws the nodes that are due. Those that are live in the table need no further ping.
     mutating func drawCandidates(_ now: Instant) {
         while let contact = recordSearch.next(demand: sample?.demand ?? 0, now: now, random: &random) {
+            // A few are still reported, so that the owner notices a fork that it has missed.
+            if Int.random(in: 0..<12, using: &random) == 0 { verifications.add(contact, by: .v5, now: now) }
             let target = PublicKey(random.bytes(PublicKey.byteCount)) ?? contact.publicKey
             sides.query(contact, for: .nodes(target: target), by: .v5, as: local, now: now)
             handleOutcomes(now)

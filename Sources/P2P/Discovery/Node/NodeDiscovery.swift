@@ -47,25 +47,6 @@ package struct NodeDiscovery: Sendable {
     package var isWanted: (@Sendable (NodeRecord) -> Bool)?
     var recordSearch: RecordSearch
 
-    /// Another endpoint at which a node of the table has answered, and the sequence number of its record in that
-    /// answer.
-    struct Rival: Sendable {
-        let contact: NodeContact
-        let seq: UInt64?
-        let version: DiscoveryVersion
-    }
-
-    /// What was last announced of a node.
-    struct Announcement: Hashable, Sendable {
-        let endpoint: Endpoint
-        let tcpPort: UInt16
-        let seq: UInt64
-        /// Whether the node has stopped answering since.
-        var isSilent = false
-        /// Whether the owner has dropped the node since, so that its next response is announced again.
-        var isDropped: Bool = false
-    }
-
     /// A node without known peers.
     ///
     /// - Parameters:

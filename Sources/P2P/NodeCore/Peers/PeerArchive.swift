@@ -73,7 +73,7 @@ struct PeerArchive: Sendable {
     /// A job that writes the changes to the store; nil if there are none, or if another write is running.
     mutating func write(_ records: [PeerRecord], now: Instant) -> Job? {
         interval = min(interval + interval, maxInterval)
-        nextWrite = now + interval
+        nextWrite = now + (isWriting ? .seconds(1) : interval)
         guard !isWriting else { return nil }
         var batch = WriteBatch()
         var removed = written

@@ -13,26 +13,27 @@ package struct PeerReport: Sendable {
     package let tableEntry: TableEntry?
     /// The decisions about it that the journal still has, the oldest first.
     package let events: [PeerJournal.Entry]
-}
 
-extension NodeCore {
-    package func report(on id: NodeID) -> PeerReport {
-        let entry = discovery.table[id]
-        var status = peers.dialStatus(of: id, discovered: entry?.contact, now: now)
-        if !status.isConnected, let refusal = hosts.gate?.capability.refusals.entries.first(where: { $0.id == id }) {
+    package init(of id: NodeID, in core: NodeCore) {
+        self.id = id
+        tableEntry = core.discovery.table[id]
+        var status = PeerInspector(core.peers).dialStatus(of: id, discovered: tableEntry?.contact, now: core.now)
+        if !status.isConnected, let refusal = core.hosts.gate?.capability.refusals.entries.first(where: { $0.id == id })
+        {
             status.summary += "; the admission policy last refused it: \(refusal.reason)"
         }
-        return PeerReport(
-            id: id, status: status, tableEntry: entry, events: journal.newest(.max).filter { $0.event.node == id })
+        self.status = status
+        events = core.journal.newest(.max).filter { $0.event.node == id }
     }
 
     /// The known nodes whose IDs begin with these lowercase hex digits.
-    package func nodes(withPrefix prefix: String) -> Set<NodeID> {
-        let ids =
-            peers.knownIDs + discovery.table.entries.map(\.contact.id) + journal.newest(.max).compactMap(\.event.node)
-        return Set(ids).filter { $0.hex.hasPrefix(prefix) }
+    package static func nodes(withPrefix prefix: String, in core: NodeCore) -> Set<NodeID> {
+        Set(PeerInspector(core.peers).knownIDs).union(core.discovery.table.entries.map(\.contact.id)).union(
+            core.journal.newest(.max).compactMap(\.event.node)
+        ).filter { $0.hex.hasPrefix(prefix) }
     }
+}
 
-    /// `PeerBook.obstacle(to:now:)`.
-    package func obstacle(to change: BanChange) -> String? { peers.obstacle(to: change, now: now) }
+extension BanChange {
+    package func obstacle(in core: NodeCore) -> String? { obstacle(in: core.peers, now: core.now) }
 }

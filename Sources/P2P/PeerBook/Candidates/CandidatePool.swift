@@ -253,7 +253,7 @@ struct CandidatePool: Sendable {
         candidates[id]?.proof = min(candidate.proof, .answered)
     }
 
-    /// Moves a busy candidate to its next address after a dial has missed it; false if it has no other.
+    /// Moves a candidate to its next address after a dial has missed it; false if it has no other. Release it afterwards.
     mutating func useNextAddress(of id: NodeID, after endpoint: Endpoint, in families: AddressFamilies) -> Bool {
         guard var candidate = candidates[id], candidate.contact.tcpEndpoint == endpoint,
             let index = candidate.alternatives.firstIndex(where: { families.contains($0.ip) })
@@ -265,6 +265,13 @@ struct CandidatePool: Sendable {
         groups.add(next.ip)
         candidates[id] = candidate
         return true
+    }
+
+    /// Delays a candidate that may not be dialed at its address, and continues with its next one.
+    mutating func skipAddress(of id: NodeID, in families: AddressFamilies, until moment: Instant) {
+        guard let endpoint = candidates[id]?.contact.tcpEndpoint else { return }
+        _ = useNextAddress(of: id, after: endpoint, in: families)
+        release(id, at: moment)
     }
 
     /// The operator no longer asks for the node. It stays a candidate.
@@ -335,7 +342,7 @@ extension NodeContact {
     fileprivate var alternatives: [NodeContact] {
         guard let record, let own = record.tcpPort(for: ip) else { return [] }
         let ports = own == record.udpPort(for: ip) && udpPort != own && udpPort > 1_024 ? [own, udpPort] : [own]
-        return [inOtherFamily(.all)].compactMap(\.self)
+        return [inOtherFamily(.all, port: \.tcpPort)].compactMap(\.self)
             + ports.filter { $0 != tcpPort && $0 != 0 }.map {
                 NodeContact(publicKey: publicKey, id: id, ip: ip, udpPort: udpPort, tcpPort: $0)
             }

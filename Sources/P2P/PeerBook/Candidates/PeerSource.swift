@@ -85,22 +85,22 @@ struct SourceTally: Hashable, Sendable {
     }
 }
 
-extension PeerBook {
+extension PeerInspector {
     /// The number of nodes from each source, in the order of `PeerSource.Kind`.
     ///
     /// - Parameter peers: the connected nodes.
     /// - Complexity: O(n) in the number of candidates.
     package func sources(of peers: [NodeID]) -> [PeerSource] {
-        let known = candidates.countsByOrigin
+        let known = book.candidates.countsByOrigin
         var connected: [PeerSource.Kind: Int] = [:]
-        for peer in peers { connected[candidates.origin(of: peer) ?? .inbound, default: 0] += 1 }
+        for peer in peers { connected[book.candidates.origin(of: peer) ?? .inbound, default: 0] += 1 }
         var useful: [PeerSource.Kind: Int] = [:]
-        for (id, entry) in contacts.entries where entry.contribution > .nothing {
-            useful[candidates.origin(of: id) ?? .inbound, default: 0] += 1
+        for (id, entry) in book.contacts.entries where entry.contribution > .nothing {
+            useful[book.candidates.origin(of: id) ?? .inbound, default: 0] += 1
         }
         return PeerSource.Kind.allCases.map { kind in
             let count = connected[kind] ?? 0
-            let tally = candidates.tallies[kind] ?? SourceTally()
+            let tally = book.candidates.tallies[kind] ?? SourceTally()
             return PeerSource(
                 kind, offered: tally.offered, dialable: tally.dialable, onChain: tally.onChain,
                 known: kind == .inbound ? count : known[kind] ?? 0, connected: count, useful: useful[kind] ?? 0)

@@ -85,6 +85,7 @@ extension Reach {
             for helper in telling(index, { $0.deadlineReached(facts, random: &$1, now: now) }) {
                 out.append(.talk(DialBack.request(port: facts.port), to: helper))
             }
+            if let ip = checks[index].confirmed.take() { out.append(.addressConfirmed(ip)) }
         }
     }
 

@@ -30,6 +30,8 @@ struct ReachCheck: Sendable {
 
     private let patience: Duration
     private(set) var verdict: Reachability
+    /// An address on which two dial-backs agree, until the owner takes it. A single helper could name any address.
+    var confirmed: IPAddress?
     /// The nodes that dial back, the latest last, one of each subnet.
     private var helpers: [NodeContact] = []
     private var questions: [Question] = []
@@ -105,6 +107,8 @@ struct ReachCheck: Sendable {
 
     private mutating func conclude(_ facts: Facts, now: Instant) {
         defer { questions = [] }
+        let arrivals = questions.filter(\.hasArrived).compactMap(\.promise)
+        confirmed = arrivals.first { ip in arrivals.count { $0 == ip } > 1 }
         let promises = questions.compactMap(\.promise)
         let proof = questions.first { question in
             question.hasArrived

@@ -12,11 +12,7 @@ extension NodeDriver: ConnectionOwner {
         enqueue(.accepted(from: endpoint), of: handler)
     }
 
-    func connectionOpened(_ connection: ConnectionHandler) {
-        let socket = OpenedSocket(
-            local: connection.localEndpoint, streamRemote: connection.streamRemote, transport: connection.transport)
-        enqueue(.opened(socket), of: connection)
-    }
+    func connectionOpened(_ connection: ConnectionHandler) { enqueue(.opened(connection.socket), of: connection) }
 
     func connection(_ connection: ConnectionHandler, received events: [ConnectionEvent], weight: Int) {
         let mayWait = recentGossip.covers(events, weight: weight, now: connection.now)

@@ -7,3 +7,7 @@ struct OpenedSocket: Sendable {
     let streamRemote: Endpoint?
     let transport: String
 }
+
+extension ConnectionHandler {
+    var socket: OpenedSocket { OpenedSocket(local: localEndpoint, streamRemote: streamRemote, transport: transport) }
+}

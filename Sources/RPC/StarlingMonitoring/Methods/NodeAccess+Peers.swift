@@ -12,7 +12,7 @@ extension NodeAccess {
             throw .invalidParameters(
                 "expected a node ID of 8 to 64 hex digits, an enode URL, an ENR, an IP address or a CIDR range")
         }
-        let ids = try await readKernel { $0.nodes(withPrefix: prefix) }
+        let ids = try await readKernel { PeerReport.nodes(withPrefix: prefix, in: $0) }
         guard ids.count == 1, let id = ids.first else {
             throw .failed("\(ids.count) known nodes have an ID that begins with \(prefix); give the full ID or the URL")
         }
@@ -20,7 +20,7 @@ extension NodeAccess {
     }
 
     func apply(_ change: BanChange) async throws(RPCError) {
-        if let obstacle = try await readKernel({ $0.obstacle(to: change) }) { throw .failed(obstacle) }
+        if let obstacle = try await readKernel({ change.obstacle(in: $0) }) { throw .failed(obstacle) }
         try await send(.changeBans(change))
     }
 }

@@ -131,7 +131,7 @@ extension RPCMethod {
             guard case .node(let id) = try await context.node.target(try arguments.text(0)) else {
                 throw .invalidParameters("expected a node ID or URL, not an address")
             }
-            return .peerReport(try await context.node.readKernel { $0.report(on: id) })
+            return .peerReport(try await context.node.readKernel { PeerReport(of: id, in: $0) })
         },
         RPCMethod(
             "starling_discoveryTable", [],

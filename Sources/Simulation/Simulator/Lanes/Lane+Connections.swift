@@ -83,8 +83,6 @@ extension Lane {
     private static let slowBandwidth: Double = 2_500_000
     /// The time on a slow link after which a write ends with its current message.
     private static let writeSeconds: Double = 0.005
-    /// A longer write arrives in parts, so that the receiver sees its progress.
-    private static let segmentSeconds: Double = 0.25
 
     /// Sends a batch of messages. A write arrives whole, so on a slow link the batch takes several. Otherwise its first
     /// message would wait for its last, and a sliding window would degrade to stop-and-wait.
@@ -146,12 +144,8 @@ extension Lane {
         }
         let bytes = connection.machine.takeBytes()
         if acksAreBlocked { connection.unacknowledged += bytes.count }
-        let segment = simulation.network.accessBandwidth(from: node.index, to: far) * Self.segmentSeconds
-        guard Double(bytes.count) > segment else { return send(bytes, on: id, connection, of: node) }
-        let size = max(1_024, Int(segment))
-        for start in stride(from: 0, to: bytes.count, by: size) {
-            send(Array(bytes[start...].prefix(size)), on: id, connection, of: node)
-        }
+        let bandwidth = simulation.network.accessBandwidth(from: node.index, to: far)
+        for segment in bytes.segments(at: bandwidth) { send(segment, on: id, connection, of: node) }
     }
 
     func send(_ bytes: [UInt8], on id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode) {
@@ -175,6 +169,15 @@ extension Lane {
         guard moment < connection.scheduled ?? .distantFuture else { return }
         connection.scheduled = moment
         schedule(.connectionDeadline(id), at: moment, node)
+    }
+}
+
+extension [UInt8] {
+    /// Splits a write that takes over a quarter of a second, so that the receiver sees its progress.
+    fileprivate func segments(at bytesPerSecond: Double) -> [[UInt8]] {
+        guard Double(count) > bytesPerSecond / 4 else { return [self] }
+        let size = Swift.max(1_024, Int(bytesPerSecond / 4))
+        return stride(from: 0, to: count, by: size).map { Array(self[$0...].prefix(size)) }
     }
 }
 

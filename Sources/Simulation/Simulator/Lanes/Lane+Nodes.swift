@@ -46,7 +46,6 @@ extension Lane {
         case .connectionDeadline(let id):
             guard let connection = node.connections[id], connection.scheduled == moment else { return }
             connection.scheduled = nil
-            if connection.isWaiting { connection.machine.outputProgressed(now: node.clock.local(now)) }
             connection.machine.deadlineReached(now: node.clock.local(now))
             flush(id, connection, of: node)
         case .nodeDeadline:

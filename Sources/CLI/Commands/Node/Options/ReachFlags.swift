@@ -14,7 +14,7 @@ struct ReachFlags: ParsableArguments {
             NAT traversal method. any, upnp, pmp or pcp request a port mapping from the router; pmp:<ip> and \
             pcp:<ip> set the router's address. stun:<host>[:<port>] gets the external address from a STUN server. \
             extip:<ip>, or extip:<ip>,<ip> for IPv4 and IPv6, sets it explicitly. none advertises the address that \
-            ten other nodes report; until then, --addr or an address at which a node has reached this one.
+            ten other nodes report; until then, --addr or an address at which nodes have reached this one.
             """)
     var nat = "none"
 

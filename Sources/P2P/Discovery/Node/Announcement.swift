@@ -1,0 +1,37 @@
+import NodeRecord
+import Primitives
+
+/// Another endpoint at which a node of the table has answered, and the sequence number of its record in that
+/// answer.
+struct Rival: Sendable {
+    let contact: NodeContact
+    let seq: UInt64?
+    let version: DiscoveryVersion
+}
+
+/// What was last announced of a node.
+struct Announcement: Hashable, Sendable {
+    let endpoint: Endpoint
+    let tcpPort: UInt16
+    let seq: UInt64
+    /// Whether the node has stopped answering since.
+    var isSilent = false
+    /// Whether the owner has dropped the node since, so that its next response is announced again.
+    var isDropped: Bool = false
+
+    /// Returns nil if the contact is no newer than the former announcement.
+    init?(_ contact: NodeContact, after former: Announcement?) {
+        endpoint = contact.udpEndpoint
+        tcpPort = contact.tcpPort
+        seq = contact.seq
+        guard let former else { return }
+        isSilent = former.isSilent
+        guard former != self, former.endpoint != endpoint || former.seq <= seq else { return nil }
+    }
+
+    /// Whether the owner already knows what a response with this sequence number shows.
+    func covers(_ contact: NodeContact, seq: UInt64?) -> Bool {
+        !isDropped && endpoint == contact.udpEndpoint && self.seq >= seq ?? 0
+            && (tcpPort == contact.tcpPort || contact.record == nil)
+    }
+}
