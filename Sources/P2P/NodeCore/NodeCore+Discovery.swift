@@ -38,7 +38,6 @@ extension NodeCore {
             guard configuration.bootnode(contact) != nil, peers.contact(of: contact.id) == nil else { return }
             peers.addCandidate(contact, from: .bootnode, now: now)
         case .found(let contact, let version):
-            if configuration.bootnode(contact) != nil { peers.returned(contact.id, to: contact.ip, now: now) }
             peers.addCandidate(configuration.withURLPort(contact), from: contact.source(version), now: now)
             reach?.found(contact, now: time.now)
             if contact.record != nil { callAll(.nodeFound(contact)) }

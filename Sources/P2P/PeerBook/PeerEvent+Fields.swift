@@ -104,7 +104,7 @@ extension PeerEvent {
                 kind: .subnetClosed, reason: "new nodes from \(subnet) are refused because of offences from that subnet"
             )
         case .pardoned(let id, let score):
-            Fields(kind: .pardoned, node: id, reason: "the operator added it; its score was \(score)")
+            Fields(kind: .pardoned, node: id, reason: "the operator added or unbanned it; its score was \(score)")
         case .rotated(let id): Fields(kind: .rotated, node: id, reason: "rotated out to free its slot")
         }
     }

@@ -63,7 +63,7 @@ struct JournalTests {
                 "offence: malformed message, score 102",
                 "disconnected: closed by this node: breach of protocol",
                 "backedOff: this node disconnected it for an offence",
-                "pardoned: the operator added it; its score was 102, score 0",
+                "pardoned: the operator added or unbanned it; its score was 102, score 0",
             ])
     }
 

@@ -185,6 +185,23 @@ struct NodeLog {
         }
     }
 
+    private func line(of decision: PeerEvent) -> LogLine {
+        let subject = LogSubject(peer: decision.node)
+        let cause = "peers: \(decision.kind.words)"
+        return switch decision {
+        case .banned(let id, let offence, _):
+            .limited(
+                .warning, cause, about: subject,
+                "banned \(id.short) for: \(offence.words); see 'starling peers bans' and 'starling peers unban'")
+        case .subnetClosed(let subnet, let score):
+            .limited(.warning, cause, "refusing new nodes from \(subnet), whose score is \(score)")
+        case .refused(let id, .banned): .limited(.info, cause, about: subject, "refused \(id.short): it is banned")
+        case .pardoned(let id, _):
+            .limited(.info, cause, about: subject, "cleared the score and any ban of \(id.short)")
+        default: .limited(.debug, cause, about: subject, "peers: \(decision)")
+        }
+    }
+
     private func line(of event: NodeEvent) -> LogLine? {
         switch event {
         case .peerConnected(let peer, let capabilities):
@@ -201,20 +218,13 @@ struct NodeLog {
             .limited(
                 .warning, Offence.wrongFork.words, of: peer,
                 "peer \(peer): \(Offence.wrongFork.words): its network ID, genesis block or fork schedule differs; if it "
-                    + "belongs to this network, compare --network, --genesis and --networkid")
+                    + "belongs to this network, compare --network, --genesis and --networkid" + peer.offenceDetail)
         case .offence(let peer, let offence):
             .limited(
                 .warning, offence.words, of: peer,
-                "peer \(peer): \(offence.words)" + (peer.traits.violation.map { " (\($0.text))" } ?? ""))
-        case .peerBook(.banned(let id, let offence, _)):
-            .limited(
-                .warning, "peer banned", about: LogSubject(peer: id),
-                "banned \(id.short) for: \(offence.words); see 'starling peers bans' and 'starling peers unban'")
-        case .peerBook(.subnetClosed(let subnet, let score)):
-            .limited(.warning, "subnet closed", "refusing new nodes from \(subnet), whose score is \(score)")
-        case .peerBook(let decision):
-            .limited(
-                .debug, "peers: \(decision.kind.words)", about: LogSubject(peer: decision.node), "peers: \(decision)")
+                "peer \(peer): \(offence.words)" + peer.offenceDetail)
+
+        case .peerBook(let decision): line(of: decision)
         case .capability(let name, let payload):
             event.ofReach.map(line(of:))
                 ?? .limited(event.topicEvent?.kind == .refused ? .warning : .info, "\(name)", "\(name): \(payload)")
@@ -280,6 +290,7 @@ struct NodeLog {
 }
 
 extension Peer {
+    fileprivate var offenceDetail: String { traits.violation.map { " (\($0.text))" } ?? "" }
     fileprivate var direction: String { isInbound ? "inbound" : "outbound" }
 }
 

@@ -77,7 +77,7 @@ struct PeersCommand: AsyncParsableCommand {
         @Argument(help: Self.subjectHelp) var subject: String
         @Option(
             name: .customLong("duration"),
-            help: ArgumentHelp("Duration, such as 90m. Default: until 'peers unban'.", valueName: "time"),
+            help: ArgumentHelp("Duration, such as 90m, up to 24h. Default: until 'peers unban'.", valueName: "time"),
             transform: DurationArgument.seconds)
         var seconds: Double?
         @OptionGroup var target: RPCTarget
@@ -85,7 +85,7 @@ struct PeersCommand: AsyncParsableCommand {
         func run() async throws {
             let duration = seconds.map { ["0x" + String(UInt64(max(0, $0)), radix: 16)] } ?? []
             _ = try await target.call("admin_banPeer", [subject] + duration)
-            print(target.json ? "true" : "banned \(subject)")
+            print(target.json ? "true" : "banned \(subject); static and trusted nodes are exempt")
         }
     }
 

@@ -82,6 +82,12 @@ struct Lookups: Sendable {
         bootnodes.contains { $0.udpEndpoint == endpoint } || seeds.contains { $0.udpEndpoint == endpoint }
     }
 
+    /// Whether a contact is an entry point that isn't live, while the first lookup has left the table sparse.
+    func needsEntryPoint(_ contact: NodeContact, _ table: KademliaTable) -> Bool {
+        isInitialised && table.liveCount < LookupSchedule.sparseCount && table[contact.id]?.isLive != true
+            && isEntryPoint(contact.udpEndpoint)
+    }
+
     /// The time at which the next lookup begins; `distantFuture` during one.
     var deadline: Instant {
         guard current.isEmpty else { return .distantFuture }

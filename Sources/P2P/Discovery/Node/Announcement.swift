@@ -29,6 +29,13 @@ struct Announcement: Hashable, Sendable {
         guard former != self, former.endpoint != endpoint || former.seq <= seq else { return nil }
     }
 
+    /// A node that has never responded, so that its first response counts as a return.
+    static func silent(_ contact: NodeContact) -> Announcement? {
+        var announcement = Announcement(contact, after: nil)
+        announcement?.isSilent = true
+        return announcement
+    }
+
     /// Whether the owner already knows what a response with this sequence number shows.
     func covers(_ contact: NodeContact, seq: UInt64?) -> Bool {
         !isDropped && endpoint == contact.udpEndpoint && self.seq >= seq ?? 0

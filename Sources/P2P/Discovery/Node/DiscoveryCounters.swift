@@ -32,6 +32,11 @@ package struct DiscoveryCounters: Hashable, Sendable {
     /// All counters zero.
     package init() {}
 
+    mutating func countSent(bytes: Int) {
+        datagramsSent += 1
+        bytesSent += UInt64(bytes)
+    }
+
     mutating func count(_ reason: DropReason) {
         switch reason {
         case .rateLimited: rateLimited += 1

@@ -53,8 +53,7 @@ extension NodeDiscovery {
     }
 
     private mutating func send(_ datagram: [UInt8], to endpoint: Endpoint) {
-        counters.datagramsSent += 1
-        counters.bytesSent += UInt64(datagram.count)
+        counters.countSent(bytes: datagram.count)
         outbox.append(.send(datagram, to: endpoint))
     }
 
@@ -86,12 +85,11 @@ extension NodeDiscovery {
     private mutating func unreachable(_ contact: NodeContact, by version: DiscoveryVersion, now: Instant) {
         counters.pingsFailed += 1
         guard !move(awayFrom: contact, now: now) else { return }
-        let isEntryPoint = lookups.isEntryPoint(contact.udpEndpoint)
-        if isEntryPoint, table[contact.id]?.isLive != true { outbox.append(.entryPointSilent(contact)) }
-        if let other = contact.inOtherFamily(local.reachable, port: \.udpPort) {
-            let isForced = isEntryPoint && !lookups.isEntryPoint(other.udpEndpoint)
-            isForced ? verifications.addEntryPoint(other, by: version) : verifications.add(other, by: version, now: now)
+        if lookups.needsEntryPoint(contact, table) {
+            announced[contact.id] = announced[contact.id] ?? .silent(contact)
+            outbox.append(.entryPointSilent(contact))
         }
+        verifications.addOtherFamily(of: contact, local.reachable, lookups, by: version, now: now)
         let promoted = table.checkFailed(
             contact.id, at: contact.udpEndpoint, by: version, now: now, random: &random)
         if let promoted { verify(promoted, now: now) }

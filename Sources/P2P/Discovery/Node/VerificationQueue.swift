@@ -46,5 +46,18 @@ struct VerificationQueue: Sendable {
         _ = candidates.append(Candidate(contact: contact, version: version, isEntryPoint: true))
     }
 
+    /// Adds a silent node at its address of the other family. For an entry point, that is repeated with each of its pings.
+    mutating func addOtherFamily(
+        of contact: NodeContact, _ reachable: AddressFamilies, _ lookups: Lookups, by version: DiscoveryVersion,
+        now: Instant
+    ) {
+        guard let other = contact.inOtherFamily(reachable, port: \.udpPort) else { return }
+        if lookups.isEntryPoint(contact.udpEndpoint), !lookups.isEntryPoint(other.udpEndpoint) {
+            addEntryPoint(other, by: version)
+        } else {
+            add(other, by: version, now: now)
+        }
+    }
+
     mutating func popFirst() -> Candidate? { candidates.popFirst() }
 }

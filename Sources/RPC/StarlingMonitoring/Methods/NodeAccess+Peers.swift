@@ -10,7 +10,8 @@ extension NodeAccess {
         let prefix = text.dropFirst(text.hasPrefix("0x") ? 2 : 0).lowercased()
         guard (8..<64).contains(prefix.count), prefix.allSatisfy(\.isHexDigit) else {
             throw .invalidParameters(
-                "expected a node ID of 8 to 64 hex digits, an enode URL, an ENR, an IP address or a CIDR range")
+                "expected a node ID of 8 to 64 hex digits, an enode URL or an ENR; bans also take an IP address or a CIDR range"
+            )
         }
         let ids = try await readKernel { PeerReport.nodes(withPrefix: prefix, in: $0) }
         guard ids.count == 1, let id = ids.first else {

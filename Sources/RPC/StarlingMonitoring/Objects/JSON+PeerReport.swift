@@ -32,7 +32,6 @@ extension JSON {
         let discovered = JSON.optional(status.candidate) {
             [
                 "timeMs": .milliseconds($0.since), "source": .string($0.source.rawValue),
-                "address": .string("\($0.endpoint)"),
             ]
         }
         let failure = JSON.optional(status.lastFailure) {
@@ -43,6 +42,9 @@ extension JSON {
         }
         return [
             "id": .string(report.id.hex), "connected": .bool(status.isConnected), "summary": .string(status.summary),
+            "address": .optional(status.candidate?.endpoint ?? report.tableEntry?.contact.tcpEndpoint) {
+                .string("\($0)")
+            },
             "discovered": discovered, "live": .optional(report.tableEntry?.liveVersions, protocols),
             "lastDialMs": .optional(status.lastDial, milliseconds), "lastFailure": failure,
             "score": .number("\(status.score)"), "nextDialMs": .optional(status.nextDial, milliseconds),

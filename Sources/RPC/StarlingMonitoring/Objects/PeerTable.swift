@@ -1,3 +1,4 @@
+import PeerBook
 import Primitives
 package import StarlingJSONRPC
 
@@ -86,7 +87,7 @@ package enum PeerTable {
         let wait = value(status["nextDialMs"]).map { max(0, $0 - now) / 1000 }
         let fields: KeyValuePairs<String, String?> = [
             "discovered": ago(found?["timeMs"]).map { "\($0), from \(source)" },
-            "address": text(found?["address"]), "responds in": liveness(status), "last dial": ago(status["lastDialMs"]),
+            "address": text(status["address"]), "responds in": liveness(status), "last dial": ago(status["lastDialMs"]),
             "last failure": ago(failure?["timeMs"]).map {
                 "\($0): \(text(failure?["reason"])) (\(text(failure?["count"])) in a row)"
             },
@@ -94,7 +95,11 @@ package enum PeerTable {
         ]
         let events = (status["events"]?.array ?? []).suffix(8).map { event in
             let details = ["reason", "protocol", "message", "rule"].compactMap { event[$0] }.map(text)
-            return [ago(event["timeMs"]) ?? "-", text(event["event"]), details.joined(separator: ", ")]
+            return [
+                ago(event["timeMs"]) ?? "-",
+                PeerEvent.Kind(rawValue: text(event["event"]))?.words ?? text(event["event"]),
+                details.joined(separator: ", "),
+            ]
         }
         return table([short(status["id"]), text(status["summary"])], fields.map { [$0, $1 ?? "-"] })
             + (events.isEmpty ? "" : "\n" + table(["when", "event", "details"], events))

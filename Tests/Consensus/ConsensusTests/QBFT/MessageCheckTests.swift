@@ -23,7 +23,7 @@ struct MessageCheckTests {
             self =
                 switch verdict {
                 case .valid: .valid
-                case .useless: .useless
+                case .useless, .throttled: .useless
                 case .unsigned: .unsigned
                 case .offence(let kind, _): .offence(kind)
                 }

@@ -95,7 +95,7 @@ struct QBFTFixture {
         switch verdict(on: message) {
         case .valid(let statement, let author): agreements[index].received(statement, by: author)
         case .offence(let kind, _): offences.append(kind)
-        case .useless, .unsigned: break
+        case .useless, .throttled, .unsigned: break
         }
         try carryOut(index)
     }

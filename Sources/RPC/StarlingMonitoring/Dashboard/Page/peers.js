@@ -58,10 +58,13 @@ const losses = { disconnected: "Disconnected", banned: "Banned", evicted: "Evict
 export function drops() {
   const list = make("ul", { class: "log" });
   const element = section("Recent disconnects", list);
+  // A peer has left the list by the time that its disconnect is shown.
+  const names = new Map();
   element.refresh = ({ events, peers, nodes }) => {
     const lost = events.filter((event) => event.event in losses).slice(-8).reverse();
     element.hidden = lost.length === 0;
-    const names = new Map([...peers ?? [], ...nodes ?? []].map((peer) => [peer.id, peer.name]));
+    for (const { id, name } of [...peers ?? [], ...nodes ?? []]) names.set(id, name);
+    for (const id of [...names.keys()].slice(0, -2048)) names.delete(id);
     keep(list, lost, (event) => event.number, (event) => {
       const time = make("time");
       const who = event.id ? names.get(event.id) ?? event.id.slice(0, 8) : event.endpoint ?? "";
