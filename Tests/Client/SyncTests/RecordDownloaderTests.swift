@@ -33,7 +33,7 @@ struct RecordDownloaderTests {
                 var header = Header()
                 header.number = UInt64(index)
                 header.parentHash = parent
-                header.gasUsed = 30_000_000
+                header.gasUsed = 30_000_000 + UInt64(list.flatMap(\.logs).reduce(0) { $0 + 8 * $1.data.count })
                 header.receiptsRoot = OrderedTrie.root(of: list.map(\.consensusEncoding))
                 (header.baseFeePerGas, header.withdrawalsRoot) = (1, .emptyTrieRoot)
                 (header.blobGasUsed, header.excessBlobGas, header.parentBeaconBlockRoot) = (0, 0, .zero)

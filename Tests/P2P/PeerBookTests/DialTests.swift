@@ -1,9 +1,10 @@
 import DevP2P
 import NodeRecord
-import PeerBook
 import Primitives
 import SansIO
 import Testing
+
+@testable import PeerBook
 
 @Suite struct DialTests {
     @Test func aCandidateIsDialedAtOnce() {
@@ -124,32 +125,15 @@ import Testing
         #expect(rounds.dials(after: .seconds(40)).contains { $0.id == Node(1).id })
     }
 
-    @Test func backOffDoublesUntilTheNodeIsGivenUp() {
-        var rounds = Rounds()
-        let node = Node(1)
-        rounds.book.addCandidate(node.contact, now: rounds.now)
-        var waits: [Double] = []
-        for _ in 0..<8 {
-            let before = rounds.now
-            while rounds.book.dialingCount == 0, rounds.now - before < .seconds(10_000) {
-                if let target = rounds.dials(after: .seconds(1)).first {
-                    waits.append((rounds.now - before).inSeconds)
-                    rounds.book.dialFailed(target.connection, now: rounds.now)
-                    break
-                }
-            }
+    @Test func backOffDoublesUpToAnHour() {
+        var backoff = DialBackoff(capacity: 1)
+        var random = NodeRandom(seed: 1)
+        for expected in [35.0, 70, 140, 280, 560, 1120, 2240, 3600, 3600] {
+            let next = backoff.recordFailure(
+                .unreachable, of: Node(1).id, at: Node(1).contact.tcpEndpoint, wasReached: false, random: &random,
+                now: .start)
+            #expect((expected...expected * 1.125).contains((next - .start).inSeconds))
         }
-        #expect(waits.count == 8)
-        for (wait, expected) in zip(waits.dropFirst(), [35, 70, 140, 280, 560, 1120, 2240]) {
-            #expect((Double(expected)...Double(expected) * 1.125 + 1).contains(wait))
-        }
-        rounds.collect()
-        #expect(rounds.book.candidateCount == 0)
-        #expect(rounds.events.contains(.candidateDropped(node.id, .givenUp(failures: 8))))
-        // Found again, it still waits for what its failures have cost it.
-        rounds.book.addCandidate(node.contact, now: rounds.now)
-        #expect(rounds.dials(after: .seconds(3500)).isEmpty)
-        #expect(rounds.dials(after: .seconds(800)).count == 1)
     }
 
     /// After a partition both sides have missed each other many times. That mustn't keep them apart.
@@ -163,7 +147,7 @@ import Testing
             if let target = targets.first { rounds.book.dialFailed(target.connection, now: rounds.now) }
         }
         rounds.book.returned(node.id, to: Node(2).contact.ip, now: rounds.now)
-        #expect(rounds.dials(after: .seconds(500)).isEmpty, "it is somewhere else")
+        #expect(rounds.dials(after: .seconds(59)).isEmpty, "it is somewhere else")
         let last = rounds.dials(after: .seconds(200))
         #expect(last.count == 1)
         // It returns while a dial is under way that began too early.

@@ -29,7 +29,7 @@ import Testing
 
     @Test func anAutomaticBanCanBeLifted() {
         var rounds = Rounds()
-        _ = rounds.book.report(.invalidBlock, by: rounds.accept(Node(1)).connection, now: rounds.now)
+        _ = rounds.book.report(.invalidResponse, by: rounds.accept(Node(1)).connection, now: rounds.now)
         #expect(rounds.book.bans(now: rounds.now).count == 1)
         rounds.book.apply(.lift(.node(Node(1).id)), now: rounds.now)
         #expect(rounds.book.bans(now: rounds.now).isEmpty)

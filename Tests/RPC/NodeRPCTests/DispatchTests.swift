@@ -143,7 +143,10 @@ struct DispatchTests {
         func names(_ namespaces: [String]?, _ host: String) -> Set<String> {
             Set(RPCMethod.enabled(namespaces, on: host).map(\.name))
         }
-        let peers: Set = ["admin_addPeer", "admin_addTrustedPeer", "admin_removePeer", "admin_removeTrustedPeer"]
+        let peers: Set = [
+            "admin_addPeer", "admin_addTrustedPeer", "admin_removePeer", "admin_removeTrustedPeer", "admin_banPeer",
+            "admin_unbanPeer",
+        ]
         let changing = peers.union(["debug_setHead", "testing_buildBlockV1"])
         #expect(Set(RPCMethod.all.filter(\.changesNode).map(\.name)) == changing)
         for host in ["127.0.0.1", "127.9.9.9", "::1", "localhost"] {

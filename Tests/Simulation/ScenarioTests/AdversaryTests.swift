@@ -79,4 +79,13 @@ struct AdversaryTests {
         // Nobody who didn't answer a ping is in a table.
         #expect(simulation.nodes.prefix(8).allSatisfy { ($0.core.discoveryTable?.count ?? 0) <= 9 })
     }
+
+    @Test func eachOffenceNamesItsProtocolMessageAndRule() throws {
+        let (simulation, _) = try Self.run(for: .seconds(20)) { InvalidBlocks(random: NodeRandom(seed: 1)) }
+        let offences = simulation.nodes.flatMap { $0.core.journal.newest(.max) }.filter { $0.event.kind == .offence }
+        #expect(!offences.isEmpty)
+        for detail in offences.map(\.violation) {
+            #expect(detail?.capability != nil && detail?.message != nil && detail?.rule != nil)
+        }
+    }
 }

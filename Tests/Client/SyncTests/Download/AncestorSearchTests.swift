@@ -113,8 +113,10 @@ struct AncestorSearchTests {
             var isOver = false
             while !isOver {
                 requests += 1
-                #expect(requests < 40)
-                if requests >= 40 { return }
+                // Responses of one header allow only bisection, which takes a request for each bit.
+                let limit = max(40, 72 - top.leadingZeroBitCount)
+                #expect(requests < limit)
+                if requests >= limit { return }
                 let probe = search.probe
                 #expect(probe.start <= top + 1 && probe.step > 0 && probe.limit > 0)
                 var headers: [Header] = []

@@ -87,10 +87,9 @@ struct DownloadNetworkTests {
         longer.extend(by: 3, salt: 8)
         network.join(try TestPeer(1, chain: longer, vice: .limited(33)))
         network.join(try TestPeer(2, chain: Self.short))
-        let time = try network.run(for: .seconds(300)) { $0.head?.number == 600 }
-        #expect(network.head?.hash == Self.short.tip.hash)
+        let time = try network.run(for: .seconds(300)) { $0.head?.number ?? 0 >= 600 }
+        #expect(try network.store.canonicalHash(600) == Self.short.tip.hash)
         #expect(time < .seconds(3))
-        // Alone it is slow, but it does get there.
         try network.run(for: .seconds(60))
         #expect(network.head?.hash == longer.tip.hash)
         #expect(network.offences == [])
@@ -277,6 +276,6 @@ struct DownloadNetworkTests {
         network.join(try TestPeer(1, chain: Self.short))
         network.downloader.earliestChanged(of: .numbered(1), to: 2)
         try network.run()
-        #expect(network.mostBlocks > 0 && network.peers[1]?.bodiesServed == 0)
+        #expect(network.peers[1]?.answered ?? 0 > 0 && network.peers[1]?.bodiesServed == 0)
     }
 }

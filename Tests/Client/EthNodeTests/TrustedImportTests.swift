@@ -1,0 +1,19 @@
+import Chain
+import Primitives
+import SansIO
+import Storage
+import Testing
+
+@testable import EthNode
+
+@Suite struct TrustedImportTests {
+    @Test(arguments: [false, true]) func aHeadThatArrivesDuringAnImportStaysPending(arrives: Bool) throws {
+        var schedule = TrustedImport()
+        schedule.start()
+        let segment = TrustedChain.Segment(top: BlockID(number: 5, hash: .zero), low: 1, next: .zero, isJoined: true)
+        let range = schedule.begin(segment, below: .max, now: Instant(unixSeconds: 1))
+        if arrives { schedule.start() }
+        schedule.finish(try #require(range), newHead: 5, hasFailed: false)
+        #expect(schedule.isPending == arrives)
+    }
+}
