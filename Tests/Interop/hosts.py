@@ -1,4 +1,4 @@
-"""Ordinary hosts that are hard to reach: the part `hosts` of reach.py. All nodes have default options."""
+"""Ordinary hosts that are hard to reach: the part `hosts` of reach.py."""
 
 from nodes import Network, wait_for
 from sites import HOME, PORT, FarNode, Site

@@ -140,7 +140,7 @@ extension QBFT {
         setTimer(.unanswered, at: node.now + .seconds(Int64(settings.requestTimeout)), &node)
     }
 
-    /// Says again what this validator has said. Whoever relays it may have been away, and without it nobody might ever go on.
+    /// Rebroadcasts this validator's votes. A relay may have been offline, and consensus could stall without them.
     mutating func repeatVotes(_ node: inout CapabilityContext<Self>) {
         guard let agreement, !agreement.said.isEmpty else { return }
         for message in agreement.said where !journal.holds(message) { send(message, isRepeated: true, &node) }

@@ -9,7 +9,7 @@ struct Rival: Sendable {
     let version: DiscoveryVersion
 }
 
-/// What was last announced of a node.
+/// The last announcement of a node.
 struct Announcement: Hashable, Sendable {
     let endpoint: Endpoint
     let tcpPort: UInt16
