@@ -1,3 +1,4 @@
+import DequeModule
 import DevP2P
 import Faults
 import Links
@@ -62,12 +63,40 @@ extension Lane {
     // MARK: Bytes
 
     func receiveBytes(_ bytes: [UInt8], of id: ConnectionID, from: Remote, _ isPastLink: Bool, at node: SimulatedNode) {
-        if !isPastLink,
-            case .later(let moment) = simulation.network.receive(
-                bytes.count, at: node.index, isDatagram: false, now: now)
-        {
-            return schedule(.bytes(id, bytes, from: from, isPastLink: true), at: moment, node)
+        let connection = node.connections[id]
+        if isPastLink {
+            connection?.isReceiving = false
+            deliver(bytes, of: id, from: from, at: node)
+        } else if let connection, connection.isReceiving {
+            return connection.inbound.append(bytes)
+        } else {
+            return enterDownlink(bytes, of: id, from: from, at: node)
         }
+        while let connection = node.connections[id], !connection.isReceiving, let next = connection.inbound.popFirst() {
+            enterDownlink(next, of: id, from: from, at: node)
+        }
+        if let connection, connection.isRemoteClosed { receiveClose(of: id, at: node) }
+    }
+
+    /// Handles the peer's FIN, which can't overtake its last bytes.
+    func receiveClose(of id: ConnectionID, at node: SimulatedNode) {
+        let connection = node.connections[id]
+        connection?.isRemoteClosed = true
+        guard connection?.isReceiving != true else { return }
+        enqueue(.trace(Trace.Event(.closed)), node)
+        guard let connection else { return }
+        connection.machine.remoteClosed(now: node.clock.local(now))
+        flush(id, connection, of: node)
+    }
+
+    private func enterDownlink(_ bytes: [UInt8], of id: ConnectionID, from: Remote, at node: SimulatedNode) {
+        let reception = simulation.network.receive(bytes.count, at: node.index, isDatagram: false, now: now)
+        guard case .later(let moment) = reception else { return deliver(bytes, of: id, from: from, at: node) }
+        node.connections[id]?.isReceiving = true
+        schedule(.bytes(id, bytes, from: from, isPastLink: true), at: moment, node)
+    }
+
+    private func deliver(_ bytes: [UInt8], of id: ConnectionID, from: Remote, at node: SimulatedNode) {
         if simulation.tracesBytes { enqueue(.trace(Trace.Event(.bytes, bytes)), node) }
         node.traffic.bytesReceived &+= UInt64(bytes.count)
         guard let connection = node.connections[id] else {

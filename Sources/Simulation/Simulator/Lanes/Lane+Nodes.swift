@@ -34,11 +34,7 @@ extension Lane {
         case .punchRetry(let order, let attempt): enqueue(.reach(order, attempt: attempt), node)
         case .bytes(let id, let bytes, let from, let isPastLink):
             receiveBytes(bytes, of: id, from: from, isPastLink, at: node)
-        case .remoteClosed(let id):
-            enqueue(.trace(Trace.Event(.closed)), node)
-            guard let connection = node.connections[id] else { return }
-            connection.machine.remoteClosed(now: node.clock.local(now))
-            flush(id, connection, of: node)
+        case .remoteClosed(let id): receiveClose(of: id, at: node)
         case .writable(let id):
             guard let connection = node.connections[id] else { return }
             connection.isWaiting = false

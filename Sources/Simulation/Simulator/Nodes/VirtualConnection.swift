@@ -1,3 +1,4 @@
+import DequeModule
 import DevP2P
 import Links
 import SansIO
@@ -18,6 +19,12 @@ final class VirtualConnection {
     var isPaused = false
     /// The number of bytes sent since the last acknowledgement, which a partition may block.
     var unacknowledged = 0
+    /// Whether a received segment is crossing the node's downlink.
+    var isReceiving: Bool = false
+    /// The segments behind it. They enter the downlink one at a time, so that connections share it.
+    var inbound: Deque<[UInt8]> = []
+    /// Whether the peer's FIN waits behind them.
+    var isRemoteClosed: Bool = false
 
     init(_ machine: consuming PeerConnection, remote: Remote, lastArrival: Instant) {
         self.machine = machine
