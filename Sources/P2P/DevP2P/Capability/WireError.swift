@@ -22,7 +22,7 @@ extension WireError {
     public static func decode<Value: RLPDecodable>(
         _ type: Value.Type = Value.self, from payload: ArraySlice<UInt8>
     ) throws(WireError) -> Value {
-        var reader = RLPReader(ignoringPadding: payload)
+        var reader = RLPReader(payload)
         do {
             return try Value(from: &reader)
         } catch {
