@@ -12,7 +12,7 @@ extension BlockDownloader {
     mutating func requestBodies(_ now: Instant) {
         guard let current = session, case .fetching = current.phase else { return }
         if current.busyUntil > now, !peers.values.contains(where: \.isFetchingBodies) { session?.busyUntil = now }
-        for peer in idlePeers(master: current.master) {
+        for peer in peers.values.idle(master: current.master) {
             guard let entry = peers[peer.connection],
                 peers.values.count(where: \.isFetchingBodies) < limits.maxBodyRequests
             else { return }
@@ -23,14 +23,15 @@ extension BlockDownloader {
             let numbers = queue.missing(
                 limit: limit, from: entry.earliest, upTo: peer == current.master ? nil : entry.head.number)
             guard !numbers.isEmpty else { continue }
-            let request = Request.bodies(session: current.id, numbers: numbers)
             let headers = queue.headers(numbers)
+            let request = Request.bodies(session: current.id, headers.map(\.header))
             let transfer = DownloadLimits.transferTime(gas: headers.map(\.header.gasUsed), limit: local.header.gasLimit)
             let start = max(session?.busyUntil ?? now, now + transfer)
             let timeout: Duration = (start - now) + limits.bodiesTimeout + peer.latencyAllowance
             guard let id = requests.ask(request, of: peer, timeout: timeout, now: now) else { continue }
             session?.busyUntil = start
             peers[peer.connection]?.fetching = numbers
+            peers[peer.connection]?.bodiesDue = start + limits.bodiesPatience + peer.latencyAllowance
             queue.markUnderway(numbers)
             outbox.append(.send(.getBlockBodies(requestID: id, headers.map(\.hash)), to: peer))
         }
@@ -46,21 +47,11 @@ extension BlockDownloader {
             queue.markMissing(peers[id]?.fetching ?? [])
             peers[id]?.bodiesPerRequest = 1
         }
+        // The response is arriving, so the local link may be the bottleneck. Large duplicates would only divide it.
+        for id in order where session?.slowSince != nil { peers[id]?.bodiesPerRequest = 1 }
     }
 
-    /// The followed peer first, because it has just responded with the headers, then the fastest ones.
-    private func idlePeers(master: Peer) -> [Peer] {
-        order.compactMap { peers[$0] }
-            .filter { !$0.isFetchingBodies && !$0.lacksBodies }
-            .sorted {
-                ($0.peer == master ? 1 : 0, $0.bodiesPerRequest, $1.peer.connection) > (
-                    $1.peer == master ? 1 : 0, $1.bodiesPerRequest, $0.peer.connection
-                )
-            }
-            .map(\.peer)
-    }
-
-    mutating func takeBodies(_ bodies: EncodedList<BlockBody>, _ numbers: [UInt64], from peer: Peer) {
+    mutating func takeBodies(_ bodies: EncodedList<BlockBody>, _ numbers: [UInt64], from peer: Peer, _ now: Instant) {
         guard bodies.count <= numbers.count else {
             queue.markMissing(numbers)
             exclude(peer, .protocolBreach)
@@ -73,10 +64,7 @@ extension BlockDownloader {
             peers[peer.connection]?.lacksBodies = true
             return
         }
-        let earned = count < numbers.count ? count : count * 2
-        let before = peers[peer.connection]?.bodiesPerRequest ?? 1
-        let isCut = count < numbers.count
-        peers[peer.connection]?.bodiesPerRequest = isCut ? earned : min(max(before, earned), limits.bodiesPerRequest)
+        peers[peer.connection]?.received(bodies: count, of: numbers.count, limits, now: now)
         // Another peer may have been faster.
         let answered = numbers.prefix(count).filter { queue.lacksBody($0) }
         guard !answered.isEmpty else { return }
@@ -161,8 +149,8 @@ extension BlockDownloader {
         switch request {
         case .headers(let owner, _):
             if owner == session?.id { stopHeaders(now) }
-        case .bodies(let owner, let numbers):
-            if owner == session?.id { queue.markMissing(numbers) }
+        case .bodies(let owner, let headers):
+            if owner == session?.id { queue.markMissing(headers.map(\.number)) }
         }
     }
 

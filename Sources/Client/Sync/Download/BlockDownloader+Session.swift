@@ -199,7 +199,7 @@ extension BlockDownloader {
         guard let ended = session else { return }
         session = nil
         if ended.slowSince != nil { transferAllowance = min(max(transferAllowance * 4, .seconds(16)), .seconds(256)) }
-        queue = BlockQueue(minBodyEstimate: limits.minBodyEstimate)
+        queue.clear(limits)
         tasks = [:]
         for id in order {
             peers[id]?.lacksBodies = false
@@ -234,6 +234,7 @@ extension BlockDownloader {
             if entry.head.hash == current.headShown {
                 markHeadKnown(id)
                 transferAllowance = .zero
+                queue = BlockQueue(limits)
             } else {
                 // It has announced more than it has shown. Other peers come first now, so that a peer can't hold up the
                 // download by showing its chain bit by bit.

@@ -19,7 +19,7 @@ public import Storage
 ///     fetching -- everything imported, or a body that nobody sends --> idle
 ///
 /// Sans-IO: requests, tasks for other threads and imports are `DownloadAction`s. Their results come back through the
-/// methods below. Results of earlier sessions are dropped.
+/// methods below. Results of earlier sessions are dropped, except for bodies.
 ///
 /// `DownloadLimits` bound the memory. Headers are only checked to be linked. The consensus engine validates them when
 /// they are imported, a few at a time, so a dishonest peer can make this node fetch at most one queue of useless
@@ -28,7 +28,7 @@ public struct BlockDownloader: Sendable {
     /// A pending request, with the session that it belongs to.
     enum Request: Sendable {
         case headers(session: UInt64, HeadersRequest)
-        case bodies(session: UInt64, numbers: [UInt64])
+        case bodies(session: UInt64, [Header])
     }
 
     /// What a running task is for.
@@ -84,7 +84,7 @@ public struct BlockDownloader: Sendable {
         local = head
         self.random = random
         known.insert(head.hash, now: Instant(unixSeconds: 0))
-        queue = BlockQueue(minBodyEstimate: limits.minBodyEstimate)
+        queue = BlockQueue(limits)
         requests = RequestTracker(maxPerPeer: 4, maxCount: 4 * (limits.maxBodyRequests + 1))
     }
 
@@ -117,7 +117,7 @@ public struct BlockDownloader: Sendable {
 
     /// The number and size in bytes of the blocks in memory, queued or being imported.
     public var held: (blocks: Int, bytes: Int) {
-        (queue.count + (importing?.count ?? 0), queue.bytes + (importing?.bytes ?? 0))
+        (queue.count + (importing?.count ?? 0), queue.bytes + queue.retainedBytes + (importing?.bytes ?? 0))
     }
 
     /// When to call `deadlineReached` next; nil for never.
@@ -146,6 +146,7 @@ public struct BlockDownloader: Sendable {
         nextProbe = nextProbe ?? now + limits.probeInterval
         var entry = DownloadPeer(peer, head: head, limits: limits, now: now)
         entry.isHeadKnown = isKnown(head)
+        if session?.slowSince != nil { entry.bodiesPerRequest = 1 }
         peers[peer.connection] = entry
         let place = order.firstIndex { $0 > peer.connection } ?? order.endIndex
         order.insert(peer.connection, at: place)
@@ -258,9 +259,13 @@ public struct BlockDownloader: Sendable {
         _ bodies: EncodedList<BlockBody>, requestID: UInt64, from peer: Peer, now: Instant
     ) {
         switch answer(requestID, from: peer, bytes: bodies.payload.count, now) {
-        case .expected(.bodies(let owner, let numbers)):
+        case .expected(.bodies(let owner, let headers)):
             peers[peer.connection]?.fetching = []
-            if owner == session?.id { takeBodies(bodies, numbers, from: peer) }
+            if owner == session?.id {
+                takeBodies(bodies, headers.map(\.number), from: peer, now)
+            } else if headers.contains(where: { $0.number > local.number }), bodies.count > 0 {
+                outbox.append(.run(DownloadTask(id: nextID(), work: .bodies(bodies, headers, hasAllHeaders: true))))
+            }
         case .expected(let other):
             giveBack(other, now)
             outbox.append(.report(.protocolBreach, by: peer))
@@ -272,7 +277,11 @@ public struct BlockDownloader: Sendable {
 
     /// Handles the result of a `run` action.
     public mutating func taskCompleted(_ result: DownloadTaskResult, now: Instant) {
-        guard let context = tasks.removeValue(forKey: result.id) else { return }
+        guard let context = tasks.removeValue(forKey: result.id) else {
+            guard case .blocks(let blocks, _) = result.outcome else { return }
+            for (block, size) in blocks where block.number > local.number { queue.adopt(block, bytes: size) }
+            return proceed(now)
+        }
         switch (context, result.outcome) {
         case (.head, .found(let isKnown)): headChecked(isKnown, now)
         case (.headers(let request), .headers(let headers, let hashes, let known)):

@@ -26,8 +26,19 @@ struct BlockQueue: Sendable {
     /// The number of blocks whose bodies are requested or being checked.
     private(set) var underway = 0
 
-    init(minBodyEstimate: Int) { bodyEstimate = minBodyEstimate }
+    /// Checked bodies from ended sessions. The next followed peer probably has the same chain.
+    private var retained: RetainedBodies
 
+    init(minBodyEstimate: Int, maxRetainedBytes: Int = 0) {
+        bodyEstimate = minBodyEstimate
+        retained = RetainedBodies(maxBytes: maxRetainedBytes)
+    }
+
+    init(_ limits: DownloadLimits) {
+        self.init(minBodyEstimate: limits.minBodyEstimate, maxRetainedBytes: limits.maxQueuedBytes / 4)
+    }
+
+    var retainedBytes: Int { retained.bytes }
     var count: Int { slots.count }
     var isEmpty: Bool { slots.isEmpty }
     var firstNumber: UInt64? { slots.first?.header.number }
@@ -49,7 +60,26 @@ struct BlockQueue: Sendable {
         var slot = Slot(header: header, hash: hash, body: .missing)
         if let body = Self.emptyBody(header) { slot.body = .here(Block(header: header, body: body), bytes: 0) }
         slots.append(slot)
-        bytes += Self.headerBytes(header)
+        bytes += header.estimatedSize
+        if let (body, size) = retained.remove(hash) { fill(Block(header: header, body: body), bytes: size) }
+    }
+
+    /// Removes all blocks, but retains their bodies.
+    mutating func clear(_ limits: DownloadLimits) {
+        var empty = BlockQueue(limits)
+        empty.retained = retained
+        for case .here(let block, let size) in slots.map(\.body) where size > 0 {
+            empty.retained.insert(block, bytes: size)
+        }
+        self = empty
+    }
+
+    /// Stores a body that an earlier session requested. Its header is discarded, because a hash needn't cover the seals.
+    mutating func adopt(_ block: Block, bytes size: Int) {
+        guard let index = index(block.number), slots[index].hash == block.hash else {
+            return retained.insert(block, bytes: size)
+        }
+        fill(Block(header: slots[index].header, body: block.body), bytes: size)
     }
 
     /// The numbers of the first `limit` blocks whose bodies aren't requested, from `lowest` up to `last`.
@@ -108,13 +138,14 @@ struct BlockQueue: Sendable {
         var taken = 0
         for slot in slots.prefix(maxCount) {
             guard case .here(let block, let size) = slot.body else { break }
-            let more = size + Self.headerBytes(slot.header)
+            let more = size + slot.header.estimatedSize
             guard blocks.isEmpty || taken + more <= maxBytes else { break }
             blocks.append(block)
             taken += more
         }
         slots.removeFirst(blocks.count)
         bytes -= taken
+        if let last = blocks.last { retained.removeAll(upTo: last.number) }
         return (blocks, taken)
     }
 
@@ -125,7 +156,7 @@ struct BlockQueue: Sendable {
             guard slot.header.number < end else { break }
             if case .underway = slot.body { break }
             if case .here(_, let size) = slot.body { bytes -= size }
-            bytes -= Self.headerBytes(slot.header)
+            bytes -= slot.header.estimatedSize
             headers.append(slot.header)
         }
         slots.removeFirst(headers.count)
@@ -136,8 +167,6 @@ struct BlockQueue: Sendable {
         guard let first = firstNumber, number >= first, number - first < UInt64(slots.count) else { return nil }
         return Int(number - first)
     }
-
-    private static func headerBytes(_ header: Header) -> Int { 600 + header.extraData.count }
 
     /// The body that follows from a header with the roots of empty lists; nil for other headers.
     static func emptyBody(_ header: Header) -> BlockBody? {

@@ -26,6 +26,8 @@ struct DownloadPeer: Sendable {
     var bodiesPerRequest: Int
     /// The numbers of the bodies in its pending request.
     var fetching: [UInt64] = []
+    /// Until when a response to that request counts as prompt.
+    var bodiesDue: Instant = .distantFuture
     var isFetchingBodies: Bool { !fetching.isEmpty }
     /// Whether it is asked for no more bodies until the end of the session.
     var lacksBodies = false
@@ -59,6 +61,15 @@ struct DownloadPeer: Sendable {
     /// Whether its claim is at most two range updates, of 32 blocks each (EIP-7642), behind the local head.
     func isNear(_ local: ChainHead) -> Bool { head.number.map { local.number - min($0, local.number) <= 64 } ?? true }
 
+    /// Sizes the next request. Only a prompt and complete response enlarges it.
+    mutating func received(bodies count: Int, of requested: Int, _ limits: DownloadLimits, now: Instant) {
+        if count < requested {
+            bodiesPerRequest = count
+        } else if now <= bodiesDue {
+            bodiesPerRequest = min(max(bodiesPerRequest, 2 * count), limits.bodiesPerRequest)
+        }
+    }
+
     /// Records that the peer was useless as a source. It isn't followed for a while, longer each time.
     mutating func fail(_ limits: DownloadLimits, now: Instant) {
         var backOff = limits.backOff
@@ -84,4 +95,17 @@ extension BlockDownloader {
 
     /// Records the lowest block whose body a peer has. It isn't asked for older ones.
     public mutating func earliestChanged(of peer: Peer, to number: UInt64) { peers[peer.connection]?.earliest = number }
+}
+
+extension Collection<DownloadPeer> {
+    /// Returns the peers that can be asked for bodies: first the followed one, which has just sent the headers, then the fastest ones.
+    func idle(master: Peer) -> [Peer] {
+        filter { !$0.isFetchingBodies && !$0.lacksBodies }
+            .sorted {
+                ($0.peer == master ? 1 : 0, $0.bodiesPerRequest, $1.peer.connection) > (
+                    $1.peer == master ? 1 : 0, $1.bodiesPerRequest, $0.peer.connection
+                )
+            }
+            .map(\.peer)
+    }
 }

@@ -43,4 +43,45 @@ import Testing
     func theChainsGasLimitBoundsTheWait(gasLimit: UInt64, seconds: Int) throws {
         #expect(try waiting(gasLimit: gasLimit).wait(.seconds(seconds)) == ["bodies 1 #2"])
     }
+
+    /// The first of two peers has been asked for seven bodies.
+    private func fetching() throws -> Bench {
+        let bench = try Bench(TestChain(length: 8), upTo: 0)
+        _ = bench.join(.numbered(1), at: 8)
+        _ = bench.work()
+        _ = bench.answer()
+        try #require(bench.work() == ["bodies 7 #1"])
+        _ = bench.join(.numbered(2), at: 8)
+        return bench
+    }
+
+    @Test func anArrivingResponseIsDuplicatedOneBodyAtATime() throws {
+        let bench = try fetching()
+        bench.downloader.extendTimeouts([Peer.numbered(1).connection: bench.now], now: bench.now)
+        #expect(bench.wait(.seconds(2)) == ["bodies 1 #2"])
+        #expect(bench.join(.numbered(3), at: 8) == ["bodies 1 #3"])
+    }
+
+    @Test func bodiesOutliveTheirSession() throws {
+        let bench = try fetching()
+        _ = bench.wait(.seconds(4))
+        try #require(bench.downloader.followedPeer == .numbered(2))
+        _ = bench.work()
+        try #require(bench.answer() == ["decode 7 bodies"])
+        _ = bench.work()
+        // The second peer's bodies never arrive, but its headers do.
+        bench.requests.removeFirst(bench.requests.count - 1)
+        _ = bench.answer()
+        #expect(bench.work() == ["import 1...8"])
+    }
+
+    @Test func aSlowTransferSuspendsTheWaitsOnlyForItsAllowance() throws {
+        let bench = try fetching()
+        bench.downloader.transferAllowance = .seconds(16)
+        let seconds = (1...60).first { _ in
+            bench.downloader.extendTimeouts([Peer.numbered(1).connection: bench.now], now: bench.now)
+            return !bench.wait(.seconds(1)).isEmpty
+        }
+        #expect(seconds == 17)
+    }
 }

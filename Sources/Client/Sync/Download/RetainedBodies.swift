@@ -1,0 +1,34 @@
+import Chain
+import Primitives
+
+/// Downloaded bodies whose headers aren't queued, so that following another peer doesn't repeat a slow transfer.
+struct RetainedBodies: Sendable {
+    let maxBytes: Int
+    private(set) var bytes: Int = 0
+    private var entries: [Hash32: (block: Block, bytes: Int)] = [:]
+
+    init(maxBytes: Int) { self.maxBytes = maxBytes }
+
+    /// Ignores a block that doesn't fit.
+    mutating func insert(_ block: Block, bytes size: Int) {
+        guard entries[block.hash] == nil, bytes + size + block.header.estimatedSize <= maxBytes else { return }
+        entries[block.hash] = (block, size)
+        bytes += size + block.header.estimatedSize
+    }
+
+    @discardableResult
+    mutating func remove(_ hash: Hash32) -> (body: BlockBody, bytes: Int)? {
+        guard let (block, size) = entries.removeValue(forKey: hash) else { return nil }
+        bytes -= size + block.header.estimatedSize
+        return (block.body, size)
+    }
+
+    mutating func removeAll(upTo number: UInt64) {
+        for (hash, entry) in entries where entry.block.number <= number { remove(hash) }
+    }
+}
+
+extension Header {
+    /// The approximate size in memory, in bytes.
+    var estimatedSize: Int { 600 + extraData.count }
+}
