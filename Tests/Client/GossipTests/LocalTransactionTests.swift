@@ -84,7 +84,9 @@ private struct LocalPool {
         #expect(node.local.status(of: old.hash, in: node.pool) == .replaced(by: new.hash))
         // A validator had only the old one.
         node.newHead(mined: [old], accounts: [wallet.address: PoolAccount(nonce: 1, balance: ether)])
-        #expect(node.local.takeSuperseded().map(\.transaction) == [new] && node.local.takeReport()?.revived == [old])
+        #expect(
+            node.local.takeSuperseded().map(\.transaction) == [new]
+                && node.local.takeReport()?.revived.map(\.transaction) == [old])
     }
 
     @Test func aReplacedOneReturnsIfItsRivalLeavesTheChain() throws {
@@ -96,7 +98,7 @@ private struct LocalPool {
         for item in node.local.takeSuperseded() { node.local.noteReplaced(item, by: rival.hash) }
         #expect(node.local.status(of: own.hash, in: node.pool) == .replaced(by: rival.hash))
         #expect(node.local.reclaim([rival], now: node.now).map(\.hash) == [own.hash, rival.hash])
-        #expect(node.local.isActive(own.hash) && node.local.takeReport()?.revived == [own])
+        #expect(node.local.isActive(own.hash) && node.local.takeReport()?.revived.map(\.transaction) == [own])
     }
 
     @Test func oneThatLosesItsFundsWaitsForThem() throws {

@@ -196,7 +196,7 @@ package struct LocalTransactions: Sendable {
             let isRevived: Bool = !history.isEmpty && history[hash] != nil
             if isRevived {
                 history[hash] = nil
-                report.revived.append(transaction)
+                report.revived.append(PooledTransaction(transaction))
             }
             let withBlobs: PooledTransaction? = transaction.type == .blob ? old ?? pool[hash]?.pooled : nil
             if old != nil || isRevived || !active.isEmpty && active.removeValue(forKey: hash) != nil {
@@ -225,7 +225,7 @@ package struct LocalTransactions: Sendable {
         let revived = mined.takeReplaced(by: abandoned)
         for pooled in revived {
             track(pooled.transaction, sender: nil, now: now)
-            report.revived.append(pooled.transaction)
+            report.revived.append(pooled)
         }
         return revived
             + mined.remove(abandoned).compactMap { pooled, isLocal in

@@ -48,8 +48,8 @@ package struct LocalTransactionReport: Sendable {
     }
 
     package var outcomes: [Outcome] = []
-    /// Transactions that were mined after they had been reported as replaced or dropped.
-    package var revived: [Transaction] = []
+    /// Transactions that were mined or pooled again after they had been reported as replaced or dropped.
+    package var revived: [PooledTransaction] = []
 
     package var isEmpty: Bool { outcomes.isEmpty && revived.isEmpty }
 }

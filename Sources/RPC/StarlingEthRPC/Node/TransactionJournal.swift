@@ -90,7 +90,7 @@ public actor TransactionJournal {
 
     /// Records transactions that were replaced or dropped, so that a restart doesn't revive them.
     package func append(_ report: LocalTransactionReport, pooled: @escaping Pooled) async {
-        await append(report.revived.map { PooledTransaction($0) }, pooled: pooled)
+        await append(report.revived, pooled: pooled)
         // A client may have sent one of them again since.
         let kept: Set<Hash32> = await pooled(report.outcomes.map(\.hash))
         var text: [UInt8] = []

@@ -81,7 +81,7 @@ struct Users {
     mutating func note(_ report: LocalTransactionReport, of node: Int, at now: Double) {
         // The reply that has accepted a transaction precedes its outcome.
         takeReplies(of: node, at: now)
-        record(report.revived.map { PooledTransaction($0) }, at: node)
+        record(report.revived, at: node)
         for outcome in report.outcomes { gateways[node]?.outcomes[outcome.hash] = outcome.status }
     }
 
