@@ -9,11 +9,12 @@ import Gossip
 import NodeCore
 import Primitives
 import SansIO
-import Simulator
+import Storage
 import Testing
 
 @testable import Commands
 @testable import Scenarios
+@testable import Simulator
 
 /// Each test runs whole nodes that are misconfigured behind the checker's back. `CombinationPenaltyTests` has the penalties.
 @Suite("Real nodes break the invariants of chaos")
@@ -71,4 +72,36 @@ struct CombinationInvariantTests {
         }
         #expect(found.contains(.votes) && found.contains(.rounds))
     }
+
+    @Test func aFollowerThatStoresPaddingIsFound() throws {
+        let found = try violated("qbft,star") { index, node in
+            if index >= 4 { node.chain.consensus = PaddingFollower(rules: .init(base: node.chain.rules)) }
+        }
+        #expect(found.contains(.authenticity))
+    }
+}
+
+/// Follows a QBFT chain, and adds unsigned bytes to each header instead of removing them.
+private struct PaddingFollower: ConsensusDriver {
+    typealias Message = NoMessages
+
+    struct Rules: ConsensusRules {
+        let base: any ConsensusRules
+
+        func verify(_ header: Header, parent: ChainHead, chain: ChainStore, now: Instant) throws(ConsensusError)
+            -> VerifiedHeader
+        {
+            try base.verify(header, parent: parent, chain: chain, now: now)
+        }
+
+        func author(of header: Header) -> Address { header.beneficiary }
+        func strippingUnsignedBytes(from header: Header) -> Header { Tampering.padded(header, with: [1, 2, 3]) }
+    }
+
+    static let name = CapabilityName("padding", version: 1)
+
+    let rules: Rules
+    var chain = ChainPort()
+
+    mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {}
 }

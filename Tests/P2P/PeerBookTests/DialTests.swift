@@ -136,6 +136,17 @@ import Testing
         }
     }
 
+    @Test func backOffSurvivesRediscovery() throws {
+        var rounds = Rounds()
+        rounds.book.addCandidate(Node(1).contact, now: rounds.now)
+        let dials = rounds.dials(after: .zero)
+        rounds.book.dialFailed(try #require(dials.first).connection, now: rounds.now)
+        rounds.book.candidates.remove(Node(1).id)
+        rounds.book.addCandidate(Node(1).contact, now: rounds.now)
+        #expect(rounds.dials(after: .seconds(34)).isEmpty)
+        #expect(rounds.dials(after: .seconds(6)).count == 1)
+    }
+
     /// After a partition both sides have missed each other many times. That mustn't keep them apart.
     @Test func aNodeThatAnswersAgainIsDialedAtOnce() {
         var rounds = Rounds()

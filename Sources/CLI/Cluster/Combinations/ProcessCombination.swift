@@ -65,6 +65,8 @@ package struct ProcessCombination {
             try await call(node, layout.network.voteMethod, [.string("\(subject)"), .bool(adds)])
         case .setPeer(let node, let peer, let adds):
             try await call(node, adds ? "admin_addPeer" : "admin_removePeer", [.string(layout.nodes[peer].reference)])
+        case .setBan(let node, let peer, let bans):
+            try await call(node, bans ? "admin_banPeer" : "admin_unbanPeer", [.string(layout.nodes[peer].reference)])
         case .backUp(let node): try await copyDatabase("backup", of: node)
         case .restore(let node, let kind):
             try FileManager.default.removeItem(atPath: layout.nodes[node].datadir + "/chain")

@@ -12,6 +12,7 @@ import KeyValue
 import Links
 import NodeCore
 import NodeRecord
+import PeerBook
 import Primitives
 import Reach
 import SansIO
@@ -131,6 +132,10 @@ final class SimulatedCombination {
         case .setPeer(let node, let peer, let adds):
             guard adds else { return removeStaticPeer(contact(peer).id, of: simulation.nodes[node]) }
             simulation.handle(.addPeer(.contact(contact(peer))), at: simulation.nodes[node])
+        case .setBan(let node, let peer, let bans):
+            let target = BanTarget.node(contact(peer).id)
+            simulation.handle(
+                .kernel(.changeBans(bans ? .ban(target, nil) : .lift(target))), at: simulation.nodes[node])
         case .backUp(let node): backups[node] = try simulation.nodes[node].store.snapshot()
         case .restore(let node, let kind):
             let backup = kind == .emptyDirectory ? nil : backups[node]

@@ -16,6 +16,8 @@ package struct CombinationRun {
         case vote(node: Int, subject: Address, adds: Bool)
         /// `admin_addPeer` or `admin_removePeer`.
         case setPeer(node: Int, peer: Int, adds: Bool)
+        /// `admin_banPeer` or `admin_unbanPeer`.
+        case setBan(node: Int, peer: Int, bans: Bool)
         case backUp(node: Int)
         /// Replaces the database of a stopped node.
         case restore(node: Int, Restoration)
@@ -215,7 +217,7 @@ package struct CombinationRun {
             // No software can bring back a block whose last copy is deleted.
             case .restore(let node, _) where heights[node] ?? 0 > heights[network.gateway] ?? 0: continue
             case .restore(let node, _): state.restoredAt[node] = heights.values.max()
-            case .start, .submit, .vote, .setPeer, .backUp, .resume: break
+            case .start, .submit, .vote, .setPeer, .setBan, .backUp, .resume: break
             }
             state.hadFault = true
             actions.append(fault)

@@ -35,8 +35,12 @@ struct FaultStage {
 
         let node = network.nodes[victims[2]]
         let peers = node.staticPeers + node.bootnodes
+        // A node refuses to ban its sentries and other trusted nodes.
+        let banned = node.isHidden ? [] : peers.filter { $0 != victims[2] }
         let reset = [false, true].map { adds in
-            FaultStage(actions: peers.map { .setPeer(node: victims[2], peer: $0, adds: adds) }, seconds: 2)
+            let changes: [CombinationRun.Action] = peers.map { .setPeer(node: victims[2], peer: $0, adds: adds) }
+            let bans: [CombinationRun.Action] = banned.map { .setBan(node: victims[2], peer: $0, bans: !adds) }
+            return FaultStage(actions: adds ? bans + changes : changes + bans, seconds: 2)
         }
         let all: [(feature: ChaosFeature, stages: [FaultStage])] = [
             (.crashes, disrupt(.crash, then: [[victims[0], network.firstRelay]])),

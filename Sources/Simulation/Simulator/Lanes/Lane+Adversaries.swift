@@ -11,24 +11,6 @@ extension Lane {
         schedule(.behaviourTimer(node.behaviourGeneration), at: now + period, node)
     }
 
-    /// The messages that a node sends after its behaviour has changed them.
-    func outgoing(
-        _ messages: [OutboundMessage], on connection: ConnectionID, by node: SimulatedNode
-    ) -> [OutboundMessage] {
-        guard node.behaviour != nil else { return messages }
-        let capabilities = node.core.localHello.capabilities
-        return messages.flatMap { message in
-            let outgoing = OutgoingMessage(
-                message: message, capability: capabilities[message.capability].name, connection: connection, now: now)
-            return node.behaviour?.outgoing(outgoing, by: node) ?? [message]
-        }
-    }
-
-    /// The datagram that a node sends after its behaviour has changed it.
-    func outgoing(_ datagram: [UInt8], by node: SimulatedNode) -> [UInt8] {
-        node.behaviour?.outgoing(datagram: datagram, by: node) ?? datagram
-    }
-
     func runBehaviour(_ generation: Int, of node: SimulatedNode) {
         guard generation == node.behaviourGeneration else { return }
         let others = simulation.nodes.filter { $0.index != node.index }.map {
@@ -37,19 +19,6 @@ extension Lane {
         let actions = node.behaviour?.deeds(of: node, among: others, now: node.clock.local(now), random: &node.random)
         perform(actions ?? [], by: node)
         scheduleBehaviour(of: node)
-    }
-
-    /// Returns an adversary's reactions to the messages in an input.
-    func reactions(to input: NodeInput, at node: SimulatedNode) -> [AdversaryAction] {
-        guard node.behaviour != nil, case .connection(let id, let events) = input else { return [] }
-        let capabilities = node.core.localHello.capabilities
-        return events.flatMap { event -> [AdversaryAction] in
-            guard case .message(let index, let message, let payload) = event, capabilities.indices.contains(index)
-            else { return [] }
-            let incoming = IncomingMessage(
-                capability: capabilities[index].name, id: message, payload: payload, connection: id, now: now)
-            return node.behaviour?.incoming(incoming, at: node) ?? []
-        }
     }
 
     func perform(_ actions: [AdversaryAction], by node: SimulatedNode) {
@@ -66,6 +35,39 @@ extension Lane {
             case .datagram(let bytes, let to): sendDatagram(bytes, to: to, from: node)
             case .connect(let contact): handle(.addPeer(.contact(contact)), at: node)
             }
+        }
+    }
+}
+
+extension SimulatedNode {
+    /// The messages that the node sends after its behaviour has changed them.
+    func outgoing(
+        _ messages: [OutboundMessage], on connection: ConnectionID, now: Instant
+    ) -> [OutboundMessage] {
+        guard behaviour != nil else { return messages }
+        let capabilities = core.localHello.capabilities
+        return messages.flatMap { message in
+            let outgoing = OutgoingMessage(
+                message: message, capability: capabilities[message.capability].name, connection: connection, now: now)
+            return behaviour?.outgoing(outgoing, by: self) ?? [message]
+        }
+    }
+
+    /// The datagram that the node sends after its behaviour has changed it.
+    func outgoing(_ datagram: [UInt8]) -> [UInt8] {
+        behaviour?.outgoing(datagram: datagram, by: self) ?? datagram
+    }
+
+    /// Returns an adversary's reactions to the messages in an input.
+    func reactions(to input: NodeInput, now: Instant) -> [AdversaryAction] {
+        guard behaviour != nil, case .connection(let id, let events) = input else { return [] }
+        let capabilities = core.localHello.capabilities
+        return events.flatMap { event -> [AdversaryAction] in
+            guard case .message(let index, let message, let payload) = event, capabilities.indices.contains(index)
+            else { return [] }
+            let incoming = IncomingMessage(
+                capability: capabilities[index].name, id: message, payload: payload, connection: id, now: now)
+            return behaviour?.incoming(incoming, at: self) ?? []
         }
     }
 }

@@ -13,7 +13,7 @@ extension Lane {
         guard node.isRunning else { return }
         simulation.inputObserver?(node, input, now)
         if case .connection(_, let events) = input { node.recordMessages(events) }
-        let actions = reactions(to: input, at: node)
+        let actions = node.reactions(to: input, now: now)
         node.core.handle(input, now: node.clock.local(now))
         drainEffects(of: node)
         perform(actions, by: node)
@@ -66,11 +66,11 @@ extension Lane {
         for effect in node.core.takeKernelEffects() {
             simulation.observer?(node, NodeEffect(effect), now)
             switch effect {
-            case .sendDatagram(let bytes, let to): sendDatagram(outgoing(bytes, by: node), to: to, from: node)
+            case .sendDatagram(let bytes, let to): sendDatagram(node.outgoing(bytes), to: to, from: node)
             case .dial(let id, let to, let key): enqueue(.dial(id, to: to, key), node)
             case .send(let id, let messages):
                 guard let connection = node.connections[id] else { continue }
-                send(messages: outgoing(messages, on: id, by: node), on: id, connection, of: node)
+                send(messages: node.outgoing(messages, on: id, now: now), on: id, connection, of: node)
             case .disconnect(let id, let reason):
                 guard let connection = node.connections[id] else { continue }
                 connection.machine.disconnect(reason, now: node.clock.local(now))
