@@ -24,7 +24,7 @@ import Testing
         #expect(checked.isValid && checked.rest == [ids[1]])
         #expect(try chain.body(blocks[2].hash) == blocks[2].body)
 
-        let task = DownloadTask(id: 1, work: .bodies(response, blocks.map(\.header), hasAllHeaders: true))
+        let task = DownloadTask(id: 1, work: .bodies(response, blocks.map(\.header)))
         guard case .blocks(let found, areAllValid: true) = task.run(on: chain).outcome else {
             Issue.record("the response was refused")
             return

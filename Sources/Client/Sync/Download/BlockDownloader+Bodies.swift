@@ -24,7 +24,7 @@ extension BlockDownloader {
                 limit: limit, from: entry.earliest, upTo: peer == current.master ? nil : entry.head.number)
             guard !numbers.isEmpty else { continue }
             let headers = queue.headers(numbers)
-            let request = Request.bodies(session: current.id, headers.map(\.header))
+            let request = Request.bodies(session: current.id, headers)
             let transfer = DownloadLimits.transferTime(gas: headers.map(\.header.gasUsed), limit: local.header.gasLimit)
             let start = max(session?.busyUntil ?? now, now + transfer)
             let timeout: Duration = (start - now) + limits.bodiesTimeout + peer.latencyAllowance
@@ -51,36 +51,34 @@ extension BlockDownloader {
         for id in order where session?.slowSince != nil { peers[id]?.bodiesPerRequest = 1 }
     }
 
-    mutating func takeBodies(_ bodies: EncodedList<BlockBody>, _ numbers: [UInt64], from peer: Peer, _ now: Instant) {
-        guard bodies.count <= numbers.count else {
-            queue.markMissing(numbers)
-            exclude(peer, .protocolBreach)
-            return
-        }
-        let count = bodies.count
-        queue.markMissing(numbers.dropFirst(count))
-        guard count > 0 else {
-            // The peer doesn't have the blocks, which is no offence.
-            peers[peer.connection]?.lacksBodies = true
-            return
-        }
-        peers[peer.connection]?.received(bodies: count, of: numbers.count, limits, now: now)
+    /// The request may be that of an earlier session, so blocks are identified by their hashes.
+    mutating func takeBodies(
+        _ bodies: EncodedList<BlockBody>, _ headers: [(header: Header, hash: Hash32)], from peer: Peer, _ now: Instant
+    ) {
+        let requested = headers.map { BlockID(number: $0.header.number, hash: $0.hash) }
+        queue.markMissing(queue.lacking(requested))
+        guard bodies.count <= requested.count else { return exclude(peer, .protocolBreach) }
+        guard bodies.count > 0 else { return bodiesChecked([], areAllValid: true, requested, from: peer) }
+        peers[peer.connection]?.received(bodies: bodies.count, of: requested.count, limits, now: now)
         // Another peer may have been faster.
-        let answered = numbers.prefix(count).filter { queue.lacksBody($0) }
+        let answered = requested.prefix(bodies.count).filter {
+            queue.contains($0) ? queue.lacksBody($0.number) : $0.number > local.number
+        }
         guard !answered.isEmpty else { return }
-        queue.markUnderway(answered)
-        let headers = queue.headers(numbers).map(\.header)
-        run(
-            .bodies(bodies, headers, hasAllHeaders: headers.count == numbers.count),
-            context: .bodies(numbers: answered, from: peer))
+        queue.markUnderway(queue.lacking(answered))
+        run(.bodies(bodies, headers.map(\.header)), context: .bodies(answered, from: peer))
     }
 
     mutating func bodiesChecked(
-        _ blocks: [(Block, bytes: Int)], areAllValid: Bool, _ numbers: [UInt64], from peer: Peer
+        _ blocks: [(Block, bytes: Int)], areAllValid: Bool, _ answered: [BlockID], from peer: Peer
     ) {
-        for (block, size) in blocks { queue.fill(block, bytes: size) }
-        queue.markMissing(numbers)
-        if blocks.isEmpty { peers[peer.connection]?.lacksBodies = true }
+        for (block, size) in blocks {
+            queue.fill(block, bytes: size)
+            if !queue.contains(block.id), block.number > local.number { queue.retained.insert(block, bytes: size) }
+        }
+        queue.markMissing(queue.lacking(answered))
+        // The peer doesn't have the blocks, which is no offence.
+        if blocks.isEmpty, answered.contains(where: queue.contains) { peers[peer.connection]?.lacksBodies = true }
         if !areAllValid { exclude(peer, .invalidResponse) }
     }
 
@@ -150,7 +148,7 @@ extension BlockDownloader {
         case .headers(let owner, _):
             if owner == session?.id { stopHeaders(now) }
         case .bodies(let owner, let headers):
-            if owner == session?.id { queue.markMissing(headers.map(\.number)) }
+            if owner == session?.id { queue.markMissing(headers.map(\.header.number)) }
         }
     }
 

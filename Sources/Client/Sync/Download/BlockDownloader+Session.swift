@@ -65,6 +65,7 @@ extension BlockDownloader {
         if head.hash != local.hash { nextProbe = now + limits.probeInterval }
         if head.hash != local.hash { pruning.block = nil }
         local = head
+        queue.retained.removeAll(upTo: head.number)
         for id in order where peers[id]?.head.hash == head.hash { markHeadKnown(id) }
     }
 
@@ -200,7 +201,7 @@ extension BlockDownloader {
         session = nil
         if ended.slowSince != nil { transferAllowance = min(max(transferAllowance * 4, .seconds(16)), .seconds(256)) }
         queue.clear(limits)
-        tasks = [:]
+        tasks = tasks.filter { if case .bodies = $0.value { true } else { false } }
         for id in order {
             peers[id]?.lacksBodies = false
             peers[id]?.timeouts = 0

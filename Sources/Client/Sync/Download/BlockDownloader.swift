@@ -28,14 +28,14 @@ public struct BlockDownloader: Sendable {
     /// A pending request, with the session that it belongs to.
     enum Request: Sendable {
         case headers(session: UInt64, HeadersRequest)
-        case bodies(session: UInt64, [Header])
+        case bodies(session: UInt64, [(header: Header, hash: Hash32)])
     }
 
     /// What a running task is for.
     enum TaskContext: Sendable {
         case head
         case headers(HeadersRequest)
-        case bodies(numbers: [UInt64], from: Peer)
+        case bodies([BlockID], from: Peer)
     }
 
     /// A running import.
@@ -64,12 +64,12 @@ public struct BlockDownloader: Sendable {
     var session: DownloadSession?
     /// The blocks of the session. They are stored apart from it, so that copying the session doesn't copy the queue.
     var queue: BlockQueue
-    /// The running tasks of the current session.
+    /// The running tasks of the current session, and all checks of bodies.
     var tasks: [UInt64: TaskContext] = [:]
     /// The running import, which may outlive its session.
     var importing: Import?
     var pruning: Pruning = Pruning()
-    /// For how long an arriving response keeps other peers from being asked. It grows with each session that ends during one: either
+    /// For how long the followed peer's slow response keeps others from being asked. It grows with each session that ends during one: either
     /// a peer trickles, and the next one resets this, or the local link is slow, and switching only repeats the transfer.
     var transferAllowance: Duration = .zero
     var lastID: UInt64 = 0
@@ -117,7 +117,7 @@ public struct BlockDownloader: Sendable {
 
     /// The number and size in bytes of the blocks in memory, queued or being imported.
     public var held: (blocks: Int, bytes: Int) {
-        (queue.count + (importing?.count ?? 0), queue.bytes + queue.retainedBytes + (importing?.bytes ?? 0))
+        (queue.count + (importing?.count ?? 0), queue.bytes + queue.retained.bytes + (importing?.bytes ?? 0))
     }
 
     /// When to call `deadlineReached` next; nil for never.
@@ -259,13 +259,9 @@ public struct BlockDownloader: Sendable {
         _ bodies: EncodedList<BlockBody>, requestID: UInt64, from peer: Peer, now: Instant
     ) {
         switch answer(requestID, from: peer, bytes: bodies.payload.count, now) {
-        case .expected(.bodies(let owner, let headers)):
+        case .expected(.bodies(_, let headers)):
             peers[peer.connection]?.fetching = []
-            if owner == session?.id {
-                takeBodies(bodies, headers.map(\.number), from: peer, now)
-            } else if headers.contains(where: { $0.number > local.number }), bodies.count > 0 {
-                outbox.append(.run(DownloadTask(id: nextID(), work: .bodies(bodies, headers, hasAllHeaders: true))))
-            }
+            takeBodies(bodies, headers, from: peer, now)
         case .expected(let other):
             giveBack(other, now)
             outbox.append(.report(.protocolBreach, by: peer))
@@ -277,20 +273,16 @@ public struct BlockDownloader: Sendable {
 
     /// Handles the result of a `run` action.
     public mutating func taskCompleted(_ result: DownloadTaskResult, now: Instant) {
-        guard let context = tasks.removeValue(forKey: result.id) else {
-            guard case .blocks(let blocks, _) = result.outcome else { return }
-            for (block, size) in blocks where block.number > local.number { queue.adopt(block, bytes: size) }
-            return proceed(now)
-        }
+        guard let context = tasks.removeValue(forKey: result.id) else { return }
         switch (context, result.outcome) {
         case (.head, .found(let isKnown)): headChecked(isKnown, now)
         case (.headers(let request), .headers(let headers, let hashes, let known)):
             headersDecoded(headers, hashes, known: known, request: request, now)
-        case (.bodies(let numbers, let peer), .blocks(let blocks, let areAllValid)):
-            bodiesChecked(blocks, areAllValid: areAllValid, numbers, from: peer)
+        case (.bodies(let answered, let peer), .blocks(let blocks, let areAllValid)):
+            bodiesChecked(blocks, areAllValid: areAllValid, answered, from: peer)
         case (.headers, .malformed): blameMaster(.malformedMessage, now)
-        case (.bodies(let numbers, let peer), .malformed):
-            queue.markMissing(numbers)
+        case (.bodies(let answered, let peer), .malformed):
+            queue.markMissing(queue.lacking(answered))
             exclude(peer, .malformedMessage)
         case (.head, _), (.headers, _), (.bodies, _): end(now, backOff: true)
         }
@@ -317,7 +309,7 @@ public struct BlockDownloader: Sendable {
         guard transfers.keys.contains(where: { peers[$0].map { requests.count(of: $0.peer) > 0 } == true }) else {
             return
         }
-        session?.awaitTransfer(allowance: transferAllowance, limits, now: now)
+        session?.awaitTransfers(transfers, allowance: transferAllowance, limits, now: now)
     }
 
     /// Handles timeouts. Call it when `deadline` is reached.

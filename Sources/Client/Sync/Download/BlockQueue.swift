@@ -27,7 +27,7 @@ struct BlockQueue: Sendable {
     private(set) var underway = 0
 
     /// Checked bodies from ended sessions. The next followed peer probably has the same chain.
-    private var retained: RetainedBodies
+    var retained: RetainedBodies
 
     init(minBodyEstimate: Int, maxRetainedBytes: Int = 0) {
         bodyEstimate = minBodyEstimate
@@ -38,7 +38,6 @@ struct BlockQueue: Sendable {
         self.init(minBodyEstimate: limits.minBodyEstimate, maxRetainedBytes: limits.maxQueuedBytes / 4)
     }
 
-    var retainedBytes: Int { retained.bytes }
     var count: Int { slots.count }
     var isEmpty: Bool { slots.isEmpty }
     var firstNumber: UInt64? { slots.first?.header.number }
@@ -68,19 +67,18 @@ struct BlockQueue: Sendable {
     mutating func clear(_ limits: DownloadLimits) {
         var empty = BlockQueue(limits)
         empty.retained = retained
-        for case .here(let block, let size) in slots.map(\.body) where size > 0 {
+        for case .here(let block, let size) in slots.reversed().map(\.body) where size > 0 {
             empty.retained.insert(block, bytes: size)
         }
         self = empty
     }
 
-    /// Stores a body that an earlier session requested. Its header is discarded, because a hash needn't cover the seals.
-    mutating func adopt(_ block: Block, bytes size: Int) {
-        guard let index = index(block.number), slots[index].hash == block.hash else {
-            return retained.insert(block, bytes: size)
-        }
-        fill(Block(header: slots[index].header, body: block.body), bytes: size)
+    /// The numbers of those blocks that are queued, and whose bodies aren't here.
+    func lacking(_ blocks: some Sequence<BlockID>) -> [UInt64] {
+        blocks.filter { contains($0) && lacksBody($0.number) }.map(\.number)
     }
+
+    func contains(_ block: BlockID) -> Bool { index(block.number).map { slots[$0].hash } == block.hash }
 
     /// The numbers of the first `limit` blocks whose bodies aren't requested, from `lowest` up to `last`.
     func missing(limit: Int, from lowest: UInt64 = 0, upTo last: UInt64?) -> [UInt64] {
@@ -126,7 +124,9 @@ struct BlockQueue: Sendable {
         case .underway: underway -= 1
         case .missing: break
         }
-        slots[index].body = .here(block, bytes: size)
+        // The block may have another peer's header, and a hash needn't cover the seals.
+        let header = slots[index].header
+        slots[index].body = .here(header == block.header ? block : Block(header: header, body: block.body), bytes: size)
         bytes += size
         // The estimate follows larger bodies at once, and smaller ones slowly.
         bodyEstimate = max(size, bodyEstimate - (bodyEstimate - size) / 8)
@@ -145,7 +145,7 @@ struct BlockQueue: Sendable {
         }
         slots.removeFirst(blocks.count)
         bytes -= taken
-        if let last = blocks.last { retained.removeAll(upTo: last.number) }
+
         return (blocks, taken)
     }
 

@@ -67,11 +67,13 @@ struct DownloadSession: Sendable {
         target = head.number ?? local.number
     }
 
-    /// Restarts the waits for other peers, for up to `allowance`, because a response is still arriving.
-    mutating func awaitTransfer(allowance: Duration, _ limits: DownloadLimits, now: Instant) {
+    /// Restarts the waits for other peers, for up to `allowance`, while the followed peer's response is arriving.
+    mutating func awaitTransfers(
+        _ transfers: [ConnectionID: Instant], allowance: Duration, _ limits: DownloadLimits, now: Instant
+    ) {
         let began = slowSince ?? now
         slowSince = began
-        guard now < began + allowance else { return }
+        guard now < began + allowance, transfers[master.connection] != nil else { return }
         front = front.map { ($0.number, max($0.since, now)) }
         stall = stall.map { ($0.number, max($0.since, now), max($0.since, now) + limits.stallPatience) }
         askedAt = max(askedAt, now)

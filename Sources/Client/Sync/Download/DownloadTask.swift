@@ -14,9 +14,8 @@ public struct DownloadTask: Sendable {
         case find(Hash32)
         /// Decodes and hashes headers, and finds the last one that the store has.
         case headers(EncodedList<Header>)
-        /// Decodes bodies, matches them to the headers, and creates the blocks. Without `hasAllHeaders`, some of the requested
-        /// blocks have been imported since, and a body that matches no header may be theirs.
-        case bodies(EncodedList<BlockBody>, [Header], hasAllHeaders: Bool)
+        /// Decodes bodies, matches them to the headers, and creates the blocks.
+        case bodies(EncodedList<BlockBody>, [Header])
     }
 
     let id: UInt64
@@ -43,7 +42,7 @@ public struct DownloadTask: Sendable {
             var known = hashes.count - 1
             while known >= 0, !(try chain.contains(hashes[known])) { known -= 1 }
             return .headers(headers, hashes, known: known < 0 ? nil : known)
-        case .bodies(let list, let headers, let hasAllHeaders):
+        case .bodies(let list, let headers):
             var matcher = ResponseMatcher<BodyRoots>(headers.map(BodyRoots.init(of:)))
             var blocks: [(Block, bytes: Int)] = []
             // One by one: decoded transactions take more memory than encoded ones, so no unchecked body is kept while
@@ -52,7 +51,7 @@ public struct DownloadTask: Sendable {
                 guard let body = try? list.decode(item) else { return .malformed }
                 if let index = matcher.match(BodyRoots(hashing: body)) {
                     blocks.append((Block(header: headers[index], body: body), item.count))
-                } else if hasAllHeaders {
+                } else {
                     return .blocks(blocks, areAllValid: false)
                 }
             }

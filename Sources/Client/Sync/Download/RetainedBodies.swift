@@ -1,4 +1,5 @@
 import Chain
+import DequeModule
 import Primitives
 
 /// Downloaded bodies whose headers aren't queued, so that following another peer doesn't repeat a slow transfer.
@@ -7,13 +8,21 @@ struct RetainedBodies: Sendable {
     private(set) var bytes: Int = 0
     private var entries: [Hash32: (block: Block, bytes: Int)] = [:]
 
+    /// Oldest first. Some may have been removed.
+    private var order: Deque<Hash32> = []
+
     init(maxBytes: Int) { self.maxBytes = maxBytes }
 
-    /// Ignores a block that doesn't fit.
+    /// Evicts the oldest entries if necessary.
     mutating func insert(_ block: Block, bytes size: Int) {
-        guard entries[block.hash] == nil, bytes + size + block.header.estimatedSize <= maxBytes else { return }
+        guard entries[block.hash] == nil else { return }
         entries[block.hash] = (block, size)
         bytes += size + block.header.estimatedSize
+        order.append(block.hash)
+        while bytes > maxBytes, let oldest = order.popFirst() { remove(oldest) }
+        guard order.count > 2 * entries.count else { return }
+        var remaining = Set(entries.keys)
+        order.removeAll { remaining.remove($0) == nil }
     }
 
     @discardableResult

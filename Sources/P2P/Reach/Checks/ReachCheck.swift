@@ -32,6 +32,7 @@ struct ReachCheck: Sendable {
     private(set) var verdict: Reachability
     /// An address on which two dial-backs agree, until the owner takes it. A single helper could name any address.
     var confirmed: IPAddress?
+    private var hasConfirmed: Bool = false
     /// The nodes that dial back, the latest last, one of each subnet.
     private var helpers: [NodeContact] = []
     private var questions: [Question] = []
@@ -58,6 +59,7 @@ struct ReachCheck: Sendable {
     /// The node may be elsewhere now.
     mutating func restart(now: Instant) {
         (verdict, questions, failures) = (Reachability(family: verdict.family), [], 0)
+        hasConfirmed = false
         due = now + .seconds(1)
     }
 
@@ -101,7 +103,8 @@ struct ReachCheck: Sendable {
         guard questions.isEmpty, !source.ip.isLAN, !facts.hasContacted(source.ip) else { return false }
         verdict.isReachable = true
         verdict.endpoint = announced ?? verdict.endpoint
-        due = now + Self.interval
+        // Only dial-backs confirm the address, so connections must not postpone them for ever.
+        due = min(hasConfirmed ? .distantFuture : due ?? .distantFuture, now + Self.interval)
         return false
     }
 
@@ -109,6 +112,7 @@ struct ReachCheck: Sendable {
         defer { questions = [] }
         let arrivals = questions.filter(\.hasArrived).compactMap(\.promise)
         confirmed = arrivals.first { ip in arrivals.count { $0 == ip } > 1 }
+        hasConfirmed = confirmed != nil
         let promises = questions.compactMap(\.promise)
         let proof = questions.first { question in
             question.hasArrived

@@ -84,4 +84,13 @@ import Testing
         }
         #expect(seconds == 17)
     }
+
+    @Test func onlyTheFollowedPeerCanSuspendTheWaits() throws {
+        let bench = try fetching()
+        bench.downloader.transferAllowance = .seconds(16)
+        _ = bench.wait(.seconds(2))
+        bench.downloader.extendTimeouts([Peer.numbered(2).connection: bench.now], now: bench.now)
+        _ = bench.wait(.seconds(2))
+        #expect(bench.downloader.followedPeer == .numbered(2))
+    }
 }
