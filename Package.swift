@@ -385,11 +385,12 @@ let cli = layer(
 let products = layer(
     "Products",
     [
+        module("StarlingP2PService", "StarlingP2P ServiceLifecycle"),
         module(
             "StarlingP2P",
             """
             Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P Discovery NodeLists StarlingMessaging Sidecar \
-            PeerBook Reach StarlingAdmission NodeCore Files StarlingRuntime
+            PeerBook Reach StarlingAdmission NodeCore Files StarlingRuntime Logging
             """),
         module(
             "StarlingChain",
@@ -514,7 +515,7 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         tests(
             "ExamplesTests",
             """
-            starling-calculator starling-secret-sum crawler key-value lottery StarlingServices \
+            starling-calculator starling-secret-sum crawler key-value lottery StarlingServices StarlingP2PService \
             starling-unix-socket StarlingBitTorrent CoreMetrics MetricsTestKit InMemoryTracing
             """,
             publicOnly: true
@@ -562,13 +563,14 @@ let package = Package(
     name: "starling",
     platforms: [.macOS(.v15)],
     products: [
-        // docs/reference/library.md describes these nine.
+        // docs/reference/library.md describes these ten.
         library("StarlingP2P"),
         library("StarlingChain"),
         library("StarlingRPC"),
         library("StarlingTesting"),
         library("Starling"),
         library("StarlingServices"),
+        library("StarlingP2PService"),
         library("StarlingCrypto"),
         library("StarlingQUIC"),
         library("StarlingBitTorrent"),
@@ -596,7 +598,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
         .package(url: "https://github.com/apple/swift-collections", from: "1.6.0"),
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
-        // For StarlingServices.
+        // For StarlingServices and StarlingP2PService.
         .package(url: "https://github.com/apple/swift-metrics", from: "2.13.0"),
         .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.3"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),

@@ -5,7 +5,9 @@ struct Line: P2PMessage { let text: String }
 do {
     try await P2PNode.run("room") { node in
         let room = try await node.subscribe(to: "room/lobby", of: Line.self)
-        for url in CommandLine.arguments.dropFirst() { try await node.connect(url) }
+        for url in CommandLine.arguments.dropFirst() {
+            do { try await node.connect(url) } catch MessageError.peerFull { Terminal.show("joining through others") }
+        }
         Terminal.show("\(try await node.enode)")
         Task { for await line in room { Terminal.show(line.value.text) } }
         for await text in Terminal.lines() { try await room.publish(Line(text: text)) }

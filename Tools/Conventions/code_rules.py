@@ -9,7 +9,7 @@ from source import SourceFile
 # Modules that may use sockets, clocks, threads and files. All others are sans-IO.
 DRIVERS = {
     "Files", "BlockFiles", "Networks", "EthService", "RocksStore", "Swarm", "Simulator", "Scenarios", "Trials",
-    "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices", "StarlingRuntime",
+    "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices", "StarlingP2PService", "StarlingRuntime",
     "StarlingP2P", "StarlingPlugins", "StarlingHTTP", "StarlingJSONRPC", "StarlingEthRPC", "StarlingTraceRPC",
     "StarlingEngineAPI", "StarlingDevChain", "StarlingMonitoring", "StarlingQUIC", "StarlingBrowserPeers",
     "StarlingBitTorrent", "StarlingArchives", "StarlingHistory", "StarlingLibC",

@@ -38,3 +38,16 @@ package enum KernelNotice: Sendable {
     /// Stored peers, node lists or revocations can't be read or written.
     case storageFailed(String)
 }
+
+extension [KernelEffect] {
+    /// Adds a message to the last effect if that sends to the same connection.
+    mutating func appendSend(_ message: OutboundMessage, to id: ConnectionID) {
+        if case .send(let last, var messages) = self.last, last == id {
+            removeLast()
+            messages.append(message)
+            append(.send(id, messages))
+        } else {
+            append(.send(id, [message]))
+        }
+    }
+}

@@ -53,6 +53,8 @@ public struct NodeConfiguration: Sendable {
     public var maxPeers = 50
     /// The limits on which nodes get and keep those slots.
     public var slotPolicy: PeerSlotPolicy = .publicNetwork
+    /// Nil dials every candidate.
+    package var dialing: ApplicationDialing?
     /// The slots and topics for browser tabs, which connect through a `BrowserTransport`. Nil admits no tab.
     public var browsers: BrowserOptions?
     /// The upload bandwidth limits, all of which are enforced. Empty by default.

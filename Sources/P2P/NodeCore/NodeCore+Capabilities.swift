@@ -74,6 +74,9 @@ extension NodeCore {
         case .serve(let job): serve(job, for: host)
         case .heldBack: upload.recordAnnouncedOnly()
         case .topic(let request):
+            if dialing?.handle(request) == true {
+                for contact in discovery.liveContacts { addDiscovered(contact, by: .v4) }
+            }
             withHosts { [key = configuration.key] in $0.perform(request, of: host, key: key, &$1) }
         case .recordEntry(let key, let rlp):
             // If an entry doesn't fit into the record, it is left out (`setRecordEntry`).
@@ -102,11 +105,7 @@ extension NodeCore {
             if let notice = hosts.notice(for: event) { append(.notice(notice)) }
             withHosts { $0.deliver(event, &$1) }
         case .topics(.message(let message, _)): withHosts { $0.withTopics2(&$1) { $0.receive(message, &$1) } }
-        case .topics(.contacts(let contacts, let peer)):
-            let advertised = contacts.map {
-                NodeContact(publicKey: $0.publicKey, ip: $0.endpoint.ip, udpPort: 0, tcpPort: $0.endpoint.port)
-            }
-            addUnverified(advertised, from: peer)
+        case .topics(.contacts(let contacts, let peer)): addUnverified(contacts.map(NodeContact.init), from: peer)
         case .pieces(let event): withHosts { $0.deliver(event, &$1) }
         case .admission(.admitted(let id)): admitted(id)
         case .admission(.mayRetry(let ids)): for id in ids { peers.retry(id, now: now) }

@@ -183,7 +183,7 @@ extension NodeCore {
     mutating func dial() {
         guard !isStopping else { return }
         let targets = peers.startDials(now: now) { [time] in
-            hosts.mayDial($0.id, at: $0.ip, $1, time)
+            ($1 || dialing?.avoids($0.id) != true) && hosts.mayDial($0.id, at: $0.ip, $1, time)
         } nextConnection: {
             dialedCount += 1
             return ConnectionID(dialed: dialedCount)
@@ -205,6 +205,7 @@ extension NodeCore {
             case .demandAnswer(let id): if connections.isOpen(id) { append(.demandAnswer(id)) }
             case .event(let event):
                 journal.note(event, at: now, violation: detail)
+                dialing?.handle(event, now: time.now)
                 if let id = event.droppedForNow { discovery.announceAgain(id) }
                 emit(.peerBook(event))
             }

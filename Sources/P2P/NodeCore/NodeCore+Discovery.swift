@@ -25,7 +25,12 @@ extension NodeCore {
         while case let effects = discovery.takeEffects(), !effects.isEmpty {
             for effect in effects { perform(effect) }
         }
-        discovery.sample?.demand = peers.candidateDemand
+        discovery.sample?.demand = dialing?.dialsDiscoveredNodes == false ? 0 : peers.candidateDemand
+    }
+
+    mutating func addDiscovered(_ contact: NodeContact, by version: DiscoveryVersion) {
+        guard dialing?.dialsDiscoveredNodes != false || peers.contact(of: contact.id) != nil else { return }
+        peers.addCandidate(configuration.withURLPort(contact), from: contact.source(version), now: now)
     }
 
     private mutating func perform(_ effect: DiscoveryEffect) {
@@ -38,7 +43,7 @@ extension NodeCore {
             guard configuration.bootnode(contact) != nil, peers.contact(of: contact.id) == nil else { return }
             peers.addCandidate(contact, from: .bootnode, now: now)
         case .found(let contact, let version):
-            peers.addCandidate(configuration.withURLPort(contact), from: contact.source(version), now: now)
+            addDiscovered(contact, by: version)
             reach?.found(contact, now: time.now)
             if contact.record != nil { callAll(.nodeFound(contact)) }
         case .returned(let id, let ip): peers.returned(id, to: ip, now: now)

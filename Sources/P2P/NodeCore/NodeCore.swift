@@ -36,6 +36,7 @@ public struct NodeCore: Sendable {
     /// `HostContext.violations`, until their offences are handled.
     var violations: [OffenceDetail] = []
     var peers: PeerBook
+    var dialing: ApplicationDialing?
     /// The latest decisions of the peer book.
     public internal(set) var journal = PeerJournal()
     /// If discovery is off, this only keeps the node's record.
@@ -72,6 +73,7 @@ public struct NodeCore: Sendable {
         var random = seed
         hosts = HostTable(configuration)
         peers = configuration.makePeerBook(random: random.fork(), now: now)
+        dialing = configuration.dialing
         archive = PeerArchive(store, now: now)
         discovery = try configuration.makeDiscovery(seal: seal, random: random.fork(), now: now)
         dns = DNSSources(configuration.peerSources, now: now)
@@ -256,16 +258,7 @@ public struct NodeCore: Sendable {
 
     mutating func emit(_ event: NodeEvent) { effects.append(.event(event)) }
 
-    /// Adds a message to the last effect if that sends to the same connection.
-    mutating func appendSend(_ message: OutboundMessage, to id: ConnectionID) {
-        if case .send(let last, var messages) = effects.last, last == id {
-            effects.removeLast()
-            messages.append(message)
-            effects.append(.send(id, messages))
-        } else {
-            effects.append(.send(id, [message]))
-        }
-    }
+    mutating func appendSend(_ message: OutboundMessage, to id: ConnectionID) { effects.appendSend(message, to: id) }
 
     /// Runs a job on a worker thread. Its owner gets the result.
     mutating func run(_ job: Job, for owner: JobOwner) {

@@ -114,14 +114,16 @@ extension PeerBook {
     private func hasSlotForDial(to candidate: CandidatePool.Candidate) -> Bool {
         guard candidate.isStatic else { return hasDialedSlot }
         return connections.peerCount + connections.dialingCount < limits.maxPeers
-            || trusted.contains(candidate.contact.id)
+            || trusted.contains(candidate.contact.id) || yieldingPeer != nil
     }
 
     /// Whether there is a slot for one more dial. Twice as many dials as free slots run at a time, since many fail
     /// (go-ethereum p2p/dial.go).
     private var hasDialedSlot: Bool {
         let free = dialedSlots - connections.dialedCount
-        guard free > 0, peerCount < limits.maxPeers, dialedCount + dialingCount < ramp.limit else { return false }
+        guard free > 0, peerCount < limits.maxPeersForDialing, dialedCount + dialingCount < ramp.limit else {
+            return false
+        }
         return connections.dialingCount < min(2 * free, limits.maxActiveDials)
     }
 

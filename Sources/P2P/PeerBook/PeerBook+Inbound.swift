@@ -17,7 +17,7 @@ extension PeerBook {
         var link = ConnectionTable.Link(connection: connection, endpoint: endpoint, isInbound: true, since: now)
         link.isPunched = isPunched
         let stage: ConnectionTable.Link.Stage = link.isBrowser ? .browser : .handshake
-        if let refusal = inboundRefusal(of: link, now: now) ?? makeRoom(for: endpoint.ip, in: stage, now: now) {
+        if let refusal = link.refusal(by: self, now: now) ?? makeRoom(for: endpoint.ip, in: stage, now: now) {
             link.deferral = deferRefusal(refusal, of: link, now: now)
             guard link.deferral != nil else {
                 emit(.inboundRefused(endpoint, refusal))
@@ -26,13 +26,6 @@ extension PeerBook {
         }
         connections.open(link)
         return nil
-    }
-
-    /// Why an address may not connect now, however much room there is.
-    private func inboundRefusal(of link: ConnectionTable.Link, now: Instant) -> InboundRefusal? {
-        if manualBans.matches(nil, at: link.endpoint.ip, now: now) { return .addressBanned }
-        if standings.isBanned(link.endpoint.ip, table, now: now) { return .addressBanned }
-        return !link.isBrowser && connections.isThrottled(link.endpoint.ip) ? .throttled : nil
     }
 
     /// Evicts a pending connection for a newcomer if that is necessary: silent connections must not keep anybody out.
@@ -72,5 +65,14 @@ extension PeerBook {
 
     private mutating func evict(_ victim: ConnectionTable.Link, for refusal: InboundRefusal, now: Instant) {
         close(victim.connection, .tooManyPeers, event: .evicted(victim.endpoint, victim.node, for: refusal), now: now)
+    }
+}
+
+extension ConnectionTable.Link {
+    /// Why an address may not connect now, however much room there is.
+    fileprivate func refusal(by book: PeerBook, now: Instant) -> InboundRefusal? {
+        if book.manualBans.matches(nil, at: endpoint.ip, now: now) { return .addressBanned }
+        if book.standings.isBanned(endpoint.ip, book.table, now: now) { return .addressBanned }
+        return !isBrowser && book.connections.isThrottled(endpoint.ip) ? .throttled : nil
     }
 }

@@ -15,12 +15,7 @@ extension PeerBook {
     func slotHolders(areBrowsers: Bool = false, now: Instant) -> [SlotHolder] {
         connections.ready.compactMap { link in
             guard let id = link.node, link.isBrowser == areBrowsers else { return nil }
-            return SlotHolder(
-                connection: link.connection, id: id, ip: link.endpoint.ip, kind: link.isInbound ? .inbound : .dialed,
-                since: link.since, isExempt: isOperatorPeer(id) || !limits.rotatesPeers && !areBrowsers,
-                isIgnored: isIgnored(id, now: now), usefulness: link.usefulness,
-                sessionContribution: link.usefulness.contribution(table, now: now),
-                contribution: contribution(of: link, now: now))
+            return SlotHolder(link, as: id, in: self, now: now)
         }
     }
 
@@ -57,8 +52,15 @@ extension PeerBook {
         close(idler.connection, reason, event: .rotated(idler.id), now: now)
     }
 
+    /// The newest peer to which `PeerLimits.discoveredPeersYield` applies.
+    var yieldingPeer: ConnectionID? {
+        guard limits.discoveredPeersYield else { return nil }
+        return connections.ready.last { !$0.isInbound && $0.node.map(isOperatorPeer) == false }?.connection
+    }
+
     /// Whether a peer would give way to a node that has dialed this one.
     func hasReplacement(for link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, now: Instant) -> Bool {
+        if !link.isBrowser, link.isInbound || isStatic(id), yieldingPeer != nil { return true }
         guard link.isInbound, !link.isBrowser else { return false }
         let newcomer = Rotation.Newcomer(link, as: id, isBehind: isBehind, in: self, now: now)
         return rotation.replacement(for: newcomer, among: slotHolders(now: now), now: now) != nil
@@ -68,6 +70,10 @@ extension PeerBook {
     ///
     /// - Returns: false if no peer gives way.
     mutating func replacePeer(for link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, now: Instant) -> Bool {
+        if !link.isBrowser, link.isInbound || isStatic(id), let yielding = yieldingPeer {
+            close(yielding, .tooManyPeers, now: now)
+            return true
+        }
         guard link.isInbound, !link.isBrowser else { return false }
         let peers = slotHolders(now: now)
         let newcomer = Rotation.Newcomer(link, as: id, isBehind: isBehind, in: self, now: now)
@@ -86,5 +92,16 @@ extension Rotation.Newcomer {
     fileprivate init(_ link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, in book: PeerBook, now: Instant) {
         let contribution = book.isIgnored(id, now: now) ? .nothing : book.contacts.contribution(of: id)
         self.init(id: id, ip: link.endpoint.ip, contribution: contribution, isBehind: isBehind)
+    }
+}
+
+extension SlotHolder {
+    fileprivate init(_ link: ConnectionTable.Link, as id: NodeID, in book: PeerBook, now: Instant) {
+        self.init(
+            connection: link.connection, id: id, ip: link.endpoint.ip, kind: link.isInbound ? .inbound : .dialed,
+            since: link.since, isExempt: book.isOperatorPeer(id) || !book.limits.rotatesPeers && !link.isBrowser,
+            isIgnored: book.isIgnored(id, now: now), usefulness: link.usefulness,
+            sessionContribution: link.usefulness.contribution(book.table, now: now),
+            contribution: book.contribution(of: link, now: now))
     }
 }

@@ -83,7 +83,7 @@ package struct PeerBook: Sendable {
     /// The static nodes that have an address, ordered by id.
     package var staticContacts: [NodeContact] { candidates.statics.sorted().compactMap { candidates[$0]?.contact } }
     /// Whether there are free slots for dialed peers.
-    package var lacksDialedPeers: Bool { dialedCount < dialedSlots && peerCount < limits.maxPeers }
+    package var lacksDialedPeers: Bool { dialedCount < dialedSlots && peerCount < limits.maxPeersForDialing }
     var dialedSlots: Int { isUnreachable ? limits.maxDialedIfUnreachable : limits.maxDialed }
     /// The number of further candidates needed for the free outbound slots, and for a reserve to rotate peers with.
     package var candidateDemand: Int {

@@ -170,6 +170,12 @@ extension PeerLimits {
     /// Number of dialed slots of a node that others can't dial. The rest is for nodes that peers introduce.
     package var maxDialedIfUnreachable: Int { maxDialed > 0 ? max(maxDialed, maxPeers - maxPeers / 4) : 0 }
 
+    /// Whether a node that this one has dialed by itself gives its slot to a static or inbound peer, which may need this very node.
+    var discoveredPeersYield: Bool { !rotatesPeers && !reservesDialedSlots }
+
+    /// The number of peers at which candidates are no longer dialed. With a spare slot, a peer that has yielded displaces nobody in turn.
+    var maxPeersForDialing: Int { discoveredPeersYield && maxPeers > 3 ? maxPeers - 1 : maxPeers }
+
     /// Number of inbound slots.
     package var maxInbound: Int { reservesDialedSlots ? maxPeers - maxDialed : maxPeers }
 

@@ -33,6 +33,10 @@ public enum MessageError: Error, Hashable, Sendable, CustomStringConvertible {
     public static let connectionRefused: Self = .connectionFailed(
         "connection refused; check that the other node is running, and listens on the address and port in its URL")
 
+    /// The `connectionFailed` error for a node without a free slot. Discovery has started from it, so topics still get neighbours.
+    public static let peerFull: Self = .connectionFailed(
+        "the other node is full (too many peers); retry later, connect to another node, or raise the other node's maxPeers"
+    )
     /// The `connectionFailed` error for a byte stream to a peer that runs version 1 of the wire format.
     public static let streamsUnsupported: Self = .connectionFailed(
         "the peer's release of Starling has no byte streams; upgrade it, or send messages instead")

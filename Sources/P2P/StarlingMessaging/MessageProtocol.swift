@@ -37,6 +37,7 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
     var sessions: [ConnectionID: PeerSession] = [:]
     var pending: PendingOperations = PendingOperations()
     var inbox: Inbox = Inbox()
+    var unread: UnreadWatch?
     var topics = TypedTopics()
 
     /// - Parameter name: the capability's name. devp2p specifies at most eight ASCII characters.
@@ -51,7 +52,7 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         set { server.maxRunning = newValue }
     }
 
-    /// One peer's share of `maxConcurrentHandlers`. The default is 16, the number of requests that it can have in flight.
+    /// One peer's share of `maxConcurrentHandlers`. The default is 16. A higher value also lets it have that many requests in flight.
     public var maxConcurrentHandlersPerPeer: Int {
         get { server.maxRunningPerPeer }
         set { server.maxRunningPerPeer = newValue }
@@ -90,6 +91,8 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
 
     /// Passes handlers to a driver that can cancel them, instead of running them as the node's jobs.
     package mutating func runHandlers(with runner: ReplyTo<HandlerEffect>) { server.runner = runner }
+
+    package mutating func reportUnread(to receiver: ReplyTo<String>) { unread = UnreadWatch(receiver: receiver) }
 
     public var descriptors: [CapabilityDescriptor] {
         var limits: IngressLimits = .standard
@@ -167,7 +170,9 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
             case .request(_, _, let timeout), .awaitPeer(_, let timeout), .openStream(_, _, let timeout),
                 .stream(_, _, let timeout?):
                 abandon(ticket, .timedOut(timeout), &node)
-            default: retrySending(&node)
+            default:
+                retrySending(&node)
+                unread?.deadlineReached(&inbox, &pending, &node)
             }
         }
     }

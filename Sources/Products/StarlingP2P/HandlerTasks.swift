@@ -16,6 +16,7 @@ final class HandlerTasks: Sendable {
         }
     }
 
+    let log: MessageLogger
     private let name: CapabilityName
     private let tasks: Mutex<[UInt64: Task<Void, Never>]> = Mutex([:])
     /// The service retains this object too, until `drain`. A node must keep serving even if the application drops it.
@@ -23,6 +24,7 @@ final class HandlerTasks: Sendable {
 
     init(_ name: CapabilityName, of service: NodeService) {
         self.name = name
+        log = MessageLogger(service.configuration.logger)
         self.service = Mutex(service)
     }
 
@@ -33,6 +35,7 @@ final class HandlerTasks: Sendable {
             tasks.withLock { tasks in
                 tasks[number] = Task.detached(executorPreference: handler.runAsync == nil ? ThreadExecutor() : nil) {
                     let result = await handler.runAsync?(request, peer) ?? handler.runBlocking(request, peer)
+                    self.log.handled(handler.name, for: peer, result)
                     self.tasks.withLock { $0[number] = nil }
                     try? await service.send(MessageCommand(finished: number, result), to: self.name)
                 }

@@ -42,7 +42,7 @@ public struct MessageStream<Value: P2PMessage>: AsyncSequence, AsyncIteratorProt
         var dropped = 0
         while let outcome = try? await node.perform(.receive(mailbox)), let peer = outcome.peers.first {
             dropped += outcome.dropped
-            if let value = try? outcome.value.decode(as: Value.self) {
+            if let value = try? node.log.decode(outcome.value, as: Value.self) {
                 return ReceivedMessage(value: value, peer: RemotePeer(peer, of: node), dropped: dropped)
             }
             dropped += 1

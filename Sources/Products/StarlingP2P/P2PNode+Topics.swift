@@ -24,7 +24,9 @@ extension P2PNode {
         to topic: String, of type: Value.Type, signed: Bool = false,
         validate: @escaping @Sendable (Value, TopicSender) -> TopicValidation = { _, _ in .accept }
     ) async throws(MessageError) -> P2PTopic<Value> {
-        let options = try TopicOptions(topic, key: signed ? service.configuration.node.key : nil, validate: validate)
+        let options = try TopicOptions(
+            topic, key: signed ? service.configuration.node.key : nil, decode: { [log] in try log.decode($0) },
+            validate: validate)
         try await perform(.topic(.subscribe(options)))
         return P2PTopic(node: self, topic: options.topic)
     }

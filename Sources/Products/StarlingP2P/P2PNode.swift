@@ -18,11 +18,15 @@ public final class P2PNode: Sendable {
     /// The lower-level interface: snapshots, events, and commands to your other capabilities.
     public let service: NodeService
 
-    private let name: CapabilityName
+    let name: CapabilityName
     /// The running `connect` calls for each node, and whether the node stays a static peer when the last one has failed.
-    private let attempts: Mutex<[NodeID: (count: Int, staysStatic: Bool)]> = Mutex([:])
+    let attempts: Mutex<[NodeID: (count: Int, staysStatic: Bool)]> = Mutex([:])
+    /// The nodes that `connect` has reached.
+    let formerPeers: Mutex<RecentSet<NodeID>> = Mutex(RecentSet(capacity: 4_096))
     private let lastTicket: Atomic<UInt64> = Atomic(0)
     private let handlers: HandlerTasks
+
+    var log: MessageLogger { handlers.log }
 
     private init(_ service: NodeService, name: CapabilityName, handlers: HandlerTasks) {
         self.service = service
@@ -81,6 +85,7 @@ public final class P2PNode: Sendable {
         let handlers = HandlerTasks(name, of: service)
         var messages = messages
         messages.runHandlers(with: ReplyTo { handlers.perform($0) })
+        messages.reportUnread(to: ReplyTo { [log = handlers.log] in log.unread($0) })
         do throws(NodeServiceError) {
             try await service.register(messages)
             for capability in capabilities { try await service.register(capability) }
@@ -119,95 +124,6 @@ public final class P2PNode: Sendable {
     /// The connected peers that run this node's protocol, sorted by node ID.
     public var peers: [RemotePeer] {
         get async throws(MessageError) { try await perform(.listPeers).peers.map { RemotePeer($0, of: self) } }
-    }
-
-    /// Connects to the node with an `enode://` URL, an `enr:` record, or a node ID in hexadecimal.
-    ///
-    /// After a successful call the node redials whenever the connection ends, until `RemotePeer.disconnect`. Call `connect`
-    /// again to get the peer of the new connection. Discovery also starts from that node, as from a bootnode.
-    ///
-    /// - Throws: `connectionFailed`, with the cause of the last attempt. For a closed port, it is `connectionRefused`.
-    @discardableResult
-    public func connect(_ url: String, timeout: Duration = .seconds(30)) async throws(MessageError) -> RemotePeer {
-        if let id = NodeID(hex: url) { return try await connect(id, timeout: timeout) }
-        let reference: NodeReference
-        do {
-            reference = try NodeReference(url)
-        } catch {
-            throw .connectionFailed(error.description)
-        }
-        return try await connect(to: reference, timeout: timeout.clampedTimeout)
-    }
-
-    func connect(to reference: NodeReference, timeout: Duration) async throws(MessageError) -> RemotePeer {
-        if let reason = reference.dialObstacle { throw .connectionFailed(reason) }
-        let id: NodeID = reference.publicKey.nodeID
-        guard reference.publicKey != service.configuration.node.key.publicKey else {
-            throw .connectionFailed("\(reference) is this node; pass the other node's URL")
-        }
-        let wasStatic: Bool = (try? await service.read { $0.isStaticPeer(id) }) ?? false
-        // Removing a static peer would also revoke its trust.
-        let isTrusted: Bool = service.configuration.node.trustedPeers.contains(reference.publicKey)
-        attempts.withLock { $0[id, default: (0, wasStatic || isTrusted)].count += 1 }
-        do {
-            let peer: RemotePeer = try await dial(reference, timeout: timeout)
-            await endAttempt(id, isConnected: true)
-            try? await service.send(.seedDiscovery(id))
-            return peer
-        } catch {
-            await endAttempt(id, isConnected: false)
-            throw error
-        }
-    }
-
-    private func endAttempt(_ id: NodeID, isConnected: Bool) async {
-        let isAbandoned: Bool = attempts.withLock { attempts in
-            guard let (count, staysStatic) = attempts.removeValue(forKey: id) else { return false }
-            if count > 1 { attempts[id] = (count - 1, staysStatic || isConnected) }
-            return count == 1 && !staysStatic && !isConnected
-        }
-        if isAbandoned { try? await service.removeStaticPeer(id) }
-    }
-
-    /// Connects to the node with this URL; see `connect(_:timeout:)` for a string.
-    @discardableResult
-    public func connect(_ url: EnodeURL, timeout: Duration = .seconds(30)) async throws(MessageError) -> RemotePeer {
-        try await connect(url.description, timeout: timeout)
-    }
-
-    /// Waits in steps, so that a failure that no retry can fix ends the wait early.
-    private func dial(_ reference: NodeReference, timeout: Duration) async throws(MessageError) -> RemotePeer {
-        let start = ContinuousClock.now
-        guard let nodeTime = try? await service.snapshot.takenAt else { throw .stopped }
-        do {
-            try await service.addPeer(reference)
-        } catch {
-            if case .notRunning = error { throw .stopped }
-            throw .connectionFailed(error.description)
-        }
-        let id: NodeID = reference.publicKey.nodeID
-        while true {
-            let step = min(.milliseconds(250), timeout - (.now - start))
-            if let peer = try await waitForPeer(id, timeout: step) { return peer }
-            let peers = (try? await service.snapshot.peers) ?? []
-            let session = peers.first { $0.peer.id == id }
-            if let session, !session.capabilities.contains(name) {
-                throw .connectionFailed("\(id.short) doesn't run \(name); check its protocol name and version")
-            }
-            let obstacle = await service.obstacle(for: id, since: nodeTime)
-            let hasTimedOut = .now - start >= timeout
-            // A router may refuse the dial, although a common peer can still introduce the node behind it.
-            let mayTraverseNAT =
-                reference.contact?.ip.isLoopback != true
-                && peers.contains { $0.capabilities.contains(ReachCapability.name) }
-            if obstacle == .closedPort, session == nil, hasTimedOut || !mayTraverseNAT { throw .connectionRefused }
-            if obstacle?.scope == .mismatch || hasTimedOut {
-                let cause: String =
-                    obstacle?.libraryText
-                    ?? "no session within \(timeout); check that the node is running, and that this one has fewer than maxPeers peers"
-                throw .connectionFailed("can't connect to \(id.short): \(cause)")
-            }
-        }
     }
 
     // MARK: Messages

@@ -25,6 +25,9 @@ public struct P2PSettings: Sendable {
     public var maxPeers: Int
     /// The limits on which nodes get and keep those slots.
     public var slotPolicy: PeerSlotPolicy = .application
+    /// Whether the node dials the nodes that discovery finds. With nil, it does so if it has bootnodes or other peer sources, or once it
+    /// subscribes to a topic.
+    public var dialsDiscoveredNodes: Bool?
     /// Whether the node connects through NATs by hole punching or a relay. Both need a peer in common with the other node.
     public var holePunching: Bool
     /// Whether the node relays traffic between peers that can't connect directly.
@@ -73,6 +76,9 @@ public struct P2PSettings: Sendable {
         (configuration.bindHost, configuration.portMapping, configuration.proxy) = (bindHost, portMapping, proxy)
         if proxy != nil { configuration.connectionLimits.allowForProxy() }
         customize(&configuration)
+        let hasSources = !configuration.node.bootnodes.isEmpty || configuration.node.peerSources != PeerSourceOptions()
+        configuration.node.dialing = ApplicationDialing(
+            dialsDiscoveredNodes: dialsDiscoveredNodes ?? (hasSources ? true : nil))
         try Self.checkCustomized(&configuration)
         return configuration
     }

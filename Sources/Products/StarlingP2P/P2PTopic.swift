@@ -8,6 +8,7 @@ public import StarlingMessaging
 public struct P2PTopic<Value: P2PMessage>: AsyncSequence, Sendable {
     let node: P2PNode
     let topic: Topic
+    let reader: TopicReader = .init()
 
     /// Returns an iterator over the topic's unread messages.
     public func makeAsyncIterator() -> MessageStream<Value> { MessageStream(node: node, source: .topic(self)) }
@@ -46,19 +47,19 @@ public struct P2PTopic<Value: P2PMessage>: AsyncSequence, Sendable {
     /// Ends the subscription and its sequences, and discards unread messages. Published messages get two seconds to leave.
     public func unsubscribe() async {
         await node.flushBeforeLeaving(topic)
+        reader.close()
         // In its own task, so that a cancelled task can unsubscribe too.
         await Task { _ = try? await node.perform(.topic(.unsubscribe(topic))) }.value
     }
 
     func nextMessage() async -> ReceivedMessage<Value>? {
         var missed = 0
-        while case .message(let encoded, let sender, let dropped) = try? await node.perform(.topic(.nextMessage(topic)))
-            .topic
-        {
-            missed += dropped
-            if let value = try? encoded.decode(as: Value.self) {
+        while let message = await reader.next(on: topic, of: node) {
+            missed += message.dropped
+            if let value = try? message.value.decode(as: Value.self) {
                 return ReceivedMessage(
-                    value: value, peer: RemotePeer(sender.peer, of: node), dropped: missed, author: sender.author)
+                    value: value, peer: RemotePeer(message.sender.peer, of: node), dropped: missed,
+                    author: message.sender.author)
             }
             missed += 1
         }

@@ -23,7 +23,7 @@ public struct RemotePeer: Sendable, CustomStringConvertible {
     public func request<Request: P2PRequest>(
         _ request: Request, timeout: Duration = .seconds(10)
     ) async throws(MessageError) -> Request.Response {
-        try await response(to: request, timeout: timeout).decode(as: Request.Response.self)
+        try await node.log.decode(response(to: request, timeout: timeout))
     }
 
     /// Sends a request without a response value, and waits until the peer's handler has returned.
@@ -62,6 +62,8 @@ public struct RemotePeer: Sendable, CustomStringConvertible {
     }
 
     /// Stops the redialing that `P2PNode.connect` started, and closes the connection, or the newer one that replaced it.
+    ///
+    /// Discovery doesn't reconnect the two nodes. A peer that has called `connect` itself does.
     public func disconnect() async {
         try? await node.service.removeStaticPeer(id)
         _ = try? await node.perform(.disconnect(info))

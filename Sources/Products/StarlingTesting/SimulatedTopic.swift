@@ -44,11 +44,14 @@ public struct SimulatedTopic<Value: P2PMessage> {
 
     /// Returns the next message. Throws `timedOut` if none arrives in time.
     public func receive(timeout: Duration = .seconds(10)) throws(MessageError) -> Received {
-        guard case .message(let value, let sender, let dropped) = try perform(.nextMessage(topic), within: timeout)
+        guard case .messages(let batch) = try perform(.nextMessages(topic, limit: 1), within: timeout),
+            let message = batch.first
         else {
             throw .unsubscribed
         }
-        return Received(value: try value.decode(), peer: sender.peer, author: sender.author, dropped: dropped)
+        return Received(
+            value: try message.value.decode(), peer: message.sender.peer, author: message.sender.author,
+            dropped: message.dropped)
     }
 
     /// Returns the next event. Throws `timedOut` if none occurs in time.

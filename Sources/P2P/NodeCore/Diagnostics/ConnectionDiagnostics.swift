@@ -108,6 +108,9 @@ package struct ConnectionDiagnostics: Sendable {
                 if now - known.last < .seconds(3) || cause == .remote(.uselessPeer) { return }
             }
             if core.peers.isOperatorPeer(id), let obstacle = event.obstacle { record(obstacle, of: id, now: now) }
+        // Without a handshake after Hello, a full node's refusal arrives in an open session.
+        case .disconnected(let id, .remote(.tooManyPeers)) where core.peers.isOperatorPeer(id):
+            record(.fullNode, of: id, now: now)
         case .refused(let id, _), .sessionRefused(let id, _, _):
             guard core.peers.isOperatorPeer(id), let obstacle = event.obstacle else { return }
             record(obstacle, of: id, now: now)

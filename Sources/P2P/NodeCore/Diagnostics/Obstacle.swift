@@ -30,6 +30,11 @@ package struct Obstacle: Hashable, Sendable {
     /// The text for the library's users, without a remedy that needs the CLI's options or commands.
     package var libraryText: String { remedy.contains("--") || remedy.contains("starling") ? fact : text }
 
+    package static let fullNode: Obstacle = .init(
+        .transient, "it is refusing the connection (too many peers)",
+        remedy: "wait for a free slot, or add this node to the other node's trusted nodes",
+        summary: "full (too many peers)")
+
     package static let closedPort = Obstacle(
         .transient, "connection refused",
         remedy: "check that the other node is running, and listens on that address and port (--addr, --port)")

@@ -92,10 +92,7 @@ extension CloseCause {
         let summary = "refusing the connection" + (reason.map { " (\($0))" } ?? "")
         let fact = "it is " + summary
         return switch reason {
-        case .tooManyPeers:
-            Obstacle(
-                .transient, fact, remedy: "wait for a free slot, or add this node to the other node's trusted nodes",
-                summary: "full (too many peers)")
+        case .tooManyPeers: .fullNode
         case .alreadyConnected:
             Obstacle(.transient, fact, remedy: "check that no second node runs with this node's key", summary: summary)
         case .uselessPeer:

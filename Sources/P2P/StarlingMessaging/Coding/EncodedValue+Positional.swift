@@ -11,7 +11,9 @@ extension EncodedValue {
             guard !shape.isEmpty else {
                 return (try? PositionalDecoder.decode(type, from: values, session: session)) != nil
             }
-            return survivesByPosition(type, tree: try ValueShape.parse(self), session: session)
+            let tree = try ValueShape.parse(self)
+            // A type that only encodes says nothing about how the peer's type decodes.
+            return survivesByPosition(type, tree: tree, session: session) || (try? decodeByKey(type, from: tree)) == nil
         }
         guard !survives else { return }
         throw .coding(

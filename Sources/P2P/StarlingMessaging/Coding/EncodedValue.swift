@@ -17,7 +17,7 @@ package struct EncodedValue: Hashable, Sendable {
         self.shape = shape
     }
 
-    /// Encodes a value, and decodes it once, so that a receiver with the same type never has to discard it.
+    /// Encodes a value, within the receiver's limits. Its `init(from:)` runs only if it has written a key twice.
     package init(_ value: some Encodable) throws(MessageError) {
         let type: Any.Type = Swift.type(of: value)
         let tree = try MessageError.encoding(type) { try ValueEncoder.tree(of: value) }
@@ -29,7 +29,9 @@ package struct EncodedValue: Hashable, Sendable {
         guard byteCount <= Self.maxBytes else { throw .tooLarge(bytes: byteCount) }
         try MessageError.encoding(type) {
             let received = try ValueShape.parse(self)
-            if let type = type as? any Codable.Type { try checkDecoding(of: received, as: type) }
+            if received.hasRepeatedKey, let type = type as? any Codable.Type {
+                try checkDecoding(of: received, as: type)
+            }
         }
     }
 
@@ -41,22 +43,34 @@ package struct EncodedValue: Hashable, Sendable {
 
     /// Decodes by key, or by position if there is no shape.
     package func decode<Value: Decodable>(as type: Value.Type = Value.self) throws(MessageError) -> Value {
+        var mismatch: KeyMismatch?
+        return try decode(as: type, mismatch: &mismatch)
+    }
+
+    package func decode<Value: Decodable>(as type: Value.Type, mismatch: inout KeyMismatch?) throws(MessageError)
+        -> Value
+    {
         do {
-            return try read(type)
+            return try read(type, mismatch: &mismatch)
         } catch {
             throw .coding("the message is not a valid \(type): \(error)")
         }
     }
 
     /// Like `decode`, but throws the decoder's own error.
-    func read<Value: Decodable>(_ type: Value.Type) throws -> Value {
-        try shape.isEmpty ? decodeByPosition(type) : decodeByKey(type, from: ValueShape.parse(self))
+    func read<Value: Decodable>(_ type: Value.Type, mismatch: inout KeyMismatch?) throws -> Value {
+        guard !shape.isEmpty else { return try decodeByPosition(type) }
+        let session = ValueDecoder.Session(byteCount: values.count)
+        defer { mismatch = session.mismatch }
+        return try decodeByKey(type, from: ValueShape.parse(self), session: session)
     }
 
     /// A type that tries `Int` before `Double` would turn 2.0 into 2. So after any conversion, a decoding without
     /// conversions takes precedence if it encodes to the received value.
-    func decodeByKey<Value: Decodable>(_ type: Value.Type, from tree: ValueNode) throws -> Value {
-        let session = ValueDecoder.Session(byteCount: values.count)
+    func decodeByKey<Value: Decodable>(_ type: Value.Type, from tree: ValueNode, session: ValueDecoder.Session? = nil)
+        throws -> Value
+    {
+        let session = session ?? ValueDecoder.Session(byteCount: values.count)
         let value = try ValueDecoder.decode(type, from: tree, session: session)
         guard session.hasConverted else { return value }
         let strict = ValueDecoder.Session(byteCount: values.count, allowsConversion: false)

@@ -114,7 +114,7 @@ extension ValueDecoder {
             }
         }
 
-        func contains(_ key: Key) -> Bool { nodes[key.stringValue]?.isOmitted == false }
+        func contains(_ key: Key) -> Bool { node(key)?.isOmitted == false }
         func decodeNil(forKey key: Key) throws -> Bool { try property(key, mayBeOmitted: true).node.isNil }
         func decode(_ type: Int128.Type, forKey key: Key) throws -> Int128 { try property(key).value(type) }
         func decode(_ type: UInt128.Type, forKey key: Key) throws -> UInt128 { try property(key).value(type) }
@@ -126,7 +126,7 @@ extension ValueDecoder {
         }
 
         func decodeIfPresent<T: Decodable>(_ type: T.Type, forKey key: Key) throws -> T? {
-            guard let node = nodes[key.stringValue] else { return nil }
+            guard let node = node(key) else { return nil }
             return try T?.decoded(from: decoder.child(node, key: key))
         }
 
@@ -140,8 +140,20 @@ extension ValueDecoder {
             try property(key).unkeyedContainer()
         }
 
+        private func node(_ key: Key) -> ValueNode? {
+            if let node = nodes[key.stringValue] { return node }
+            if decoder.session.mismatch == nil,
+                let unknown = names.prefix(64).first(where: {
+                    Key(stringValue: $0) == nil && $0 != PathKey.superclass.stringValue
+                })
+            {
+                decoder.session.mismatch = KeyMismatch(unknown: unknown, missing: key.stringValue)
+            }
+            return nil
+        }
+
         private func property(_ key: Key, mayBeOmitted: @autoclosure () -> Bool = false) throws -> ValueDecoder {
-            guard let node = nodes[key.stringValue], !node.isOmitted || mayBeOmitted() else {
+            guard let node = node(key), !node.isOmitted || mayBeOmitted() else {
                 throw DecodingError.keyNotFound(key, decoder.context("the property is missing"))
             }
             return try decoder.child(node, key: key)

@@ -11,6 +11,7 @@ final class ValueDecoder: Decoder {
         let allowsConversion: Bool
         var hasConverted: Bool = false
         var hasOverwrittenKey: Bool = false
+        var mismatch: KeyMismatch?
         /// The number of NaNs that have been read.
         var nanCount: Int = 0
         /// An exceeded limit. It fails the message even if `init(from:)` catches the error.

@@ -42,6 +42,11 @@ final class ValueNode {
     var isNil: Bool { unwrapped.kind.isOptional }
     var isOmitted: Bool { kind == .omissible && children.isEmpty }
 
+    var hasRepeatedKey: Bool {
+        kind == .record && children.count > 1 && Set(children.map(\.key)).count < children.count
+            || children.contains(where: \.hasRepeatedKey)
+    }
+
     /// A lower bound of the values that earlier releases count, for which each byte of `Data` is one.
     var releasedCount: Int { children.reduce(kind == .data ? 1 + bytes.count : 1) { $0 + $1.releasedCount } }
 

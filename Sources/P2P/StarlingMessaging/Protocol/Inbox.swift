@@ -24,6 +24,7 @@ struct Inbox: Sendable {
         var readers: Deque<UInt64> = []
         /// False if only a peer has named the mailbox.
         var isRead: Bool = false
+        var isReported: Bool = false
     }
 
     /// The limit for all disconnected peers together.
@@ -59,6 +60,17 @@ struct Inbox: Sendable {
         queues[mailbox, default: Queue()].entries.append(
             Entry(value: envelope.value, peer: peer, alias: envelope.alias))
         return mailbox
+    }
+
+    func awaitsReport(_ mailbox: Mailbox) -> Bool { queues[mailbox].map { !$0.isRead && !$0.isReported } ?? false }
+
+    /// Returns the name of a mailbox that has never had a reader, once.
+    mutating func takeUnreadName(of mailbox: Mailbox) -> String? {
+        guard awaitsReport(mailbox) else { return nil }
+        queues[mailbox]?.isReported = true
+        switch mailbox {
+        case .qualified(let name), .legacy(let name): return name
+        }
     }
 
     /// Adds a reader of a type, and returns the type's mailbox.

@@ -5,14 +5,14 @@ public import RLP
 public struct MessageFrame: CapabilityMessage {
     enum Body: Hashable {
         /// Allows the receiver of the frame to send this many more bytes of one-way messages. The first Credit of a
-        /// session also announces the sender's highest version.
-        case credit(UInt64, version: UInt64 = 1)
+        /// session also announces the sender's highest version, and any raised limit of requests in flight.
+        case credit(UInt64, version: UInt64 = 1, maxRequests: UInt32? = nil)
         case message(Envelope)
         case request(id: UInt64, Envelope)
         case response(id: UInt64, HandlerResult)
         case cancel(id: UInt64)
-        /// Confirms the arrival of the oldest unacknowledged Data frame.
-        case ack
+        /// Confirms the arrival of the oldest unacknowledged Data frame, at this many microseconds on the sender's clock.
+        case ack(arrival: UInt64? = nil)
         case stream(id: UInt64, StreamFrame)
     }
 
@@ -49,7 +49,11 @@ public struct MessageFrame: CapabilityMessage {
             writer.list { writeFields(to: &$0) }
         }
         // Version 1 refuses extra elements within the list, but ignores bytes after it.
-        if case .credit(_, let version) = body, version > 1 { writer.write(version) }
+        if case .credit(_, let version, let maxRequests) = body, version > 1 {
+            writer.write(version)
+            if let maxRequests { writer.write(maxRequests) }
+        }
+        if case .ack(let arrival?) = body { writer.write(arrival) }
     }
 
     private func writeFields(to list: inout RLPWriter) {
@@ -58,7 +62,7 @@ public struct MessageFrame: CapabilityMessage {
             if let id { list.write(id) }
         }
         switch body {
-        case .credit(let bytes, _): list.write(bytes)
+        case .credit(let bytes, _, _): list.write(bytes)
         case .message(let envelope): envelope.write(to: &list)
         case .request(let id, let envelope):
             list.write(id)
@@ -92,8 +96,12 @@ public struct MessageFrame: CapabilityMessage {
             var reader = RLPReader(payload)
             var list = try reader.readList()
             switch id {
-            case 0 where list.nextIsList == true: body = try Self.readExtension(from: &list)
-            case 0: body = .credit(try list.read(UInt64.self), version: max(1, (try? reader.read(UInt64.self)) ?? 1))
+            case 0 where list.nextIsList == true: body = try Self.readExtension(from: &list, trailer: &reader)
+            case 0:
+                let version = max(1, (try? reader.read(UInt64.self)) ?? 1)
+                body = .credit(
+                    try list.read(UInt64.self), version: version,
+                    maxRequests: version > 1 ? try? reader.read(UInt32.self) : nil)
             case 1: body = .message(try Envelope(from: &list))
             case 2: body = .request(id: try list.read(UInt64.self), try Envelope(from: &list))
             default:
@@ -109,14 +117,14 @@ public struct MessageFrame: CapabilityMessage {
         }
     }
 
-    private static func readExtension(from list: inout RLPReader) throws(RLPError) -> Body {
+    private static func readExtension(from list: inout RLPReader, trailer: inout RLPReader) throws(RLPError) -> Body {
         var tag = try list.readList()
         guard let kind = Kind(rawValue: try tag.read(UInt8.self)) else { throw .invalidValue }
         try tag.expectEnd()
         let id = kind == .ack ? 0 : try list.read(UInt64.self)
         switch kind {
         case .cancel: return .cancel(id: id)
-        case .ack: return .ack
+        case .ack: return .ack(arrival: try? trailer.read(UInt64.self))
         case .open:
             let header = try Envelope(from: &list)
             guard header.value.byteCount <= StreamFrame.maxHeaderBytes else {

@@ -6,13 +6,17 @@ extension MessageProtocol {
         guard let isLegacy = sessions[peer.connection]?.isLegacy else { return }
         do throws(WireError) {
             switch message.body {
-            case .credit(let bytes, let version): receiveCredit(bytes, version: version, from: peer, &node)
+            case .credit(let bytes, let version, let maxRequests):
+                if let maxRequests {
+                    sessions[peer.connection]?.requestLimit = max(PeerSession.maxRequests, Int(maxRequests))
+                }
+                receiveCredit(bytes, version: version, from: peer, &node)
             case .message(let envelope): try receiveMessage(envelope, from: peer, &node)
             case .request(let id, let envelope): server.receiveRequest(id, envelope, from: peer, &node)
             case .response(let id, let result): receiveResponse(id, result, from: peer, &node)
             case .cancel where isLegacy, .stream where isLegacy: throw .ruleBroken
             case .cancel(let id): server.cancel(id, of: peer, &node)
-            case .ack: try streams.receiveAck(from: peer, now: node.now)
+            case .ack(let arrival): try streams.receiveAck(from: peer, arrival: arrival, now: node.now)
             case .stream(let id, let frame): try streams.receive(frame, id: id, from: peer, &pending, &node)
             }
             sendQueued(to: peer, &node)
@@ -31,6 +35,7 @@ extension MessageProtocol {
         sessions[peer.connection]?.unreadBytes += envelope.cost
         let mailbox = inbox.append(envelope, from: peer)
         if let mailbox { deliver(from: mailbox, &node) }
+        if let mailbox, inbox.awaitsReport(mailbox) { unread?.arrived(in: mailbox, &pending, &node) }
         sessions[peer.connection]?.consumed(mailbox == nil ? envelope.cost : 0, &node)
     }
 

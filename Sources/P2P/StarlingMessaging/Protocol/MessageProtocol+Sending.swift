@@ -35,7 +35,10 @@ extension MessageProtocol {
         if let opensAt = sessions[peer.connection]?.opensAt {
             guard opensAt <= node.now else { return pending.retry(at: opensAt, &node) }
             sessions[peer.connection]?.opensAt = nil
-            node.send(MessageFrame(.credit(UInt64(PeerSession.window), version: MessageFrame.version)), to: peer)
+            let limit = server.requestLimit > PeerSession.maxRequests ? UInt32(clamping: server.requestLimit) : nil
+            node.send(
+                MessageFrame(.credit(UInt64(PeerSession.window), version: MessageFrame.version, maxRequests: limit)),
+                to: peer)
             completeConnects(to: peer, &node)
         }
         let hasResponsesLeft = server.sendResponses(to: peer, &budget, &node)

@@ -8,7 +8,7 @@ struct PeerSession: Sendable {
 
     /// The bytes of one-way messages that a peer may have unread. The last message may exceed it.
     static let window: Int = 1 << 20
-    /// The maximum number of requests in flight in each direction.
+    /// The number of requests in flight that every peer accepts.
     static let maxRequests: Int = 16
     /// Requests wait above this many bytes in flight, so that 16 full responses fit in the connection's output too.
     static let maxRequestBytes: Int = 4 << 20
@@ -26,6 +26,8 @@ struct PeerSession: Sendable {
     var queuedRequests: Deque<UInt64> = []
     /// The tickets of streams that wait for the session to be established.
     var queuedStreams: Deque<UInt64> = []
+    /// The number of requests in flight that the peer accepts.
+    var requestLimit: Int = Self.maxRequests
     /// The sizes of unanswered requests. Abandoned ones keep their slot, because they still occupy the connection.
     var sentRequests: [UInt64: Int] = [:]
     /// The type that this node has sent under each default name.
@@ -85,7 +87,7 @@ struct PeerSession: Sendable {
     mutating func sendRequests(_ handlers: HandlerTable, _ pending: inout PendingOperations, _ node: inout Context) {
         while let ticket = queuedRequests.first {
             if case .request(let message, _, _) = pending[ticket] {
-                guard sentRequests.count < Self.maxRequests, sentRequests.values.reduce(0, +) < Self.maxRequestBytes
+                guard sentRequests.count < requestLimit, sentRequests.values.reduce(0, +) < Self.maxRequestBytes
                 else { return }
                 do throws(MessageError) {
                     // A version 1 peer with the same handlers has kept only one of the two.

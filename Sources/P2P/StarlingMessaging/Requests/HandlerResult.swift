@@ -7,14 +7,24 @@ package struct HandlerResult: Hashable, Sendable {
     let status: Status
     var value: EncodedValue = .init(values: [], shape: [])
 
-    static func rejected(_ reason: String) -> Self {
+    /// For this node's log. Neither is sent.
+    package var failure: String?
+    package var mismatch: KeyMismatch?
+
+    static func rejected(_ reason: String, failure: String? = nil) -> Self {
         let text = Array(reason.utf8.prefix(MessageFrame.maxReasonBytes))
-        return Self(status: .rejected, value: EncodedValue(values: text, shape: []))
+        return Self(status: .rejected, value: EncodedValue(values: text, shape: []), failure: failure)
     }
 
     /// Reveals the error's text only if it is a `RequestRejection`.
     static func failure(_ error: any Error) -> Self {
-        rejected((error as? RequestRejection)?.reason ?? "its handler failed")
+        if let rejection = error as? RequestRejection { return rejected(rejection.reason) }
+        return rejected(
+            "its handler failed", failure: error is CancellationError ? nil : String("\(error)".prefix(1_024)))
+    }
+
+    func with(_ mismatch: KeyMismatch?) -> Self {
+        Self(status: status, value: value, failure: failure, mismatch: mismatch)
     }
 
     /// Encodes a response in the same version as its request.
@@ -27,8 +37,10 @@ package struct HandlerResult: Hashable, Sendable {
             }
             return Self(status: .success, value: value)
         } catch {
-            if case .tooLarge(let bytes) = error { return rejected("its response has \(bytes) bytes, above the limit") }
-            return rejected("its response can't be encoded for this node")
+            if case .tooLarge(let bytes) = error {
+                return rejected("its response has \(bytes) bytes, above the limit", failure: "\(error)")
+            }
+            return rejected("its response can't be encoded for this node", failure: "\(error)")
         }
     }
 }

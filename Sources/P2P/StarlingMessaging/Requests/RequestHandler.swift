@@ -4,7 +4,7 @@ package import DevP2P
 package struct RequestHandler: Sendable {
     package typealias Work = @Sendable () async -> HandlerResult
 
-    let name: MessageName
+    package let name: MessageName
     /// Runs the handler to completion on the calling thread.
     package let runBlocking: @Sendable (EncodedValue, Peer) -> HandlerResult
     /// Nil for a synchronous handler.
@@ -16,7 +16,10 @@ package struct RequestHandler: Sendable {
         name = .of(Request.self)
         runAsync = nil
         runBlocking = { value, peer in
-            do { return .response(try handler(Self.decode(value), peer), to: value) } catch { return .failure(error) }
+            var mismatch: KeyMismatch?
+            do { return .response(try handler(Self.decode(value, &mismatch), peer), to: value).with(mismatch) } catch {
+                return .failure(error).with(mismatch)
+            }
         }
     }
 
@@ -26,19 +29,20 @@ package struct RequestHandler: Sendable {
         wait: @escaping @Sendable (@escaping Work) -> HandlerResult
     ) {
         let run: @Sendable (EncodedValue, Peer) async -> HandlerResult = { value, peer in
+            var mismatch: KeyMismatch?
             do {
-                return .response(try await handler(Self.decode(value), peer), to: value)
-            } catch {
-                return .failure(error)
-            }
+                return .response(try await handler(Self.decode(value, &mismatch), peer), to: value).with(mismatch)
+            } catch { return .failure(error).with(mismatch) }
         }
         name = .of(Request.self)
         runAsync = run
         runBlocking = { value, peer in wait { await run(value, peer) } }
     }
 
-    private static func decode<Request: P2PRequest>(_ value: EncodedValue) throws(RequestRejection) -> Request {
-        do { return try value.read(Request.self) } catch {
+    private static func decode<Request: P2PRequest>(_ value: EncodedValue, _ mismatch: inout KeyMismatch?)
+        throws(RequestRejection) -> Request
+    {
+        do { return try value.read(Request.self, mismatch: &mismatch) } catch {
             // Only the path is revealed, because the text of an error may be private.
             let path = (error as? DecodingError)?.path.map(\.stringValue).joined(separator: ".") ?? ""
             let hint = path.isEmpty ? "" : "; check the type and value of \(path)"

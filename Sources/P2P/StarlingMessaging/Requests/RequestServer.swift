@@ -23,14 +23,22 @@ struct RequestServer: Sendable {
     private struct Client: Sendable {
         let peer: Peer
         var waiting: [Request] = []
-        var started: [(id: UInt64, number: UInt64)] = []
+        var started: [(id: UInt64, number: UInt64, bytes: Int)] = []
         var answered: Deque<(id: UInt64, result: HandlerResult)> = []
         /// The number of the running synchronous handler. They run one at a time, in order.
         var synchronous: UInt64?
 
+        /// The bytes of the responses that were sent in a short period, and its end.
+        var burst: (bytes: Int, end: Instant) = (0, Instant(nanoseconds: 0))
+
+        var requestBytes: Int { waiting.reduce(0) { $0 + $1.value.byteCount } + started.reduce(0) { $0 + $1.bytes } }
         var count: Int { waiting.count + started.count + answered.count }
         var next: Request? { waiting.first { synchronous == nil || !$0.handler.isSynchronous } }
     }
+
+    /// A connection's output holds 16 responses, and reports congestion late. With more requests in flight, responses are paced.
+    private static let burstBytes: Int = 4 << 20
+    private static let burstTime: Duration = .milliseconds(20)
 
     var handlers: HandlerTable = .init()
     var maxRunning: Int = 256
@@ -46,6 +54,9 @@ struct RequestServer: Sendable {
     private var runningCounts: [NodeID: Int] = [:]
     private var lastNumber: UInt64 = 0
 
+    /// The number of requests that a peer may have in flight.
+    var requestLimit: Int { max(PeerSession.maxRequests, min(maxRunningPerPeer, maxRunning)) }
+
     mutating func receiveRequest(_ id: UInt64, _ envelope: Envelope, from peer: Peer, _ node: inout Context) {
         func refuse(_ result: HandlerResult) { node.send(MessageFrame(.response(id: id, result)), to: peer) }
         let matches = handlers.matching(envelope)
@@ -53,7 +64,11 @@ struct RequestServer: Sendable {
         guard matches.count == 1 else {
             return refuse(.rejected("several types are named \(envelope.name); upgrade Starling, or set messageName"))
         }
-        guard (clients[peer.connection]?.count ?? 0) < PeerSession.maxRequests else {
+        let count = clients[peer.connection]?.count ?? 0
+        guard
+            count < PeerSession.maxRequests
+                || count < requestLimit && clients[peer.connection]?.requestBytes ?? 0 < PeerSession.maxRequestBytes
+        else {
             return refuse(HandlerResult(status: .busy))
         }
         lastNumber += 1
@@ -99,7 +114,14 @@ struct RequestServer: Sendable {
     mutating func sendResponses(to peer: Peer, _ budget: inout UploadAllowance, _ node: inout Context) -> Bool {
         while let (id, result) = clients[peer.connection]?.answered.first {
             let isCongested = node.availableUploadBytes == .max && !node.mayRespondAtOnce(to: peer)
-            guard !isCongested, budget.take(result.value.byteCount) else { return true }
+            var burst =
+                clients[peer.connection].flatMap { $0.burst.end > node.now ? $0.burst : nil } ?? (
+                    bytes: 0, end: node.now + Self.burstTime
+                )
+            let isPaced = requestLimit > PeerSession.maxRequests && burst.bytes >= Self.burstBytes
+            guard !isCongested, !isPaced, budget.take(result.value.byteCount) else { return true }
+            burst.bytes += result.value.byteCount
+            clients[peer.connection]?.burst = burst
             clients[peer.connection]?.answered.removeFirst()
             node.send(MessageFrame(.response(id: id, result)), to: peer)
         }
@@ -154,7 +176,7 @@ struct RequestServer: Sendable {
             var client = clients.removeValue(forKey: peer.connection)
         {
             client.waiting.removeAll { $0.number == request.number }
-            client.started.append((request.id, request.number))
+            client.started.append((request.id, request.number, request.value.byteCount))
             if request.handler.isSynchronous { client.synchronous = request.number }
             if client.waiting.isEmpty { backlog.remove(peer.connection) }
             clients[peer.connection] = client

@@ -4,7 +4,7 @@ import SansIO
 /// Limits the stream data in flight on one connection, so that other frames don't wait behind it in socket buffers.
 ///
 /// Like TCP Vegas, it infers the queue from round-trip times: the window is the delivery rate times the lowest round trip
-/// plus a target delay.
+/// plus a target delay. As in LEDBAT (RFC 6817), the peer's arrival times exclude the delay of the Acks themselves.
 struct StreamPacer: Sendable {
     private struct Frame: Sendable {
         let bytes: Int
@@ -28,6 +28,11 @@ struct StreamPacer: Sendable {
     private var frames: Deque<Frame> = []
     private var base: (roundTrip: Duration, measuredAt: Instant)?
 
+    /// The lowest one-way delay, plus the offset between the two clocks.
+    private var baseTransit: Duration?
+    /// When the last Ack arrived whose frame had met the target.
+    private var lastPromptAck: Instant = .init(nanoseconds: 0)
+
     /// The first frame is small and travels alone, so that its round trip includes no queue.
     var hasCapacity: Bool { base == nil ? frames.isEmpty : flight < window }
 
@@ -41,7 +46,7 @@ struct StreamPacer: Sendable {
     }
 
     /// Handles an Ack. Returns false if no frame is in flight.
-    mutating func acknowledge(now: Instant) -> Bool {
+    mutating func acknowledge(arrival: UInt64? = nil, now: Instant) -> Bool {
         guard let frame = frames.popFirst() else { return false }
         flight -= frame.bytes
         let roundTrip = max(now - frame.sentAt, .microseconds(1))
@@ -52,14 +57,26 @@ struct StreamPacer: Sendable {
             base = (roundTrip, now)
         }
         self.base = base
-        let target = base.roundTrip + max(Self.targetDelay, base.roundTrip / 2)
+        let queue = forwardQueue(of: frame, arrival: arrival, total: roundTrip - base.roundTrip)
+        let target = roundTrip - queue + max(Self.targetDelay, base.roundTrip / 2)
         let ideal = Int(min(Double(frame.flight) * (target / roundTrip), Double(Self.maxWindow)))
-        // The window at most doubles or halves in one round trip.
+        // The window at most doubles or halves in one round trip. Only a queue that lasts for a whole one shrinks it.
         if roundTrip <= target {
             window = max(window, min(ideal, window + frame.bytes))
-        } else {
+            lastPromptAck = now
+        } else if frame.sentAt >= lastPromptAck {
             window = min(window, max(ideal, window - frame.bytes / 2, Self.minWindow))
         }
         return true
+    }
+
+    /// Returns the part of a round trip's queueing delay that the frame has met on its way to the peer.
+    private mutating func forwardQueue(of frame: Frame, arrival: UInt64?, total: Duration) -> Duration {
+        guard let arrival else { return total }
+        let transit = Duration.microseconds(arrival) - .nanoseconds(frame.sentAt.nanoseconds)
+        // The part can't exceed the total, which corrects for the drift of the clocks.
+        let lowest = max(min(baseTransit ?? transit, transit), transit - total)
+        baseTransit = lowest
+        return transit - lowest
     }
 }

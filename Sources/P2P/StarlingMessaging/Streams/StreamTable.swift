@@ -14,6 +14,8 @@ struct StreamTable: Sendable {
         var pacer: StreamPacer = .init()
         /// The connection's streams, the next to send first. Inactive ones are removed when a stream opens.
         var order: [StreamHandle] = []
+        /// The origin of the times in this node's Acks.
+        var firstArrival: Instant?
         var lastLocalID: UInt64 = 0
         var lastRemoteID: UInt64 = 0
     }
@@ -93,8 +95,8 @@ struct StreamTable: Sendable {
 
     // MARK: Peers
 
-    mutating func receiveAck(from peer: Peer, now: Instant) throws(WireError) {
-        guard links[peer]?.pacer.acknowledge(now: now) == true else { throw .ruleBroken }
+    mutating func receiveAck(from peer: Peer, arrival: UInt64?, now: Instant) throws(WireError) {
+        guard links[peer]?.pacer.acknowledge(arrival: arrival, now: now) == true else { throw .ruleBroken }
     }
 
     /// Frames of an unknown stream are ignored, because they may have crossed its Reset.
@@ -112,7 +114,11 @@ struct StreamTable: Sendable {
             return matchOffer(header.name, &pending, &node)
         }
         try states[handle]?.receive(frame, &pending, &node)
-        if case .data = frame { node.send(MessageFrame(.ack), to: peer) }
+        if case .data = frame {
+            let start = links[peer]?.firstArrival ?? node.now
+            links[peer]?.firstArrival = start
+            node.send(MessageFrame(.ack(arrival: UInt64(clamping: (node.now - start).nanoseconds / 1_000))), to: peer)
+        }
         if case .reset = frame { removeIfUnclaimed(handle) }
     }
 

@@ -6,9 +6,10 @@ struct TopicInbox: Sendable {
     private static let maxBytes: Int = 16 << 20
     /// The bytes that each message counts besides its content.
     private static let overhead: Int = 256
+    private static let maxBatchBytes: Int = 64 << 10
     private static let maxEvents: Int = 4096
 
-    private var messages: Deque<(value: EncodedValue, sender: TopicSender)> = []
+    private var messages: Deque<TopicDelivery> = []
     private var bytes: Int = 0
     /// Changes of the neighbours, oldest first.
     private var events: Deque<TopicEvent> = []
@@ -19,7 +20,7 @@ struct TopicInbox: Sendable {
 
     /// Adds a message, and returns the number of old ones that were dropped to make room.
     mutating func append(_ value: EncodedValue, from sender: TopicSender) -> Int {
-        messages.append((value, sender))
+        messages.append(TopicDelivery(value: value, sender: sender))
         bytes += value.byteCount + Self.overhead
         let count = messages.count
         while bytes > Self.maxBytes { bytes -= messages.removeFirst().value.byteCount + Self.overhead }
@@ -42,10 +43,20 @@ struct TopicInbox: Sendable {
         lagged = min(lagged + count, Int(Int32.max))
     }
 
-    mutating func popMessage() -> TopicOutcome? {
-        guard let (value, sender) = messages.popFirst() else { return nil }
-        bytes -= value.byteCount + Self.overhead
-        return .message(value, sender, dropped: exchange(&dropped, with: 0))
+    mutating func popMessages(limit: Int) -> TopicOutcome? {
+        var batch: [TopicDelivery] = []
+        let rest = bytes - Self.maxBatchBytes
+        while batch.count < limit, bytes > rest, var message = messages.popFirst() {
+            bytes -= message.value.byteCount + Self.overhead
+            message.dropped = exchange(&dropped, with: 0)
+            batch.append(message)
+        }
+        return batch.isEmpty ? nil : .messages(batch)
+    }
+
+    mutating func prepend(_ batch: [TopicDelivery]) {
+        messages.prepend(contentsOf: batch)
+        bytes += batch.reduce(0) { $0 + $1.value.byteCount + Self.overhead }
     }
 
     mutating func popEvent(of topic: Topic) -> TopicOutcome? {

@@ -22,7 +22,9 @@ struct TypedTopics: Sendable {
 
         /// Completes the operations that can proceed.
         mutating func advance(_ pending: inout PendingOperations, _ node: inout Context) {
-            while !messageReaders.isEmpty, let message = inbox.popMessage() {
+            while let reader = messageReaders.first, case .topic(.nextMessages(_, let limit)) = pending[reader],
+                let message = inbox.popMessages(limit: messageReaders.count > 1 ? 1 : limit)
+            {
                 pending.succeed(messageReaders.removeFirst(), .init(topic: message), &node)
             }
             while !eventReaders.isEmpty, let event = inbox.popEvent(of: topic) {
@@ -75,7 +77,11 @@ struct TypedTopics: Sendable {
         case .publish(_, let topic, let timeout):
             wait(in: \.publishers, of: topic)
             if pending[ticket] != nil { pending.setDeadline(node.now + timeout, of: ticket, &node) }
-        case .nextMessage(let topic): wait(in: \.messageReaders, of: topic)
+        case .nextMessages(let topic, _): wait(in: \.messageReaders, of: topic)
+        case .unread(let batch, let topic):
+            subscriptions[topic]?.inbox.prepend(batch)
+            subscriptions[topic]?.advance(&pending, &node)
+            pending.succeed(ticket, .init(), &node)
         case .nextEvent(let topic): wait(in: \.eventReaders, of: topic)
         case .neighbours(let topic):
             pending.succeed(ticket, .init(peers: subscriptions[topic]?.neighbours ?? []), &node)
@@ -89,10 +95,10 @@ struct TypedTopics: Sendable {
     /// Forgets an operation that was cancelled or has timed out.
     mutating func abandon(_ operation: TopicOperation, ticket: UInt64) {
         switch operation {
-        case .nextMessage(let topic): subscriptions[topic]?.messageReaders.removeAll { $0 == ticket }
+        case .nextMessages(let topic, _): subscriptions[topic]?.messageReaders.removeAll { $0 == ticket }
         case .nextEvent(let topic): subscriptions[topic]?.eventReaders.removeAll { $0 == ticket }
         case .flush: flushes.removeAll { $0.ticket == ticket }
-        case .subscribe, .unsubscribe, .publish, .neighbours: break
+        case .subscribe, .unsubscribe, .publish, .neighbours, .unread: break
         }
     }
 

@@ -40,7 +40,7 @@ public struct NodeServiceConfiguration: Sendable {
     public var jobThreads = 2
     /// The maximum time that `stop` waits for peers and jobs.
     public var stopTimeout = Duration.seconds(5)
-    /// The logger. Only local discovery logs above the `debug` level. The node never logs payloads or keys.
+    /// The logger. Only local discovery and a `P2PNode`'s message problems are above `debug`. The node never logs payloads or keys.
     public var logger = Logger(label: "starling.node")
     /// The per-connection timeouts and buffer sizes.
     public var connectionLimits = ConnectionLimits.standard

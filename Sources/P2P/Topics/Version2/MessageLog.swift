@@ -16,6 +16,9 @@ struct MessageLog: Sendable {
         var cost: Int { FlowLimits.cost(bytes.count) }
     }
 
+    /// A new neighbour is offered the messages since it subscribed, within these limits, so a replaced connection loses none.
+    private static let replay: (age: Duration, count: Int) = (.seconds(10), 4_096)
+
     private var entries: Deque<Entry> = []
     private var positions: [TopicMessageID: Int] = [:]
     /// The position of the oldest entry.
@@ -28,6 +31,13 @@ struct MessageLog: Sendable {
     subscript(position: Int) -> Entry { entries[position - start] }
 
     func position(of id: TopicMessageID) -> Int? { positions[id] }
+
+    /// Returns a new neighbour's first position. It sent its subscription `delay` ago, at this age.
+    func replayStart(age: Duration, delay: Duration, now: Instant) -> Int {
+        max(
+            position(within: delay + min(age, Self.replay.age), now: now),
+            position(within: delay, now: now) - Self.replay.count)
+    }
 
     /// Returns the position from which all entries are at most this old.
     func position(within age: Duration, now: Instant) -> Int {

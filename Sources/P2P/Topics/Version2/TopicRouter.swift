@@ -13,8 +13,6 @@ struct TopicRouter: Sendable {
     private static let verdictTimeout: Duration = .seconds(12)
     /// Announcements of small relayed messages are batched for this long.
     private static let batchDelay: Duration = .milliseconds(25)
-    /// A new neighbour is offered the messages since it subscribed, within these limits, so a replaced connection loses none.
-    private static let replay: (age: Duration, count: Int) = (.seconds(10), 4_096)
 
     let topic: Topic
     /// The capability's index in the node's list of hosts.
@@ -38,6 +36,7 @@ struct TopicRouter: Sendable {
     private var needsGap: Bool = false
     /// The position after this node's last own message.
     private var ownEnd: Int = 0
+    private var burst: PublicationBurst
     /// The last state that was reported to the owner.
     private var flow: TopicFlow = .idle
     /// Whether the owner has subscribed or published since then.
@@ -49,6 +48,7 @@ struct TopicRouter: Sendable {
         self.number = number
         self.timeoutScale = timeoutScale
         since = now
+        burst = PublicationBurst(now: now)
         fetcher = MessageFetcher(timeoutScale: timeoutScale)
         covers = TokenBucket(burst: 1_024, perSecond: 256, now: now)
         forwardedLosses = ForwardedLosses(now: now)
@@ -81,9 +81,7 @@ struct TopicRouter: Sendable {
     ) {
         guard topic.admits(neighbour.peer) else { return }
         emitArrival(of: neighbour.peer, &context)
-        let start = max(
-            log.position(within: delay + min(age, Self.replay.age), now: context.now),
-            log.position(within: delay, now: context.now) - Self.replay.count)
+        let start = log.replayStart(age: age, delay: delay, now: context.now)
         feeds.append(NeighbourFeed(neighbour, cursor: start, now: context.now))
         fetcher.add(neighbour)
         pushers.add(neighbour, &context)
@@ -273,8 +271,13 @@ struct TopicRouter: Sendable {
     mutating func publish(_ entry: MessageLog.Entry, _ context: inout RouterContext) -> Bool {
         hasNewRequest = true
         guard context.seen.insert(entry.id, now: context.now) else { return false }
-        forward(entry, holders: fetcher.resolve(entry.id), &context)
-        ownEnd = log.end
+        if topic.isTyped, let end = burst.hold(entry.cost, now: context.now) {
+            batchDeadline = min(batchDeadline ?? end, end)
+            log.append(entry)
+        } else {
+            forward(entry, holders: fetcher.resolve(entry.id), &context)
+            ownEnd = log.end
+        }
         return true
     }
 
@@ -308,6 +311,7 @@ struct TopicRouter: Sendable {
 
     private mutating func flushFeeds(_ context: inout RouterContext) {
         batchDeadline = nil
+        if burst.release() { ownEnd = log.end }
         for index in feeds.indices {
             feeds[index].isDue = true
             flushFeed(index, &context)
@@ -382,7 +386,8 @@ extension TopicRouter {
         let isCongested =
             !flows.isEmpty && flows.allSatisfy { $0 == .congested } || isBridgeBusy && !legacyPeers.isEmpty
         let previous = exchange(
-            &flow, with: isCongested ? .congested : flows.allSatisfy { $0 == .idle } ? .idle : .sending)
+            &flow,
+            with: isCongested ? .congested : flows.allSatisfy { $0 == .idle } && !burst.isHolding ? .idle : .sending)
         let isNews = topic.isTyped ? hasNewRequest || flow != previous : isCongested != (previous == .congested)
         if isNews { emit(.flow(flow), &context) }
         hasNewRequest = false

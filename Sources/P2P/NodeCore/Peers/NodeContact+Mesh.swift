@@ -1,0 +1,9 @@
+package import NodeRecord
+import Primitives
+package import Topics
+
+extension NodeContact {
+    package init(_ contact: MeshContact) {
+        self.init(publicKey: contact.publicKey, ip: contact.endpoint.ip, udpPort: 0, tcpPort: contact.endpoint.port)
+    }
+}

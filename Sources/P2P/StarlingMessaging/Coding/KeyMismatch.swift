@@ -1,0 +1,11 @@
+import Primitives
+
+/// A key that only the sender's type has, beside one that only the receiver's has. They may be one property with two names.
+package struct KeyMismatch: Hashable, Sendable, CustomStringConvertible {
+    let unknown: String
+    let missing: String
+
+    package var description: String {
+        "has the unknown key '\(String(decoding: unknown.utf8.prefix(64), as: UTF8.self).visible)' and lacks '\(missing)'"
+    }
+}

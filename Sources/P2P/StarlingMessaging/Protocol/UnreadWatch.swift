@@ -1,0 +1,28 @@
+import DevP2P
+import SansIO
+
+/// Reports the types of one-way messages that have no reader some time after their first arrival.
+struct UnreadWatch: Sendable {
+    private static let patience: Duration = .seconds(5)
+    private static let maxWatched: Int = 64
+
+    let receiver: ReplyTo<String>
+    var deadlines: DeadlineHeap<Inbox.Mailbox> = DeadlineHeap()
+
+    mutating func arrived(
+        in mailbox: Inbox.Mailbox, _ pending: inout PendingOperations, _ node: inout MessageProtocol.Context
+    ) {
+        guard deadlines[mailbox] == nil, deadlines.count < Self.maxWatched else { return }
+        deadlines.set(mailbox, to: node.now + Self.patience)
+        pending.retry(at: node.now + Self.patience, &node)
+    }
+
+    mutating func deadlineReached(
+        _ inbox: inout Inbox, _ pending: inout PendingOperations, _ node: inout MessageProtocol.Context
+    ) {
+        while let mailbox = deadlines.popDue(node.now) {
+            if let name = inbox.takeUnreadName(of: mailbox) { node.reply(name, to: receiver) }
+        }
+        if let next = deadlines.next { pending.retry(at: next, &node) }
+    }
+}

@@ -1,0 +1,25 @@
+import SansIO
+
+/// Coalesces small messages that a node publishes at a high rate, so that they share socket writes and their receivers' wakeups.
+struct PublicationBurst: Sendable {
+    private static let delay: Duration = .milliseconds(5)
+    private static let maxCost: Int = 64 << 10
+
+    /// Messages within this rate leave at once.
+    private var allowance: TokenBucket
+    private var heldCost: Int = 0
+
+    init(now: Instant) { allowance = TokenBucket(burst: 64, perSecond: 200, now: now) }
+
+    var isHolding: Bool { heldCost > 0 }
+
+    /// Returns until when a message may wait; nil if it leaves now, along with those before it.
+    mutating func hold(_ cost: Int, now: Instant) -> Instant? {
+        let isHeld = (isHolding || !allowance.take(now: now)) && heldCost + cost <= Self.maxCost
+        heldCost = isHeld ? heldCost + cost : 0
+        return isHeld ? now + Self.delay : nil
+    }
+
+    /// Returns whether any message was held.
+    mutating func release() -> Bool { exchange(&heldCost, with: 0) > 0 }
+}

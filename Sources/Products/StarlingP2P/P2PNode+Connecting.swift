@@ -1,0 +1,124 @@
+import Synchronization
+
+extension P2PNode {
+    private static let defaultConnectTimeout: Duration = .seconds(30)
+
+    /// Connects to the node with an `enode://` URL, an `enr:` record, or a node ID in hexadecimal.
+    ///
+    /// After a successful call the node redials whenever the connection ends, until `RemotePeer.disconnect`. Call `connect`
+    /// again to get the peer of the new connection. Discovery also starts from that node, as from a bootnode.
+    ///
+    /// The call waits for up to 30 s. It fails at once on a closed port, unless an earlier call has reached that node.
+    ///
+    /// - Throws: `connectionFailed`, with the cause of the last attempt, such as `connectionRefused` or `peerFull`.
+    @discardableResult
+    public func connect(_ url: String) async throws(MessageError) -> RemotePeer {
+        try await connect(url, timeout: Self.defaultConnectTimeout, waits: false)
+    }
+
+    /// Connects as `connect(_:)` does, but retries until the timeout if the other node is still starting or is full.
+    @discardableResult
+    public func connect(_ url: String, timeout: Duration = .seconds(30)) async throws(MessageError) -> RemotePeer {
+        try await connect(url, timeout: timeout, waits: true)
+    }
+
+    /// Connects to the node with this URL; see `connect(_:)` for a string.
+    @discardableResult
+    public func connect(_ url: EnodeURL) async throws(MessageError) -> RemotePeer { try await connect(url.description) }
+
+    /// Connects to the node with this URL; see `connect(_:timeout:)` for a string.
+    @discardableResult
+    public func connect(_ url: EnodeURL, timeout: Duration = .seconds(30)) async throws(MessageError) -> RemotePeer {
+        try await connect(url.description, timeout: timeout)
+    }
+
+    private func connect(_ url: String, timeout: Duration, waits: Bool) async throws(MessageError) -> RemotePeer {
+        if let id = NodeID(hex: url) { return try await connect(id, timeout: timeout) }
+        let reference: NodeReference
+        do {
+            reference = try NodeReference(url)
+        } catch {
+            throw .connectionFailed(error.description)
+        }
+        let id = reference.publicKey.nodeID
+        let hadPeer = formerPeers.withLock { $0.contains(id) }
+        return try await connect(to: reference, timeout: timeout.clampedTimeout, waits: waits || hadPeer)
+    }
+
+    func connect(to reference: NodeReference, timeout: Duration, waits: Bool = false) async throws(MessageError)
+        -> RemotePeer
+    {
+        if let reason = reference.dialObstacle { throw .connectionFailed(reason) }
+        let id: NodeID = reference.publicKey.nodeID
+        guard reference.publicKey != service.configuration.node.key.publicKey else {
+            throw .connectionFailed("\(reference) is this node; pass the other node's URL")
+        }
+        let wasStatic: Bool = (try? await service.read { $0.isStaticPeer(id) }) ?? false
+        // Removing a static peer would also revoke its trust.
+        let isTrusted: Bool = service.configuration.node.trustedPeers.contains(reference.publicKey)
+        attempts.withLock { $0[id, default: (0, wasStatic || isTrusted)].count += 1 }
+        do {
+            let peer: RemotePeer = try await dial(reference, timeout: timeout, waits: waits)
+            formerPeers.withLock { _ = $0.insert(id, now: Instant(nanoseconds: 0)) }
+            await endAttempt(id, isConnected: true)
+            try? await service.send(.seedDiscovery(id))
+            return peer
+        } catch {
+            await endAttempt(id, isConnected: false)
+            throw error
+        }
+    }
+
+    private func endAttempt(_ id: NodeID, isConnected: Bool) async {
+        let isAbandoned: Bool = attempts.withLock { attempts in
+            guard let (count, staysStatic) = attempts.removeValue(forKey: id) else { return false }
+            if count > 1 { attempts[id] = (count - 1, staysStatic || isConnected) }
+            return count == 1 && !staysStatic && !isConnected
+        }
+        if isAbandoned { try? await service.removeStaticPeer(id) }
+    }
+
+    /// Waits in steps, so that a failure that no retry can fix ends the wait early.
+    private func dial(_ reference: NodeReference, timeout: Duration, waits: Bool) async throws(MessageError)
+        -> RemotePeer
+    {
+        let start = ContinuousClock.now
+        guard let nodeTime = try? await service.snapshot.takenAt else { throw .stopped }
+        do {
+            try await service.addPeer(reference)
+        } catch {
+            if case .notRunning = error { throw .stopped }
+            throw .connectionFailed(error.description)
+        }
+        let id: NodeID = reference.publicKey.nodeID
+        var isSeeded = false
+        while true {
+            let step = min(.milliseconds(250), timeout - (.now - start))
+            if let peer = try await waitForPeer(id, timeout: step) { return peer }
+            let peers = (try? await service.snapshot.peers) ?? []
+            let session = peers.first { $0.peer.id == id }
+            if let session, !session.capabilities.contains(name) {
+                throw .connectionFailed("\(id.short) doesn't run \(name); check its protocol name and version")
+            }
+            let obstacle = await service.obstacle(for: id, since: nodeTime)
+            let hasTimedOut = .now - start >= timeout
+            // A router may refuse the dial, although a common peer can still introduce the node behind it.
+            let mayTraverseNAT =
+                reference.contact?.ip.isLoopback != true
+                && peers.contains { $0.capabilities.contains(ReachCapability.name) }
+            if obstacle == .closedPort, session == nil, hasTimedOut || !waits && !mayTraverseNAT {
+                throw .connectionRefused
+            }
+            if obstacle == .fullNode {
+                if !exchange(&isSeeded, with: true) { try? await service.send(.seedDiscovery(id)) }
+                if hasTimedOut || !waits && peers.contains(where: { $0.peer.id != id }) { throw .peerFull }
+            }
+            if obstacle?.scope == .mismatch || hasTimedOut {
+                let cause: String =
+                    obstacle?.libraryText
+                    ?? "no session within \(timeout); check that the node is running, and that this one has fewer than maxPeers peers"
+                throw .connectionFailed("can't connect to \(id.short): \(cause)")
+            }
+        }
+    }
+}
