@@ -14,6 +14,11 @@ from collections.abc import Iterable
 from typing import Any, TypedDict
 
 
+class Vote(TypedDict):
+    account: str
+    weight: int  # 0 removes the validator.
+
+
 class Block(TypedDict):
     hash: str
     parent: str
@@ -21,6 +26,7 @@ class Block(TypedDict):
     timestamp: int  # Seconds.
     author: str  # What the header says. Only a seal or a message proves it.
     content: Any  # The author's JSON: check its type.
+    vote: Vote | None
 
 
 class Statement(TypedDict):
@@ -32,6 +38,7 @@ class Statement(TypedDict):
     block: Block | None
     seal: str | None  # For this block in this round.
     data: Any
+    to: str | None  # None if it is for all validators.
     signed: str  # For `quotes`.
 
 
@@ -71,6 +78,12 @@ class Consensus:
     def on_transactions(self) -> None:
         """The pool has new transactions."""
 
+    def on_pool(self, transactions: list[dict[str, Any]]) -> None:
+        """The result of `pool`."""
+
+    def on_validators(self) -> None:
+        """`validators`, `weights` and `quorum` have changed."""
+
     def on_message(self, message: Message) -> None:
         """A validator, maybe this one, has sent a message."""
 
@@ -84,7 +97,7 @@ class Consensus:
         """The answer to `ancestors`, newest first."""
 
     def on_done(self, request: str, block: str | None) -> None:
-        """`commit`, `set_head`, `choose_head`, `declare_safe` or `declare_final` has succeeded."""
+        """`commit`, `fetch`, `set_head`, `choose_head`, `declare_safe` or `declare_final` has succeeded."""
 
     def on_failed(self, request: str, block: str | None, error: str) -> None:
         """A request has failed."""
@@ -95,9 +108,26 @@ class Consensus:
         """Sets a timer in milliseconds from `now`; None cancels it."""
         self._ask("timer", name=name, after=after)
 
-    def build(self, parent: str, timestamp: int, content: Any = None, empty: bool = True) -> None:
-        """Makes a block with transactions of the pool, without storing it."""
-        self._ask("build", parent=parent, timestamp=timestamp, content=content, empty=empty)
+    def pool(self) -> None:
+        """Lists the pool's candidates for the next block."""
+        self._ask("pool")
+
+    def build(
+        self,
+        parent: str,
+        timestamp: int,
+        content: Any = None,
+        empty: bool = True,
+        *,
+        transactions: list[str] | None = None,
+        vote: Vote | None = None,
+    ) -> None:
+        """Builds a block without storing it: with `transactions` in that order, or else with the pool's best."""
+        self._ask("build", parent=parent, timestamp=timestamp, content=content, empty=empty, transactions=transactions, vote=vote)
+
+    def fetch(self, block: str) -> None:
+        """Downloads a committed block and its missing ancestors from peers."""
+        self._ask("fetch", block=block)
 
     def judge(self, block: str) -> None:
         """Checks whether a block lacks nothing but seals."""
@@ -113,9 +143,10 @@ class Consensus:
         seal: bool = False,
         data: Any = None,
         quotes: Iterable[str] = (),
+        to: str | None = None,
     ) -> None:
-        """Signs a message and sends it to all validators: a proposal with `body`, a vote with `seal`."""
-        self._ask("send", kind=kind, block=block, round=round, body=body, seal=seal, data=data, quotes=list(quotes))
+        """Signs a message and sends it to all validators, or `to` one: a proposal with `body`, a vote with `seal`."""
+        self._ask("send", kind=kind, block=block, round=round, body=body, seal=seal, data=data, quotes=list(quotes), to=to)
 
     def commit(self, block: str, seals: Iterable[str] = (), round: int = 0) -> None:
         """Stores a block with seals of one round, and sends it to all nodes. Without seals, this node seals it."""
@@ -151,7 +182,7 @@ class Consensus:
 
     def has_quorum(self, accounts: Iterable[str]) -> bool:
         """Whether these validators have two thirds of the weight."""
-        return sum(self.weights[account] for account in set(accounts)) >= self.quorum
+        return sum(self.weights.get(account, 0) for account in set(accounts)) >= self.quorum
 
     def __init_subclass__(cls) -> None:
         for name in vars(cls):
@@ -160,24 +191,26 @@ class Consensus:
 
     def _ask(self, request: str, **members: Any) -> None:
         # Encoded at once: a record may change before the method returns.
-        self._requests.append(_encode({"request": request, **members}))
+        given = {name: value for name, value in members.items() if value is not None}
+        self._requests.append(_encode({"request": request, **given}))
 
     def _start(self, event: dict[str, Any]) -> None:
         if event["sealing"] != self.sealing:
             name = "program" if self.sealing == "quorum" else "program-solo"
             raise ValueError(f"{type(self).__name__} is for chains with the consensus {name}")
-        self.account, self.quorum, self.period = event["account"], event["quorum"], event["period"]
-        self.weights = {validator["account"]: validator["weight"] for validator in event["validators"]}
-        self.validators = list(self.weights)
+        self.account, self.period = event["account"], event["period"]
         self.random = random.Random(event["seed"])
         unused = [name for name in _ARGUMENTS if getattr(type(self), "on_" + name) is getattr(Consensus, "on_" + name)]
-        self._ask("mute", events=[name for name in unused if name != "head"])
+        self._ask("mute", events=[name for name in unused if name not in ("head", "validators")])
 
     def _answer(self, event: dict[str, Any]) -> str:
         self._requests: list[str] = []
         name, self.now = event["event"], event["now"]
         if name == "started":
             self._start(event)
+        if "validators" in event:
+            self.weights = {validator["account"]: validator["weight"] for validator in event["validators"]}
+            self.validators, self.quorum = list(self.weights), event["quorum"]
         if "head" in event:
             self.head, self.safe, self.final, self.syncing = (event[key] for key in ("head", "safe", "final", "syncing"))
         if name in _ARGUMENTS:
@@ -190,6 +223,8 @@ _ARGUMENTS = {
     "timer": ("name",),
     "head": (),
     "transactions": (),
+    "pool": ("transactions",),
+    "validators": (),
     "message": ("message",),
     "built": ("block",),
     "judged": ("block",),

@@ -10,6 +10,7 @@ public import NodeCore
 public import Primitives
 public import SansIO
 import Storage
+import Sync
 
 /// The configuration of a chain that a node follows. It creates an `EthNode`.
 public struct EthConfiguration: HostConfiguration {
@@ -81,7 +82,10 @@ public struct EthConfiguration: HostConfiguration {
     public var capabilities: [CapabilityName] {
         EthVersion.offered(withCells: blobVerifier != nil).map(\.name) + ChainHosts.names
             + [type(of: consensus).name] + (consensus.validatorChannel == nil ? [] : [ValidatorRelay.name])
+            + (exchangesBranches ? [BranchExchange.name] : [])
     }
+
+    var exchangesBranches: Bool { trust == nil && consensus.needsSideBranches }
 
     public var columns: [Column] { Self.columns }
 

@@ -17,9 +17,10 @@ extension EthNode {
         signing.update(head: chain.head, downloads.blocks, &node)
         let hasChanged = node.updateConsensusView(
             to: chain.tip, isSyncing: isSyncing, maySign: signing.isOpen, transactions.pool)
-        let requests = node.takeConsensusRequests()
+        let (requests, queries) = node.takeConsensusRequests()
         for request in requests { handle(request, from: .engine) }
-        return hasChanged || !requests.isEmpty
+        for query in queries { query.perform(transactions.pool, &node) }
+        return hasChanged || !requests.isEmpty || !queries.isEmpty
     }
 
     mutating func handle(_ request: ChainRequest, from requester: ChainQueue.Requester) {
@@ -79,7 +80,9 @@ extension EthNode {
 
     private mutating func respond(_ response: ChainResponse, to requester: ChainQueue.Requester) {
         switch requester {
-        case .engine: node.notifyConsensus(.responded(response), transactions.pool)
+        case .engine:
+            if let hash = response.missingBlock { node.withBranches { $0.fetch(hash, replies: false, &$1) } }
+            node.notifyConsensus(.responded(response), transactions.pool)
         case .external(let receiver): node.reply(response, to: receiver)
         }
     }

@@ -3,6 +3,7 @@ import Consensus
 import DevP2P
 import EthWire
 import Gossip
+import NodeCore
 import NodeRecord
 import Primitives
 import SansIO
@@ -22,6 +23,7 @@ extension EthNode {
         case .txids(let event):
             transactions.gossip.received(event.message, from: event.peer, pool: transactions.pool, now: node.now)
         case .validators(let event): node.handle(event, transactions.pool)
+        case .branches(let event): event.perform(&downloads.blocks, transactions.pool, &node)
         // Engine events go to the application.
         case .consensus(let event): node.emit(ChainEvent(payload: event))
         }
@@ -75,11 +77,7 @@ extension EthNode {
         // If it shares `eth` as well, the head is announced later, when that session opens.
         case .blocksWanted(let peer):
             if node.hosts.eth.peer(peer.connection) == nil { relay.announceHead(to: [peer], &node) }
-        case .contacts(let contacts, let peer):
-            let named = contacts.map {
-                NodeContact(publicKey: $0.publicKey, ip: $0.endpoint.ip, udpPort: 0, tcpPort: $0.endpoint.port)
-            }
-            node.emit(.heard(named, from: peer.connection))
+        case .contacts(let contacts, let peer): node.emit(.heard(contacts.map(NodeContact.init), from: peer.connection))
         case .assemble(let hash):
             intake.checkHeaders(of: hash, &node)
             node.withBlocks { [pool = transactions.pool] in $0.assemble(hash, from: pool, &$1) }

@@ -11,7 +11,7 @@ public import SansIO
 import Storage
 import Sync
 
-/// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap`, `gossip`, `st.txids` and `st.bft`, and the consensus engine.
+/// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap`, `gossip`, `st.txids`, `st.bft` and `st.tips`, and the consensus engine.
 ///
 ///     peers -> ChainHosts -> transactions   validates, pools and gossips transactions
 ///                         -> intake         checks blocks that peers push
@@ -86,7 +86,7 @@ public struct EthNode: CapabilityHosting {
     // MARK: As a host
 
     /// All versions of `eth`, then `blocks`, then the versions of `snap` and of the consensus, if there are any; then
-    /// `gossip`, `st.txids`, and `st.bft` if the consensus uses it.
+    /// `gossip`, `st.txids`, and `st.bft` and `st.tips` if the consensus uses them.
     public var descriptors: [CapabilityDescriptor] { node.hosts.roster.descriptors }
     public var peerCounts: [Int] { node.hosts.all.flatMap(\.peerCounts) }
     public var metrics: [CapabilityMetrics] { node.hosts.all.flatMap(\.metrics) }
@@ -182,7 +182,7 @@ public struct EthNode: CapabilityHosting {
     private mutating func started() {
         node.emit(.candidateFilter(node.candidateFilter))
         node.emit(.recordEntry("eth", rlp: node.advertised.recordEntry))
-        node.callAll(.started)
+        for host in node.hosts.roster.hosts { node.call(host, .started) }
         pieces?.subscribe(&node)
         announceState()
         startSync()

@@ -62,7 +62,7 @@ public struct BlockBuilder: Sendable {
     ///
     /// - Parameters:
     ///   - parent: the parent that the draft names.
-    ///   - transactions: by descending profit, those of one sender by ascending nonce.
+    ///   - transactions: by descending profit, those of one sender by ascending nonce. The draft's own replace them.
     /// - Throws: `nothingToSeal` if no transaction could be executed and the draft doesn't allow an empty block.
     /// - Complexity: executes every transaction at most once.
     public func build(
@@ -90,7 +90,10 @@ public struct BlockBuilder: Sendable {
         } catch {
             throw .execution(error)
         }
-        var content = try fill(transactions, within: &budget, on: &state, in: context, draft)
+        let chosen = try ChosenTransactions(
+            draft, at: config.fork(number: header.number, time: header.timestamp), known: transactions)
+        var content = try fill(chosen?.all ?? transactions, within: &budget, on: &state, in: context, draft)
+        try chosen?.check(included: content.transactions, skipped: content.skipped)
         let withdrawals = header.withdrawalsRoot.map { _ in draft.withdrawals }
         guard draft.allowsEmptyBlock || !content.transactions.isEmpty else {
             throw content.skipped.hindrance.map(BuildError.execution) ?? .nothingToSeal

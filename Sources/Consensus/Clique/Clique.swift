@@ -51,6 +51,7 @@ public struct Clique: ManifestSigner, ConsensusDriver {
 
     public let rules: CliqueRules
     public var chain = ChainPort()
+    public var needsSideBranches: Bool { false }
     /// Signs blocks; nil for a node that only follows the chain.
     private let key: PrivateKey?
     /// The signer's text in the extra data of its blocks, at most 32 bytes.

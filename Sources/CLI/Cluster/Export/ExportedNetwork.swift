@@ -83,7 +83,7 @@ package struct ExportedNetwork {
         guard export.hasTestKeys || options.recipe.accountCount == nil || options.recipe.mnemonic != nil else {
             throw .options("--accounts: anvil's keys are public; add --mnemonic or --test-keys")
         }
-        let programs = [External.title, QuorumSealing.title, AuthorSealing.title]
+        let programs = [External.title, QuorumSealing.title, AuthorSealing.title, DynamicSealing.title]
         guard options.sidecars.isEmpty, !programs.contains(record.consensusName),
             !options.nodeOptionNames.contains("--application")
         else {

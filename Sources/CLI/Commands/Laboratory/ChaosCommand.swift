@@ -67,6 +67,10 @@ struct ChaosCommand: AsyncParsableCommand {
     var nodes: Int?
 
     @Option(
+        help: ArgumentHelp("Topology: \(NetworkShape.forms). Default: a random one for each seed.", valueName: "name"))
+    var topology: String?
+
+    @Option(
         help: ArgumentHelp(
             "Number of playbooks that run in parallel. Default: one per core, or with --processes four per core (profile faults) or two per core.",
             valueName: "count"))
@@ -92,6 +96,9 @@ struct ChaosCommand: AsyncParsableCommand {
         guard (1...64).contains(jobs ?? 1) else { throw ValidationError("--jobs must be 1 to 64") }
         if let consensus { try StarlingProgram.validate(consensus: consensus) }
         try validateProfile()
+        guard let topology else { return }
+        guard NetworkShape(topology) != nil else { throw ValidationError("--topology must be \(NetworkShape.forms)") }
+        do { _ = try playbook(range.lowerBound).scenario() } catch { throw ValidationError("--topology: \(error)") }
     }
 
     private func validateProfile() throws {
@@ -101,9 +108,11 @@ struct ChaosCommand: AsyncParsableCommand {
             }
             return
         }
-        guard consensus == nil, consensusProgram == nil, nodes == nil, seconds == ChaosPlaybook.minSeconds else {
+        guard consensus == nil, consensusProgram == nil, nodes == nil, topology == nil,
+            seconds == ChaosPlaybook.minSeconds
+        else {
             throw ValidationError(
-                "--consensus, --consensus-program, --nodes and --duration don't apply to --profile configurations; use --features"
+                "--consensus, --consensus-program, --nodes, --topology and --duration don't apply to --profile configurations; use --features"
             )
         }
         guard !logs || !processes else {
@@ -126,7 +135,8 @@ struct ChaosCommand: AsyncParsableCommand {
 
     private func playbook(_ seed: UInt64) -> ChaosPlaybook {
         var playbook: ChaosPlaybook = ChaosPlaybook(
-            seed: seed, consensus: consensusNames, nodes: nodes, seconds: seconds)
+            seed: seed, consensus: consensusNames, nodes: nodes, topology: topology.flatMap(NetworkShape.init),
+            seconds: seconds)
         // A failed write disconnects a plugin, and only a real node reconnects to it.
         if consensusProgram != nil, !processes { playbook.removeDiskFaults() }
         return playbook

@@ -9,7 +9,8 @@ import Trials
 struct ExternalConsensus: Sendable {
     static let help: ArgumentHelp = ArgumentHelp(
         "Unix socket of an external consensus plugin (docs/specs/consensus-plugin.md). Implies --consensus "
-            + "\(QuorumSealing.title), unless \(AuthorSealing.title) is selected.", valueName: "path")
+            + "\(QuorumSealing.title), unless \(AuthorSealing.title) or \(DynamicSealing.title) is selected.",
+        valueName: "path")
 
     /// The plugin's socket; nil if the option isn't set.
     let socket: String?

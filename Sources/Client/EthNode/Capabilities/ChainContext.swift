@@ -88,10 +88,6 @@ struct ChainContext: Sendable {
         hosts.call(host, call, &kernel)
     }
 
-    mutating func callAll(_ call: HostCall) {
-        for host in hosts.roster.hosts { self.call(host, call) }
-    }
-
     /// Forwards the capabilities' effects to the kernel, up to the next event. When no effect is left, it continues with the next
     /// pending message, so that a tick's transaction gossip takes one call.
     ///
@@ -200,6 +196,10 @@ struct ChainContext: Sendable {
         hosts.roster.enqueue(hosts.blocks.run(&kernel, body), from: .blocks, as: ChainHosts.Event.blocks)
     }
 
+    mutating func withBranches(_ body: (inout BranchExchange, inout BranchExchange.Context) -> Void) {
+        hosts.roster.enqueue(hosts.branches.run(&kernel, body), from: .branches, as: ChainHosts.Event.branches)
+    }
+
     mutating func withLegacyGossip(_ body: (inout EarlierGossip, inout CapabilityContext<EarlierGossip>) -> Void) {
         hosts.roster.enqueue(
             hosts.legacyGossip.run(&kernel, body), from: .legacyGossip, as: ChainHosts.Event.legacyGossip)
@@ -240,7 +240,9 @@ struct ChainContext: Sendable {
     }
 
     /// Removes and returns the engine's pending chain requests.
-    mutating func takeConsensusRequests() -> [ChainRequest] { hosts.consensus.takeRequests() }
+    mutating func takeConsensusRequests() -> ([ChainRequest], [ChainQuery]) {
+        (hosts.consensus.takeRequests(), hosts.consensus.takeQueries())
+    }
 
     mutating func handle(_ event: ValidatorRelay.Event, _ pool: TransactionPool) {
         switch event {

@@ -13,7 +13,7 @@ import Topics
 struct ChainHosts: Sendable {
     /// The cases are in the order in which the capabilities are offered to peers.
     enum ID: UInt64, CaseIterable, Sendable {
-        case eth = 1, blocks, snap, consensus, legacyGossip, txids, validators
+        case eth = 1, blocks, snap, consensus, legacyGossip, txids, validators, branches
     }
 
     enum Event: Sendable {
@@ -24,6 +24,7 @@ struct ChainHosts: Sendable {
         case legacyGossip(EarlierGossip.Event)
         case txids(TxIDsCapability.Event)
         case validators(ValidatorRelay.Event)
+        case branches(BranchExchange.Event)
     }
 
     var eth: CapabilityHost<EthSessions>
@@ -35,6 +36,7 @@ struct ChainHosts: Sendable {
     var legacyGossip = CapabilityHost(EarlierGossip())
     var txids = CapabilityHost(TxIDsCapability())
     var validators: CapabilityHost<ValidatorRelay>
+    var branches: CapabilityHost<BranchExchange>
     var roster = HostRoster<ID, Event>()
 
     /// The capabilities that don't depend on the consensus engine.
@@ -67,6 +69,10 @@ struct ChainHosts: Sendable {
                 hasAccessLists: config.amsterdamTime.map { $0 <= unixTime } ?? false))
         consensus = try configuration.consensus.hosted(head, in: store)
         validators = CapabilityHost(ValidatorRelay(configuration.consensus.validatorChannel))
+        branches = CapabilityHost(
+            BranchExchange(
+                store, head: head, finalized: consensus.chain.finalized?.number ?? 0,
+                isAnnouncing: configuration.exchangesBranches))
         assignIndices(from: 0)
     }
 
@@ -82,6 +88,7 @@ struct ChainHosts: Sendable {
             case .legacyGossip: legacyGossip.join(&roster, as: host)
             case .txids: txids.join(&roster, as: host)
             case .validators: validators.join(&roster, as: host)
+            case .branches: branches.join(&roster, as: host)
             }
         }
     }
@@ -96,6 +103,7 @@ struct ChainHosts: Sendable {
         case .legacyGossip: legacyGossip
         case .txids: txids
         case .validators: validators
+        case .branches: branches
         }
     }
 
@@ -111,6 +119,7 @@ struct ChainHosts: Sendable {
         case .legacyGossip: roster.enqueue(legacyGossip.call(call, &kernel), from: host, as: Event.legacyGossip)
         case .txids: roster.enqueue(txids.call(call, &kernel), from: host, as: Event.txids)
         case .validators: roster.enqueue(validators.call(call, &kernel), from: host, as: Event.validators)
+        case .branches: roster.enqueue(branches.call(call, &kernel), from: host, as: Event.branches)
         }
     }
 
@@ -124,6 +133,7 @@ struct ChainHosts: Sendable {
         case .legacyGossip: legacyGossip.sent(message)
         case .txids: txids.sent(message)
         case .validators: validators.sent(message)
+        case .branches: branches.sent(message)
         }
     }
 }

@@ -1,7 +1,9 @@
 package import Consensus
 package import DevP2P
+package import Execution
 import Gossip
 package import KeyValue
+package import Primitives
 package import Storage
 
 /// A notification from the chain to the consensus engine.
@@ -9,6 +11,8 @@ package indirect enum ConsensusNotification: Sendable {
     case chainChanged
     case transactionsReady
     case responded(ChainResponse)
+    case fetched(Hash32, isStored: Bool)
+    case listed([RecoveredTransaction])
     case called(ConsensusCall)
     case topic(TopicEvent)
 }
@@ -25,7 +29,7 @@ package protocol ConsensusHosting: CapabilityHosting {
     mutating func takeRequests() -> [ChainRequest]
 
     mutating func takeValidatorRequests() -> [ValidatorRequest]
-
+    mutating func takeQueries() -> [ChainQuery]
     mutating func handle(_ notification: ConsensusNotification, _ node: inout HostContext<any Sendable>)
 }
 
@@ -68,6 +72,8 @@ extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
         exchange(&capability.chain.validatorRequests, with: [])
     }
 
+    package mutating func takeQueries() -> [ChainQuery] { exchange(&capability.chain.queries, with: []) }
+
     package mutating func handle(_ notification: ConsensusNotification, _ node: inout HostContext<any Sendable>) {
         let effects = node.lend { (context: inout HostContext<C.Event>) in
             withContext(&context) { engine, node in
@@ -76,6 +82,8 @@ extension CapabilityHost: ConsensusHosting where C: ConsensusDriver {
                 case .topic(let event): engine.topicEvent(event, &node)
                 case .transactionsReady: engine.transactionsReady(&node)
                 case .responded(let response): engine.chainResponded(response, &node)
+                case .fetched(let hash, let isStored): engine.blockFetched(hash, isStored: isStored, &node)
+                case .listed(let transactions): engine.transactionsListed(transactions, &node)
                 case .called(let call): engine.handleRPC(call, &node)
                 }
             }

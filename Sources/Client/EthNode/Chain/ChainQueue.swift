@@ -159,6 +159,11 @@ struct ChainQueue: Sendable {
         activity.record(work, result, node)
         badBlocks.record(work, result)
         slowTransactions.record(result.update, pool, &node)
+        if !result.outcome.imported.isEmpty {
+            node.withBranches {
+                $0.imported(result.outcome.imported, finalized: tip.finality.finalized?.number ?? 0, &$1)
+            }
+        }
         guard node.configuration.trust == nil, conflict == nil, let found = result.outcome.conflict else { return }
         conflict = found
         node.emit(.conflictingFinality(found))

@@ -37,9 +37,7 @@ struct RecentSenders: Sendable {
     /// may fail; for other blocks those that they include.
     func needed(for work: ChainQueue.Work, head: ChainHead, pool: TransactionPool) -> [RecoveredTransaction] {
         switch work {
-        case .request(.build, _):
-            pool.candidates(baseFee: pool.head.baseFee, gasLimit: head.header.gasLimit)
-                .map { RecoveredTransaction($0.transaction, sender: $0.sender) }
+        case .request(.build, _): pool.candidates(after: head)
         case .request(.judge(let block), _), .request(.commit(let block), _): known(in: block, head: head, pool)
         case .request(.insert(let handed), _): known(in: handed.block, head: head, pool)
         case .pushed(let checked): known(in: checked.block, head: head, pool)
@@ -53,6 +51,14 @@ struct RecentSenders: Sendable {
         let earlier: [Address?]? = block.header.parentHash == head.hash ? nil : senders(of: all)
         return all.indices.compactMap { index in
             (earlier?[index] ?? pool[all[index].hash]?.sender).map { RecoveredTransaction(all[index], sender: $0) }
+        }
+    }
+}
+
+extension TransactionPool {
+    func candidates(after parent: ChainHead) -> [RecoveredTransaction] {
+        candidates(baseFee: head.baseFee, gasLimit: parent.header.gasLimit).map {
+            RecoveredTransaction($0.transaction, sender: $0.sender)
         }
     }
 }

@@ -6,7 +6,7 @@ public import NodeNIO
 
 /// Connects a running node to an external consensus plugin (docs/specs/consensus-plugin.md; Examples/consensus-program).
 ///
-/// The chain's consensus must be `program`, `program-solo` or `external`. The plugin may restart at any time. While it is
+/// The chain's consensus must be `program`, `program-solo`, `program-dynamic` or `external`. The plugin may restart at any time. While it is
 /// disconnected, the node follows the chain but produces no blocks.
 public struct ConsensusProgram: Sendable {
     /// The name, in genesis files and on the command line, of the consensus whose plugins use binary frames.
@@ -14,6 +14,7 @@ public struct ConsensusProgram: Sendable {
     /// The consensus implementations whose plugins are complete engines and use JSON lines.
     package static let plugins: [any ProgramPlugin.Type] = [
         ProgramConsensus<QuorumSealing>.self, ProgramConsensus<AuthorSealing>.self,
+        ProgramConsensus<DynamicSealing>.self,
     ]
 
     private static let reconnectDelay: Duration = .seconds(1)

@@ -117,7 +117,7 @@ extension BlockDownloader {
     mutating func announceProgress() {
         guard let current = session else { return }
         let isMore = !queue.isEmpty || !current.isExhausted
-        if isMore, !current.isAnnounced, UInt64(current.validBlocks) >= limits.graceGap {
+        if isMore, !current.isAnnounced, !current.isBranch, UInt64(current.validBlocks) >= limits.graceGap {
             session?.isAnnounced = true
             outbox.append(.started(target: max(current.target, local.number)))
         }
@@ -135,7 +135,7 @@ extension BlockDownloader {
             peers[master.connection]?.isOfFuture = true
             end(now, backOff: false)
         case .local:
-            guard case .storage = failure.error.reason else { return end(now, backOff: true) }
+            guard case .storage = failure.error.reason else { return end(now, backOff: session?.isBranch == false) }
             // A full disk isn't the peer's fault, and may be freed at any time, so the back-off doesn't grow.
             peers[master.connection]?.notBefore = now + limits.backOff
             end(now, backOff: false)

@@ -3,6 +3,7 @@ import DevP2P
 import EthWire
 import Primitives
 import SansIO
+import Storage
 
 // Headers of the followed peer: the search for the common ancestor, then batches in order.
 extension BlockDownloader {
@@ -19,6 +20,23 @@ extension BlockDownloader {
         }
         session?.awaitHeaders(from: start, limits, now: now)
         outbox.append(.send(.getBlockHeaders(requestID: id, request), to: current.master))
+    }
+
+    /// The peers from which `fetchBranch` can download now. The best chain has priority.
+    func branchSources(now: Instant) -> [ConnectionID] {
+        guard session == nil, importing == nil, local.number < limits.lastBlock else { return [] }
+        return order.filter { peers[$0]?.notBefore ?? .distantFuture <= now }
+    }
+
+    /// Downloads a block and its missing ancestors, if one response has all of their headers.
+    mutating func fetchBranch(to hash: Hash32, from connection: ConnectionID, now: Instant) {
+        guard let peer = peers[connection]?.peer else { return }
+        session = DownloadSession(
+            id: nextID(), master: peer, head: PeerHead(hash: hash, number: local.number), local: local, isProbe: true,
+            now: now)
+        session?.phase = .tracing(hash)
+        session?.isBranch = true
+        ask(HeadersRequest(from: .hash(hash), limit: UInt64(limits.headersPerRequest), isReverse: true), now)
     }
 
     /// Requests the next batch of headers if there is room for it.
@@ -41,6 +59,13 @@ extension BlockDownloader {
         session?.patience = nil
         switch current.phase {
         case .checking: break
+        case .tracing(let hash):
+            guard hashes.last ?? hash == hash,
+                isContinuation(headers.dropFirst(), hashes.dropFirst(), of: reference(headers, hashes))
+            else { return blameMaster(.invalidResponse, now) }
+            session?.phase = .fetching
+            session?.isExhausted = true
+            if let known { take(Array(headers.dropFirst(known + 1)), hashes.dropFirst(known + 1)) }
         case .searching(var search):
             guard search.accepts(headers, hashes: hashes) else {
                 blameMaster(.invalidResponse, now)
@@ -75,10 +100,6 @@ extension BlockDownloader {
         }
     }
 
-    private func reference(_ headers: [Header], _ hashes: [Hash32]) -> BlockID {
-        BlockID(number: headers.first?.number ?? 0, hash: hashes.first ?? .zero)
-    }
-
     private mutating func take(_ received: [Header], _ receivedHashes: ArraySlice<Hash32>) {
         let headers = received.prefix { $0.number <= limits.lastBlock }
         let hashes = receivedHashes.prefix(headers.count)
@@ -109,4 +130,8 @@ private func isContinuation(
         last = BlockID(number: header.number, hash: hash)
     }
     return true
+}
+
+private func reference(_ headers: [Header], _ hashes: [Hash32]) -> BlockID {
+    BlockID(number: headers.first?.number ?? 0, hash: hashes.first ?? .zero)
 }

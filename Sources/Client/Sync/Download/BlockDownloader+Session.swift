@@ -24,15 +24,10 @@ extension BlockDownloader {
     var nextStart: Instant? {
         guard session == nil, importing == nil, local.number < limits.lastBlock else { return nil }
         var earliest = nextProbeStart
-        for peer in claimants where peer.promise(over: local, slack: limits.behindSlack) != nil {
+        for peer in peers.values.claimants where peer.promise(over: local, slack: limits.behindSlack) != nil {
             earliest = min(earliest ?? peer.notBefore, peer.notBefore)
         }
         return earliest
-    }
-
-    /// The peers whose heads are unknown, in any order. Only these are copied: they are few, and this is asked often.
-    private var claimants: [DownloadPeer] {
-        peers.values.indices.filter { !peers.values[$0].isHeadKnown }.map { peers.values[$0] }
     }
 
     /// When a peer without a better chain may be asked; nil if that isn't scheduled.
@@ -42,7 +37,7 @@ extension BlockDownloader {
 
     /// Whether a peer claims a better chain, but has failed to deliver it.
     public var isInDoubt: Bool {
-        claimants.contains { entry in
+        peers.values.claimants.contains { entry in
             entry.failures > 0 && (entry.promise(over: local, slack: limits.behindSlack).map { $0 > .zero } ?? false)
         }
     }
@@ -92,7 +87,7 @@ extension BlockDownloader {
             ask(search.probe.request, now)
             return
         }
-        let candidates = candidates(now)
+        let candidates = peers.values.candidates(over: local, limits, now: now)
         guard !candidates.isEmpty else { return }
         let master = candidates[Int(random.next() % UInt64(candidates.count))]
         guard let head = peers[master.connection]?.head else { return }
@@ -106,18 +101,6 @@ extension BlockDownloader {
         let others: [DownloadPeer] = probable.filter { $0.notBefore <= now }
         guard !others.isEmpty else { return nil }
         return others[Int(random.next() % UInt64(others.count))].peer
-    }
-
-    /// The peers that may be followed now.
-    private func candidates(_ now: Instant) -> [Peer] {
-        let ready = claimants.compactMap { entry -> (peer: Peer, isAhead: Bool)? in
-            guard entry.notBefore <= now, let promise = entry.promise(over: local, slack: limits.behindSlack) else {
-                return nil
-            }
-            return (entry.peer, promise > .zero || entry.isWanted)
-        }.sorted { $0.peer.connection < $1.peer.connection }
-        let ahead = ready.filter(\.isAhead)
-        return (ahead.isEmpty ? ready : ahead).map(\.peer)
     }
 
     /// The followed peer's response is late. The request stays valid until its timeout, but if another peer may be
@@ -152,7 +135,7 @@ extension BlockDownloader {
     /// Whether another peer may be followed: once the patience with the current one is over, any peer; before that,
     /// only one with fewer failures.
     private func mayFollowAnother(after waited: Duration, patience: Duration, _ now: Instant) -> Bool {
-        candidates(now).contains { peer in
+        peers.values.candidates(over: local, limits, now: now).contains { peer in
             let failures = peers[peer.connection]?.failures ?? 0
             return peer != session?.master && (waited >= patience || failures < masterFailures)
         }
@@ -182,7 +165,7 @@ extension BlockDownloader {
         session?.isAwaitingHeaders = false
         session?.patience = nil
         switch current.phase {
-        case .checking, .searching: end(now, backOff: false)
+        case .checking, .searching, .tracing: end(now, backOff: false)
         case .fetching: session?.isExhausted = true
         }
     }
@@ -213,7 +196,7 @@ extension BlockDownloader {
     private mutating func finishIfDone(_ now: Instant) {
         guard let current = session, case .fetching = current.phase, importing == nil else { return }
         if queue.isEmpty, current.isExhausted, !current.isAwaitingHeaders {
-            current.hasQueuedBlocks ? succeed(now) : endFruitless(now)
+            current.hasQueuedBlocks && !current.isBranch ? succeed(now) : endFruitless(now)
         } else if queue.isFirstMissing, !peers.values.contains(where: \.isFetchingBodies) {
             // No peer has the body, not even the one that sent the header. It may have dropped old ones.
             if let master = peers[current.master.connection], queue.firstNumber.map({ master.earliest <= $0 }) ?? true {

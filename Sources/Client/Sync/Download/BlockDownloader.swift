@@ -242,7 +242,7 @@ public struct BlockDownloader: Sendable {
                 blameMaster(.protocolBreach, now)
                 break
             }
-            run(.headers(headers), context: .headers(request))
+            run(.headers(headers, isReverse: request.isReverse), context: .headers(request))
         case .expected(let other):
             // A response of the wrong kind.
             giveBack(other, now)

@@ -98,6 +98,23 @@ extension BlockDownloader {
 }
 
 extension Collection<DownloadPeer> {
+    /// The peers whose heads are unknown, in any order. Only these are copied: they are few, and this is asked often.
+    var claimants: [DownloadPeer] {
+        indices.filter { !self[$0].isHeadKnown }.map { self[$0] }
+    }
+
+    /// The peers that may be followed now.
+    func candidates(over local: ChainHead, _ limits: DownloadLimits, now: Instant) -> [Peer] {
+        let ready = claimants.compactMap { entry -> (peer: Peer, isAhead: Bool)? in
+            guard entry.notBefore <= now, let promise = entry.promise(over: local, slack: limits.behindSlack) else {
+                return nil
+            }
+            return (entry.peer, promise > .zero || entry.isWanted)
+        }.sorted { $0.peer.connection < $1.peer.connection }
+        let ahead = ready.filter(\.isAhead)
+        return (ahead.isEmpty ? ready : ahead).map(\.peer)
+    }
+
     /// Returns the peers that can be asked for bodies: first the followed one, which has just sent the headers, then the fastest ones.
     func idle(master: Peer) -> [Peer] {
         filter { !$0.isFetchingBodies && !$0.lacksBodies }

@@ -12,6 +12,8 @@ struct DownloadSession: Sendable {
         case checking
         /// The search for the common ancestor.
         case searching(AncestorSearch)
+        /// The ancestors of a block on any branch are requested by its hash.
+        case tracing(Hash32)
         /// Headers arrive from the followed peer, bodies from all peers.
         case fetching
     }
@@ -23,6 +25,8 @@ struct DownloadSession: Sendable {
     /// Whether the peer claims no better chain. Then an empty response is no offence.
     let isProbe: Bool
     var phase = Phase.checking
+    /// Whether the session began with `tracing`.
+    var isBranch: Bool = false
     /// The last accepted header.
     var frontier: BlockID
     /// Whether a request for headers is pending or its response is being decoded.

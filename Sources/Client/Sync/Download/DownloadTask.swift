@@ -13,7 +13,7 @@ public struct DownloadTask: Sendable {
         /// Checks whether the store has this block.
         case find(Hash32)
         /// Decodes and hashes headers, and finds the last one that the store has.
-        case headers(EncodedList<Header>)
+        case headers(EncodedList<Header>, isReverse: Bool = false)
         /// Decodes bodies, matches them to the headers, and creates the blocks.
         case bodies(EncodedList<BlockBody>, [Header])
     }
@@ -36,8 +36,9 @@ public struct DownloadTask: Sendable {
         switch work {
         case .find(let hash):
             return .found(try chain.contains(hash))
-        case .headers(let list):
-            guard let headers = try? list.decoded() else { return .malformed }
+        case .headers(let list, let isReverse):
+            guard var headers = try? list.decoded() else { return .malformed }
+            if isReverse { headers.reverse() }
             let hashes = headers.map(\.hash)
             var known = hashes.count - 1
             while known >= 0, !(try chain.contains(hashes[known])) { known -= 1 }

@@ -17,6 +17,7 @@ package struct Development: ConsensusDriver {
 
     package let rules = DevelopmentRules()
     package var chain = ChainPort()
+    package var needsSideBranches: Bool { false }
     /// The account that gets the fees.
     package let producer: Address?
 

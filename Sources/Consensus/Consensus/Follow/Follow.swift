@@ -12,6 +12,7 @@ public struct Follow: ConsensusPlugin {
 
     public let rules: FollowRules
     public var chain = ChainPort()
+    public var needsSideBranches: Bool { false }
 
     /// Takes the chains of Ethereum's public networks and others like them; nil if the genesis names another consensus, or
     /// if there is a key to make blocks with.

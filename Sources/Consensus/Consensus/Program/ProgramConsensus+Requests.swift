@@ -7,24 +7,6 @@ import Primitives
 import SansIO
 import Storage
 
-/// The result of a job of a `ProgramConsensus`.
-package struct ProgramJobResult: Sendable {
-    fileprivate enum Outcome: Sendable {
-        case loaded(ProgramRecord)
-        case saved([Block])
-        /// A stored block that the next request names.
-        case found(Block)
-        /// The store lacks a block that the next request names.
-        case missing(Hash32)
-        /// The header of a block that is to be judged follows the rules.
-        case checked(Block)
-        case event(ProgramEvent)
-        case fault(ProgramFault)
-    }
-
-    fileprivate let outcome: Outcome
-}
-
 // The requests of the program, one after the other. One that needs the disk is a job, and the rest waits for it.
 extension ProgramConsensus {
     private typealias Outcome = ProgramJobResult.Outcome
@@ -46,6 +28,16 @@ extension ProgramConsensus {
         run("load the program's record", &node) { .loaded(try ProgramRecord.load(from: records)) }
     }
 
+    /// Events wait for this job, so the plugin learns of new validators before the head that has brought them.
+    mutating func readSigners(_ node: inout CapabilityContext<Self>) {
+        guard Sealing.hasEpochs, !isWorking, exchange(&signersHead, with: chain.head.hash) != chain.head.hash else {
+            return
+        }
+        run("read the validators", &node) { [rules, head = chain.head, store = chain.store] in
+            .signers(try rules.validators(after: head, chain: store))
+        }
+    }
+
     /// A job may be of an earlier life. Then the present one hasn't started, and the result has no effect on it. But a record that
     /// was loaded is as good for it.
     package mutating func jobCompleted(_ result: ProgramJobResult, _ node: inout CapabilityContext<Self>) {
@@ -65,6 +57,11 @@ extension ProgramConsensus {
                 tell(.failed(request.name, hash, "the block is unknown"), &node)
             }
         case .checked(let block): if life?.hasStarted == true { request { $0.judge(block) } }
+        case .orphan(let header, let hash):
+            chain.queries.append(.fetch(header.parentHash, replies: false))
+            tell(.failed("judge", hash, "the parent is unknown"), &node)
+        case .signers(let set):
+            if rules.setSigners(set), life?.hasStarted == true { life?.newValidators = .validators(set) }
         case .event(let event): tell(event, &node)
         case .fault(let fault): end(fault, &node)
         }
@@ -100,13 +97,18 @@ extension ProgramConsensus {
         switch order {
         case .timer(let name, let after):
             do { try life?.setTimer(name, after: after) } catch { end(error, &node) }
-        case .build(let parent, let timestamp, let content, let allowsEmptyBlock):
-            var draft = rules.draft(
-                on: parent, timestamp: timestamp, author: try ownKey.publicKey.address, content: content)
-            draft.allowsEmptyBlock = allowsEmptyBlock
-            draft.maxTransactionBytes = maxProposalBytes(isRetry: proposedOn == parent)
+        case .fetch(let hash): if life?.fetching.insert(hash).inserted == true { chain.fetch(hash) }
+        case .pool: request { $0.listTransactions() }
+        case .build(let building):
+            var draft = try building.draft(by: ownKey.publicKey.address, rules, listed: life?.listed ?? [:])
+            if draft.transactions == nil {
+                draft.maxTransactionBytes = maxProposalBytes(isRetry: proposedOn == building.parent)
+            }
             request { $0.build(draft) }
-        case .judge: judge(named[0], &node)
+        case .judge:
+            run("check a header", &node) { [rules, store = chain.store, now = node.unixTime] in
+                try .check(named[0], rules, store, now: now)
+            }
         case .send(let sending): try send(sending, named.first, &node)
         case .commit(_, let round, let seals):
             let seals = seals.isEmpty ? [try rules.seal(named[0].header, round: round, by: ownKey)] : seals
@@ -116,7 +118,8 @@ extension ProgramConsensus {
             chain.forkChoice.votes = votes
             request { $0.chooseHead() }
         case .declare(let finality, let hash): request { $0.declare(finality, hash) }
-        case .ancestors(let hash, let count): readAncestors(of: hash, count: count, &node)
+        case .ancestors(let hash, let count):
+            run("read ancestors", &node) { [store = chain.store] in try .ancestors(of: hash, count: count, store) }
         case .save(let text, _):
             let (record, records) = (ProgramRecord(text: text, blocks: named), node.records)
             run("save the program's record", &node) {
@@ -135,35 +138,6 @@ extension ProgramConsensus {
                 throw ProgramFault("this validator was restored, and signs nothing until it is current")
             }
             return key
-        }
-    }
-
-    /// The chain judges what all consensus share. With the rules' own checks before it, seals are all that a valid block lacks.
-    private mutating func judge(_ block: Block, _ node: inout CapabilityContext<Self>) {
-        let (rules, store, now) = (rules, chain.store, node.unixTime)
-        run("check a header", &node) {
-            guard let parent = try store.head(block.header.parentHash) else {
-                return .event(.failed("judge", block.hash, "the parent is unknown"))
-            }
-            do throws(ConsensusError) { try rules.checkUnsealed(block.header, parent: parent, now: now) } catch {
-                return .event(.failed("judge", block.hash, error))
-            }
-            return .checked(block)
-        }
-    }
-
-    private mutating func readAncestors(of hash: Hash32, count: Int, _ node: inout CapabilityContext<Self>) {
-        let store = chain.store
-        run("read ancestors", &node) {
-            guard var last = try store.head(hash) else {
-                return .event(.failed("ancestors", hash, "the block isn't stored"))
-            }
-            var heads = [last]
-            while heads.count < count, last.number > 0, let parent = try store.head(last.header.parentHash) {
-                heads.append(parent)
-                last = parent
-            }
-            return .event(.ancestors(Array(heads.prefix(count))))
         }
     }
 

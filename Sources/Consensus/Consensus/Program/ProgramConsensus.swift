@@ -2,27 +2,10 @@ package import Chain
 package import ConsensusPort
 package import DevP2P
 package import EthCrypto
+package import Execution
 package import Primitives
 import SansIO
 import Storage
-
-/// What a block of a `ProgramConsensus` needs. A genesis chooses it by the name of the consensus.
-package protocol ProgramSealing: Sendable {
-    static var title: String { get }
-    static var needsQuorum: Bool { get }
-}
-
-/// The seals of a quorum (`Validators.quorumWeight`).
-package enum QuorumSealing: ProgramSealing {
-    package static let title = "program"
-    package static let needsQuorum = true
-}
-
-/// The seal of its author.
-package enum AuthorSealing: ProgramSealing {
-    package static let title = "program-solo"
-    package static let needsQuorum = false
-}
 
 /// A `ProgramConsensus` with any sealing.
 package protocol ProgramPlugin: ConsensusPlugin {
@@ -50,10 +33,10 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
     /// the request that has failed.
     private static var maxTurns: Int { 10_000 }
 
-    package let rules: ProgramRules
+    package internal(set) var rules: ProgramRules
     package var chain = ChainPort()
     package var link: (any ProgramLink)?
-    /// Nil unless this node is a validator.
+    /// Nil unless this node is a validator, or may become one.
     let key: PrivateKey?
     /// Nil while there is no program.
     var life: ProgramLife?
@@ -66,6 +49,8 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
     var isWorking = false
     /// The number of requests to the chain that have no response yet.
     var unanswered = 0
+    /// The head after which `rules.signers` were read.
+    var signersHead: Hash32?
     private var rates = MessageRates()
     /// The head of which the program knows, and whether the node was syncing.
     private var shown = (head: Hash32(), isSyncing: false)
@@ -79,12 +64,21 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
         else {
             return nil
         }
-        rules = ProgramRules(validators: validators, needsQuorum: Sealing.needsQuorum)
-        self.key = key.flatMap { validators.contains($0.publicKey.address) ? $0 : nil }
+        let epochLength =
+            genesis.config.sections[Self.title]?["epoch"] ?? max(16, 4 * UInt64(validators.accounts.count))
+        rules = ProgramRules(
+            validators: validators, needsQuorum: Sealing.needsQuorum, epochLength: Sealing.hasEpochs ? epochLength : nil
+        )
+        self.key = key.flatMap { Sealing.hasEpochs || validators.contains($0.publicKey.address) ? $0 : nil }
     }
 
     package static func validate(genesis: Genesis) -> String? {
-        GenesisValidators(genesis, title: title)?.totalWeight ?? 0 > ProgramJSON.maxInteger
+        if Sealing.hasEpochs, let section = genesis.config.sections[title],
+            section["epoch"] == 0 || section.others["epoch"] != nil
+        {
+            return "its epoch must be a positive number of blocks"
+        }
+        return GenesisValidators(genesis, title: title)?.totalWeight ?? 0 > ProgramJSON.maxInteger
             ? "the sum of its weights must be below 2^53, the largest integer that JSON represents portably" : nil
     }
 
@@ -117,6 +111,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
 
     package mutating func chainChanged(_ node: inout CapabilityContext<Self>) {
         blocks.headMoved(to: chain.head.number)
+        readSigners(&node)
         guard life?.hasStarted == true, shown != (chain.head.hash, chain.isSyncing) else { return }
         shown = (chain.head.hash, chain.isSyncing)
         tell(.head(chain), &node)
@@ -135,9 +130,25 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
         advance(&node)
     }
 
+    package mutating func transactionsListed(
+        _ transactions: [RecoveredTransaction], _ node: inout CapabilityContext<Self>
+    ) {
+        unanswered -= 1
+        if life?.hasStarted == true { life?.listing = transactions }
+        advance(&node)
+    }
+
+    package mutating func blockFetched(_ hash: Hash32, isStored: Bool, _ node: inout CapabilityContext<Self>) {
+        if life?.fetching.remove(hash) != nil { tell(.fetched(hash, isStored: isStored), &node) }
+        advance(&node)
+    }
+
     package mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
         defer { advance(&node) }
-        do { return try take(message.bytes, now: node.now) ? .accept : discard(message.id) } catch { return .reject }
+        do { return try take(message.bytes, now: node.now) ? .accept : discard(message.id) } catch {
+            // This node may not have the block yet that has added the signer.
+            return Sealing.hasEpochs && error == .unknownSigner ? discard(message.id) : .reject
+        }
     }
 
     /// Checks a message, this node's own too, and keeps it for the program.
@@ -156,7 +167,9 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
             blocks.keep(block, from: author)
             proposedOn = block.header.parentHash
         }
-        life?.append(message, bytes: envelope.inlineBytes)
+        if message.main.statement.recipient ?? producer == producer {
+            life?.append(message, bytes: envelope.inlineBytes)
+        }
         return true
     }
 
@@ -184,6 +197,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
     mutating func advance(_ node: inout CapabilityContext<Self>) {
         var turns = 0
         node.deadline = nil
+        readSigners(&node)
         while !isWorking, let state = life?.state {
             switch state {
             case .new:

@@ -1,6 +1,7 @@
 import Chain
 import ConsensusPort
 import EthCrypto
+import Execution
 import Primitives
 import SansIO
 import Storage
@@ -30,18 +31,16 @@ struct ProgramEvent: Sendable {
     static func started(
         _ rules: ProgramRules, account: Address?, seed: [UInt8], _ record: ProgramRecord, _ chain: ChainPort
     ) -> Self {
-        let validators = rules.validators.accounts.map { account -> ConsensusValue in
-            ["account": .data(account), "weight": .integer(rules.validators.weight(of: account))]
-        }
+
         var event = Self(
             "started",
             [
-                "version": .integer(1), "account": account.map { .data($0) } ?? .null, "validators": .list(validators),
-                "quorum": .integer(rules.validators.quorumWeight), "period": .integer(rules.validators.period),
+                "version": .integer(1), "account": account.map { .data($0) } ?? .null,
+                "period": .integer(rules.validators.period),
                 "sealing": .string(rules.needsQuorum ? "quorum" : "author"), "seed": .bytes(seed),
                 "record": .json(record.text), "blocks": .list(record.blocks.map { .block($0.header, $0.hash) }),
             ])
-        event.members += head(chain).members
+        event.members += validators(rules.signers.current).members + head(chain).members
         return event
     }
 
@@ -55,6 +54,36 @@ struct ProgramEvent: Sendable {
             ])
     }
 
+    static func validators(_ set: EpochValidators) -> Self {
+        let list = set.accounts.map { account -> ConsensusValue in
+            ["account": .data(account), "weight": .integer(set.weight(of: account))]
+        }
+        return Self("validators", ["validators": .list(list), "quorum": .integer(set.quorumWeight)])
+    }
+
+    static func pool(_ candidates: some Sequence<RecoveredTransaction>) -> Self {
+        let list = candidates.map { candidate -> ConsensusValue in
+            let transaction = candidate.transaction
+            return [
+                "hash": .data(transaction.hash), "from": .data(candidate.sender),
+                "to": transaction.to.map { .data($0) } ?? .null,
+                "nonce": .integer(min(transaction.nonce, ProgramJSON.maxInteger)),
+                "gas": .integer(min(transaction.gasLimit, ProgramJSON.maxInteger)),
+                "size": .integer(UInt64(transaction.size)), "value": .string("\(transaction.value)"),
+                "max_fee": .string("\(transaction.maxFeePerGas)"),
+                "max_priority_fee": .string("\(transaction.maxPriorityFeePerGas)"),
+                "input": .bytes(Array(transaction.data.prefix(68))),
+            ]
+        }
+        return Self("pool", ["transactions": .list(list)])
+    }
+
+    static func fetched(_ hash: Hash32, isStored: Bool) -> Self {
+        isStored
+            ? Self("done", ["request": .string("fetch"), "block": .data(hash)])
+            : .failed("fetch", hash, "no peer has sent the block, or too many fetches are pending")
+    }
+
     static func timer(_ name: String) -> Self { Self("timer", ["name": .string(name)]) }
 
     static let transactions = Self("transactions")
@@ -66,7 +95,9 @@ struct ProgramEvent: Sendable {
                 .init("author", .data(checked.author)), .init("kind", .string(statement.kind)),
                 .init("round", .integer(statement.round)),
                 .init("block", statement.header.map { .block($0, $0.hash) } ?? .null),
-                .init("seal", statement.seal.map { .bytes($0.bytes) } ?? .null), .init("data", .json(statement.data)),
+                .init("seal", statement.seal.map { .bytes($0.bytes) } ?? .null),
+                .init("data", .json(statement.payload)),
+                .init("to", statement.recipient.map { .data($0) } ?? .null),
                 .init("signed", .bytes(checked.quote)),
             ]
         }
@@ -121,10 +152,12 @@ extension ConsensusValue {
     }
 
     fileprivate static func block(_ header: Header, _ hash: Hash32) -> Self {
-        [
+        let content = ProgramContent(header.bft?.content ?? [])
+        return [
             "hash": .data(hash), "parent": .data(header.parentHash), "number": .integer(header.number),
             "timestamp": .integer(header.timestamp), "author": .data(header.beneficiary),
-            "content": .json(header.bft?.content ?? []),
+            "content": .json(content.json),
+            "vote": content.vote.map { ["account": .data($0.account), "weight": .integer($0.weight)] } ?? .null,
         ]
     }
 }

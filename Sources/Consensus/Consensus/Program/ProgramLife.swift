@@ -1,3 +1,6 @@
+import Chain
+import Execution
+import Primitives
 import SansIO
 
 /// What a node keeps for one connection of its consensus program. The program gets one event at a time, and the next one when
@@ -15,6 +18,7 @@ struct ProgramLife: Sendable {
         case asked
     }
 
+    private static let maxListed: Int = 8_192
     private static let maxTimers = 64
     /// Messages leave half of the queue to the events that must not be lost.
     private static let maxMessages = 2048
@@ -29,6 +33,14 @@ struct ProgramLife: Sendable {
     var muted: [String] = []
     /// Whether the pool has got transactions of which it doesn't know.
     var hasNewTransactions = false
+    /// A change of the validators, which precedes all other events.
+    var newValidators: ProgramEvent?
+    /// The transactions of the last `pool` event.
+    private(set) var listed: [Hash32: Transaction] = [:]
+    /// Those of the next one.
+    var listing: [RecoveredTransaction]?
+    /// The blocks that it has asked to fetch.
+    var fetching: Set<Hash32> = []
     private var timers = DeadlineHeap<String>()
     private var events = BoundedQueue<ProgramEvent>(maxCount: 2 * Self.maxMessages)
 
@@ -61,8 +73,13 @@ struct ProgramLife: Sendable {
         guard timers.count <= Self.maxTimers else { throw ProgramFault("it has more than \(Self.maxTimers) timers") }
     }
 
-    /// Timers come first, and don't wait in the queue: so a flood doesn't delay them, and one that was cancelled never runs out.
+    /// Timers precede messages, and don't wait in the queue: so a flood doesn't delay them, and one that was cancelled never runs out.
     mutating func nextEvent(now: Instant) -> ProgramEvent? {
+        if let event = newValidators.take(), !muted.contains(event.name) { return event }
+        if let listing = listing.take()?.prefix(Self.maxListed), !muted.contains("pool") {
+            listed = Dictionary(listing.map { ($0.transaction.hash, $0.transaction) }) { first, _ in first }
+            return .pool(listing)
+        }
         while let name = timers.popDue(now) {
             if !muted.contains("timer") { return .timer(name) }
         }

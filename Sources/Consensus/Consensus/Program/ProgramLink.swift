@@ -26,6 +26,8 @@ package struct ProgramFault: Error, Hashable, Sendable, CustomStringConvertible 
 
     package init(_ description: String) { self.description = description }
 
+    static let unknownSigner: Self = .init("a message or quote isn't signed by a validator")
+
     /// The last line to the program, without its end.
     package var lastLine: [UInt8] { ProgramEvent.lastLine(description) }
 }

@@ -20,7 +20,7 @@ struct ProgramMessage: Sendable {
 
         init(_ bytes: [UInt8], _ rules: ProgramRules) throws(ProgramFault) {
             let (statement, signature, attachments): (ArraySlice<UInt8>, ArraySlice<UInt8>, ArraySlice<UInt8>)
-            let limit = 2 * rules.validators.accounts.count
+            let limit = rules.maxQuotes
             do throws(RLPError) {
                 var reader = RLPReader(bytes)
                 var list = try reader.readList()

@@ -1,3 +1,4 @@
+import Chain
 import ConsensusPort
 import EthCrypto
 import Primitives
@@ -6,7 +7,9 @@ import Storage
 /// A request in the answer of a consensus program (docs/specs/consensus-plugin.md).
 enum ProgramRequest: Sendable {
     case timer(String, after: Duration?)
-    case build(parent: Hash32, timestamp: UInt64, content: [UInt8], allowsEmptyBlock: Bool)
+    case build(Building)
+    case fetch(Hash32)
+    case pool
     case judge(Hash32)
     case send(Sending)
     case commit(Hash32, round: UInt64, seals: [Signature])
@@ -18,7 +21,17 @@ enum ProgramRequest: Sendable {
     case mute([String])
     case report(String)
 
-    /// A message to all validators.
+    /// The fields of `build`.
+    struct Building: Sendable {
+        var parent: Hash32
+        var timestamp: UInt64
+        var content: ProgramContent
+        var allowsEmptyBlock: Bool
+        /// Hashes from the last `pool` event, or encoded transactions; nil for the pool's best.
+        var transactions: [[UInt8]]?
+    }
+
+    /// A message to the validators.
     struct Sending: Sendable {
         var kind: String
         var round: UInt64
@@ -41,6 +54,8 @@ enum ProgramRequest: Sendable {
         switch self {
         case .timer: "timer"
         case .build: "build"
+        case .fetch: "fetch"
+        case .pool: "pool"
         case .judge: "judge"
         case .send: "send"
         case .commit: "commit"
@@ -60,7 +75,7 @@ enum ProgramRequest: Sendable {
         case .judge(let hash), .commit(let hash, _, _): [hash]
         case .send(let sending): sending.block.map { [$0] } ?? []
         case .save(_, let blocks): blocks
-        case .timer, .build, .setHead, .chooseHead, .declare, .ancestors, .mute, .report: []
+        case .timer, .build, .fetch, .pool, .setHead, .chooseHead, .declare, .ancestors, .mute, .report: []
         }
     }
 
@@ -86,9 +101,15 @@ enum ProgramRequest: Sendable {
             self = .timer(try fields.required("name", .name), after: after)
         case "build":
             self = try .build(
-                parent: fields.required("parent", .hash), timestamp: fields.required("timestamp", .integer),
-                content: fields.json("content", limit: ProgramRules.maxContentBytes),
-                allowsEmptyBlock: fields.optional("empty", .flag) ?? true)
+                Building(
+                    parent: fields.required("parent", .hash), timestamp: fields.required("timestamp", .integer),
+                    content: ProgramContent(
+                        json: fields.json("content", limit: ProgramRules.maxContentBytes),
+                        vote: fields.optional("vote", .vote)),
+                    allowsEmptyBlock: fields.optional("empty", .flag) ?? true,
+                    transactions: fields.optional("transactions", .transactions)))
+        case "fetch": self = .fetch(try fields.required("block", .hash))
+        case "pool": self = .pool
         case "judge": self = .judge(try fields.required("block", .hash))
         case "send": self = .send(try Self.sending(&fields))
         case "commit":
@@ -114,14 +135,42 @@ enum ProgramRequest: Sendable {
     }
 
     private static func sending(_ fields: inout RequestFields) throws(ProgramFault) -> Sending {
+        let recipient = try fields.optional("to", .account)
+        let payload = try fields.json("data", limit: ProgramStatement.maxDataBytes - (recipient == nil ? 0 : 48))
         let sending = try Sending(
             kind: fields.required("kind", .name), round: fields.optional("round", .integer) ?? 0,
             block: fields.optional("block", .hash), hasBody: fields.optional("body", .flag) ?? false,
             hasSeal: fields.optional("seal", .flag) ?? false,
-            data: fields.json("data", limit: ProgramStatement.maxDataBytes), quotes: fields.list("quotes", .bytes))
+            data: recipient.map { ProgramStatement.data(payload, to: $0) } ?? payload,
+            quotes: fields.list("quotes", .bytes))
         guard sending.block != nil || !sending.hasBody && !sending.hasSeal else {
             throw ProgramFault("send: 'body' and 'seal' need a 'block'")
         }
         return sending
+    }
+}
+
+extension ProgramRequest.Building {
+    /// - Parameter listed: the transactions of the last `pool` event.
+    func draft(by author: Address, _ rules: ProgramRules, listed: [Hash32: Transaction]) throws(ProgramFault)
+        -> BlockDraft
+    {
+        guard content.vote == nil || rules.epochs != nil else {
+            throw ProgramFault("'vote' needs the consensus \(DynamicSealing.title)")
+        }
+        var draft = rules.draft(on: parent, timestamp: timestamp, author: author, content: content.bytes)
+        draft.allowsEmptyBlock = allowsEmptyBlock
+        draft.transactions = try transactions?.enumerated().map { (index, bytes) throws(ProgramFault) in
+            if let hash = Hash32(bytes) {
+                guard let transaction = listed[hash] else {
+                    throw ProgramFault("can't include transaction \(index), \(hash): it wasn't in the last pool event")
+                }
+                return transaction
+            }
+            do { return try Transaction(encoded: bytes) } catch {
+                throw ProgramFault("can't include transaction \(index): \(error)")
+            }
+        }
+        return draft
     }
 }

@@ -15,12 +15,40 @@ package struct ProgramRules: ConsensusRules {
 
     let validators: GenesisValidators
     let needsQuorum: Bool
+    /// Nil if the validators never change.
+    private(set) var epochs: ValidatorEpochs?
+    /// The validators whose messages are accepted: those after the head, and those before their last change.
+    private(set) var signers: (current: EpochValidators, former: EpochValidators)
+
+    init(validators: GenesisValidators, needsQuorum: Bool, epochLength: UInt64? = nil) {
+        self.validators = validators
+        self.needsQuorum = needsQuorum
+        epochs = epochLength.map { ValidatorEpochs(validators, length: $0, source: .votes) }
+        signers = (validators.members, validators.members)
+    }
+
+    /// Nodes with different heads must agree on it.
+    var maxQuotes: Int { epochs == nil ? 2 * validators.accounts.count : 2_048 }
+
+    func isSigner(_ account: Address) -> Bool { signers.current.contains(account) || signers.former.contains(account) }
+
+    /// Returns whether they have changed.
+    mutating func setSigners(_ current: EpochValidators) -> Bool {
+        guard current != signers.current else { return false }
+        signers = (current, signers.current)
+        return true
+    }
+
+    func validators(after parent: ChainHead, chain: ChainStore) throws(ConsensusError) -> EpochValidators {
+        try epochs?.validators(after: parent, chain: chain) ?? validators.members
+    }
 
     package var period: UInt64? { validators.period }
 
     package func author(of header: Header) -> Address { header.beneficiary }
 
     package func producers(after head: ChainHead, chain: ChainStore) -> BlockProducers? {
+        guard let validators = try? validators(after: head, chain: chain) else { return nil }
         var (needed, weight) = (0, UInt64(0))
         for next in validators.accounts.map(validators.weight).sorted(by: >) where weight < validators.quorumWeight {
             (needed, weight) = (needed + 1, weight + next)
@@ -38,7 +66,11 @@ package struct ProgramRules: ConsensusRules {
 
     /// - Complexity: the recovery of a public key for each validator at most.
     package func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
-        guard validators.contains(header.beneficiary), let extra = Self.extraData(of: header),
+        (try? validators(after: head, chain: chain)).flatMap { author(of: header, among: $0) }
+    }
+
+    private func author(of header: Header, among validators: EpochValidators) -> Address? {
+        guard validators.contains(header.beneficiary), let extra = extraData(of: header),
             let digest = header.bftDigest(round: extra.round)
         else { return nil }
         let isSealed =
@@ -51,27 +83,33 @@ package struct ProgramRules: ConsensusRules {
     package func verify(
         _ header: Header, parent: ChainHead, chain: ChainStore, now: Instant
     ) throws(ConsensusError) -> VerifiedHeader {
-        guard let author = plausibleAuthor(of: header, head: parent, chain: chain) else {
+        guard let author = author(of: header, among: try validators(after: parent, chain: chain)) else {
             throw .brokenRule(needsQuorum ? .sealedByQuorum : .listedAuthor)
         }
-        try checkUnsealed(Block(header: header, body: BlockBody()).sealed([]).header, parent: parent, now: now)
-        return VerifiedHeader(author: author)
+        try checkUnsealed(
+            Block(header: header, body: BlockBody()).sealed([]).header, parent: parent, chain: chain, now: now)
+        guard let epochs else { return VerifiedHeader(author: author) }
+        return try epochs.verified(
+            header, author: author, vote: ProgramContent(header.bft?.content ?? []).vote, parent: parent, chain: chain)
     }
 
     /// Checks a header without seals.
-    func checkUnsealed(_ header: Header, parent: ChainHead, now: Instant) throws(ConsensusError) {
-        guard validators.contains(header.beneficiary) else { throw .brokenRule(.validatorAsAuthor) }
+    func checkUnsealed(_ header: Header, parent: ChainHead, chain: ChainStore, now: Instant) throws(ConsensusError) {
+        guard try validators(after: parent, chain: chain).contains(header.beneficiary) else {
+            throw .brokenRule(.validatorAsAuthor)
+        }
         try validators.check(SealedHeader(header), parent: parent, now: now)
     }
 
     /// Nil if the extra data has anything that the hash doesn't cover but round and seals, or too much content.
-    private static func extraData(of header: Header) -> BFTExtraData? {
-        header.bft.flatMap { $0.content.count <= maxContentBytes && $0.rlp == header.extraData ? $0 : nil }
+    private func extraData(of header: Header) -> BFTExtraData? {
+        let limit = Self.maxContentBytes + (epochs == nil ? 0 : ProgramContent.maxVoteBytes)
+        return header.bft.flatMap { $0.content.count <= limit && $0.rlp == header.extraData ? $0 : nil }
     }
 
     /// Whether a message may have this header: it is small, has no seals and all its content, and a program can read its numbers.
     func isPresentable(_ header: Header) -> Bool {
-        guard let extra = Self.extraData(of: header) else { return false }
+        guard let extra = extraData(of: header) else { return false }
         return extra.seals.isEmpty && extra.round == 0 && max(header.number, header.timestamp) <= ProgramJSON.maxInteger
             && (extra.validators.isEmpty || extra.validators == validators.accounts)
             && (extra.vanity.isZero == extra.content.isEmpty || header.number == 0)

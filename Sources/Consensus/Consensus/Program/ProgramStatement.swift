@@ -30,6 +30,25 @@ struct ProgramStatement: Sendable {
     /// The author's seal of the header in the round.
     var seal: Signature?
 
+    /// The only validator whose plugin gets the message; nil for all.
+    var recipient: Address? {
+        data.starts(with: Self.addressedPrefix)
+            ? Address(hex: String(decoding: data.dropFirst(Self.addressedPrefix.count).prefix(42), as: UTF8.self)) : nil
+    }
+
+    /// The plugin's own JSON.
+    var payload: [UInt8] { recipient == nil ? data : Array(data.dropFirst(Self.addressedPrefix.count + 44).dropLast()) }
+
+    /// Other data never begins with a space. It is still JSON, so earlier releases relay it.
+    private static let addressedPrefix: [UInt8] = Array(" [\"".utf8)
+
+    /// Returns the data of a message to one validator: ` ["0x…",PAYLOAD]`.
+    static func data(_ payload: [UInt8], to recipient: Address) -> [UInt8] {
+        addressedPrefix + Array("0x\(recipient.hex)\",".utf8) + (payload.isEmpty ? Array("null".utf8) : payload) + [
+            UInt8(ascii: "]")
+        ]
+    }
+
     /// Checks a statement that a message quotes.
     static func checked(quote: ArraySlice<UInt8>, _ rules: ProgramRules) throws(ProgramFault) -> Checked {
         let (content, signature, attachments): (ArraySlice<UInt8>, ArraySlice<UInt8>, Hash32)
@@ -49,9 +68,9 @@ struct ProgramStatement: Sendable {
     static func checked(
         _ content: ArraySlice<UInt8>, signature bytes: ArraySlice<UInt8>, attachments: Hash32, _ rules: ProgramRules
     ) throws(ProgramFault) -> Checked {
-        guard let author = Signature(bytes)?.signer(of: rules.digest(of: content, attachments: attachments)),
-            rules.validators.contains(author)
-        else { throw ProgramFault("a message or quote isn't signed by a validator") }
+        guard let author = Signature(bytes)?.signer(of: rules.digest(of: content, attachments: attachments))
+        else { throw ProgramFault("a message or quote has an invalid signature") }
+        guard rules.isSigner(author) else { throw .unknownSigner }
         guard let statement = try? ProgramStatement(rlp: content) else {
             throw ProgramFault("a statement is malformed")
         }

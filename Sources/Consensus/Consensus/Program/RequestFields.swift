@@ -120,3 +120,34 @@ extension RequestFields.Form where Value == [Hash32: UInt64] {
         }
     }
 }
+
+extension RequestFields.Form where Value == Address {
+    static var account: Self { Self(text: "an address") { Address(hex: $0) } }
+}
+
+extension RequestFields.Form where Value == [[UInt8]] {
+    static var transactions: Self {
+        Self(words: "a list of transaction hashes or signed transactions, in hexadecimal") { value in
+            guard case .list(let elements) = value else { return nil }
+            let items = elements.compactMap(RequestFields.Form.bytes.read)
+            return items.count == elements.count ? items : nil
+        }
+    }
+}
+
+extension RequestFields.Form where Value == ValidatorWeight {
+    static var vote: Self {
+        Self(words: "an object with an 'account', and a 'weight' of at most 2^40") { value in
+            guard case .object(let members) = value, members.count == 2,
+                let account = members.first(where: { $0.name == "account" }).flatMap({
+                    RequestFields.Form.account.read($0.value)
+                }),
+                let weight = members.first(where: { $0.name == "weight" }).flatMap({
+                    RequestFields.Form.integer.read($0.value)
+                }),
+                weight <= ProgramContent.maxWeight
+            else { return nil }
+            return ValidatorWeight(account: account, weight: weight)
+        }
+    }
+}

@@ -33,6 +33,7 @@ public struct ProofOfWork: ConsensusPlugin {
 
     public let rules: WorkRules
     public var chain = ChainPort()
+    public var needsSideBranches: Bool { false }
     private let key: PrivateKey?
     /// The block without its nonce, and what the work is done on.
     private var candidate: (block: Block, seed: Hash32)?

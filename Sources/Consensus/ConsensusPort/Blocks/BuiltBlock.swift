@@ -56,7 +56,7 @@ public enum BuildError: Error, Hashable, Sendable {
     case unknownParent
     /// Too many requests of the consensus are pending.
     case queueFull
-    /// The state can't be read.
+    /// The state can't be read, or one of `BlockDraft.transactions` can't be included (`inTransaction`).
     case execution(ExecutionError)
 }
 
@@ -70,6 +70,7 @@ extension BuildError: CustomStringConvertible {
         case .baseFee: "the base fee can't be computed from the parent"
         case .unknownParent: "the parent is unknown"
         case .queueFull: "too many requests from the consensus engine are queued"
+        case .execution(.inTransaction(let index, .refused(let why))): "can't include transaction \(index), \(why)"
         case .execution(let error): "\(error)"
         }
     }

@@ -34,6 +34,9 @@ public struct BlockDraft: Hashable, Sendable {
     /// The time after which no further transaction is started, if that is less than the node's own limit. Set it to a fraction of a
     /// round, because the other validators need as long to check the block. External executors keep the node's limit.
     public var maxExecutionTime: Duration?
+    /// The block's transactions, in order; nil for the pool's best. They needn't be in the pool. If one is invalid there or exceeds a
+    /// limit of the block, the build fails with an error that has its index and hash.
+    public var transactions: [Transaction]?
 
     public init(parent: Hash32, timestamp: UInt64, author: Address) {
         self.parent = parent

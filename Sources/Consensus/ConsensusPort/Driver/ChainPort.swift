@@ -6,7 +6,7 @@ public import Storage
 /// A driver's access to the chain of its node: the state of the chain, and requests to change it.
 ///
 /// The methods only record requests. The node executes them in order after the driver's method returns, and calls
-/// `chainResponded` for each except `reportFailure`.
+/// `chainResponded` for each except `reportFailure`, `fetch` and `listTransactions`.
 public struct ChainPort: Sendable {
     /// The head of the canonical chain.
     public package(set) var head = ChainHead(hash: Hash32(), header: Header(), totalDifficulty: .zero)
@@ -36,16 +36,17 @@ public struct ChainPort: Sendable {
 
     package var requests: [ChainRequest] = []
     package var validatorRequests: [ValidatorRequest] = []
+    package var queries: [ChainQuery] = []
     /// Whether a neighbour on the validators' topic lacks `st.bft/1`.
     package var hasLegacyPeers: Bool = false
     private var missingHooks: Set<String> = []
 
-    package var hasRequests: Bool { !requests.isEmpty || !validatorRequests.isEmpty }
+    package var hasRequests: Bool { !requests.isEmpty || !validatorRequests.isEmpty || !queries.isEmpty }
 
     /// Creates a port without a chain. The node sets the properties when it starts.
     public init() {}
 
-    /// Requests a block on a known parent, with the best transactions of the pool. The response has the block without
+    /// Requests a block on a known parent, with the draft's transactions or the pool's best. The response has the block without
     /// a seal. The block isn't stored.
     public mutating func build(_ draft: BlockDraft) { requests.append(.build(draft)) }
 
@@ -56,6 +57,15 @@ public struct ChainPort: Sendable {
     /// Adds a sealed block to the chain and sends it to the peers. It becomes the head if the rules prefer it. A
     /// block that was built or judged through this port isn't executed again.
     public mutating func commit(_ block: Block) { requests.append(.commit(block)) }
+
+    /// Downloads a committed block and its missing ancestors from peers, on any branch, and then calls `blockFetched`.
+    ///
+    /// The node tries for 30 s, for up to 64 blocks at a time. It does the same by itself when `build`, `judge`, `commit` or `setHead`
+    /// fails for an unknown block.
+    public mutating func fetch(_ hash: Hash32) { queries.append(.fetch(hash, replies: true)) }
+
+    /// Calls `transactionsListed` with the pool's candidates for the block after the head.
+    public mutating func listTransactions() { queries.append(.transactions) }
 
     /// Makes a stored block the head, even if the rules prefer another one. This fails if a finalized block would
     /// leave the chain.

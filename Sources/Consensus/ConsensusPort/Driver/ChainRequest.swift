@@ -45,3 +45,21 @@ public indirect enum ChainResponse: Sendable {
     /// The error is nil if the block is safe or finalized now.
     case declared(Finality, Hash32, ImportError?)
 }
+
+/// A request that has its own callback instead of a `ChainResponse`.
+package enum ChainQuery: Sendable {
+    case fetch(Hash32, replies: Bool)
+    case transactions
+}
+
+extension ChainResponse {
+    /// The block for whose absence the request has failed.
+    package var missingBlock: Hash32? {
+        switch self {
+        case .notBuilt(.unknownParent, let draft): draft.parent
+        case .judged(_, let error), .committed(_, let error), .headSet(_, let error):
+            if case .unknownParent(let hash) = error?.reason { hash } else { nil }
+        case .built, .notBuilt, .inserted, .declared: nil
+        }
+    }
+}

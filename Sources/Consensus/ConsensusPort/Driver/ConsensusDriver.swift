@@ -1,4 +1,5 @@
 public import DevP2P
+public import Execution
 public import Primitives
 
 /// The part of a consensus that communicates, waits and decides. Conform to this protocol to add your own consensus.
@@ -35,6 +36,16 @@ public protocol ConsensusDriver: Capability {
     /// Called when the pool has new transactions that can be executed, for chains without empty blocks.
     mutating func transactionsReady(_ node: inout CapabilityContext<Self>)
 
+    /// Called for `chain.listTransactions`: by descending profit, and those of one sender by ascending nonce.
+    mutating func transactionsListed(_ transactions: [RecoveredTransaction], _ node: inout CapabilityContext<Self>)
+
+    /// Called once for each `chain.fetch`, when the block is stored or the node has given up.
+    mutating func blockFetched(_ hash: Hash32, isStored: Bool, _ node: inout CapabilityContext<Self>)
+
+    /// Whether nodes download each other's side branches (docs/specs/tips-1.md). By default they do, unless blocks are final at once.
+    /// Return false if the engine only ever builds on the longest chain.
+    var needsSideBranches: Bool { get }
+
     /// What the operator of the node can call; nothing by default.
     static var methods: [ConsensusMethod] { get }
 
@@ -47,6 +58,8 @@ public protocol ConsensusDriver: Capability {
 
 extension ConsensusDriver {
     public var producer: Address? { nil }
+    public var needsSideBranches: Bool { !rules.isFinalAtOnce }
+    public mutating func blockFetched(_ hash: Hash32, isStored: Bool, _ node: inout CapabilityContext<Self>) {}
 
     public mutating func chainChanged(_ node: inout CapabilityContext<Self>) {}
     public mutating func transactionsReady(_ node: inout CapabilityContext<Self>) {}
@@ -67,6 +80,13 @@ extension ConsensusDriver {
     public mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
         chain.reportMissing("topicMessage", after: "a message has arrived on \(message.topic)")
         return .ignore
+    }
+
+    /// Reports that the driver lacks this method.
+    public mutating func transactionsListed(
+        _ transactions: [RecoveredTransaction], _ node: inout CapabilityContext<Self>
+    ) {
+        chain.reportMissing("transactionsListed", after: "the pool's transactions are listed")
     }
 
     public static var methods: [ConsensusMethod] { [] }

@@ -13,7 +13,7 @@ public struct GenesisValidators: Validators {
     public let accounts: [Address]
     /// The minimum time between blocks in seconds, at most a day; 0 if they may follow each other at once.
     public let period: UInt64
-    let members: EpochValidators
+    package let members: EpochValidators
     private let config: ChainConfig
 
     private static let weightPrefix = "weight."

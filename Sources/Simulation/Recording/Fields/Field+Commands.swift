@@ -10,6 +10,7 @@ import Storage
 // Commands to the chain and from external plugins. A replay discards their replies.
 
 extension Block: Field {}
+extension Transaction: Field {}
 extension Withdrawal: Field {}
 extension Finality: Field {}
 extension Offence: Field {}
@@ -42,7 +43,8 @@ extension Submission.Check: Field {
 extension ChainRequest: Field {
     func write(to out: FieldWriter) {
         switch self {
-        case .build(let draft): out.byte(0).put(draft)
+        case .build(let draft):
+            if let chosen = draft.transactions { out.byte(7).put(draft).put(chosen) } else { out.byte(0).put(draft) }
         case .judge(let block): out.byte(1).put(block)
         case .commit(let block): out.byte(2).put(block)
         case .insert(let handed): out.byte(3).put(handed)
@@ -61,8 +63,15 @@ extension ChainRequest: Field {
         case 4: try .setHead(fields.take())
         case 5: try .declare(fields.take(), fields.take())
         case 6: try .reportFailure(fields.take())
+        case 7: try .build(readDraftWithTransactions(from: &fields))
         default: throw MalformedField()
         }
+    }
+
+    private static func readDraftWithTransactions(from fields: inout FieldReader) throws(MalformedField) -> BlockDraft {
+        var draft: BlockDraft = try fields.take()
+        draft.transactions = try [Transaction].read(from: &fields)
+        return draft
     }
 }
 

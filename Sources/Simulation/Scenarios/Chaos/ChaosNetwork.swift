@@ -19,8 +19,8 @@ struct ChaosNetwork: Sendable {
     /// The first fork, and the one that activates during the first storm.
     private let forks: (first: String, next: String?)
 
-    /// - Parameter nodes: nil for 5 to 13.
-    init(consensus: String, nodes: Int?, _ random: inout NodeRandom) {
+    /// A nil argument is drawn: 5 to 13 nodes, or any topology but sentries.
+    init(consensus: String, nodes: Int?, topology: NetworkShape?, _ random: inout NodeRandom) {
         let wanted: Int = consensus == Clique.title ? random.one(of: 1, 1, 3, 4, 5) : random.one(of: 4, 4, 5)
         let drawn: Int = max(5, 2 * wanted + 1) + .random(in: 0...2, using: &random)
         let count: Int = nodes ?? drawn
@@ -29,7 +29,8 @@ struct ChaosNetwork: Sendable {
         signers =
             consensus == Clique.title ? min(wanted, (count - 1) / 2) : min(count, max(4, min(wanted, (count - 1) / 2)))
         firstGateway = max(min(signers, count - 2), count - .random(in: 1...3, using: &random))
-        topology = random.one(of: "discovery", "discovery", "line", "line", "star", "ring", "random-3")
+        let drawnTopology = random.one(of: "discovery", "discovery", "line", "line", "star", "ring", "random-3")
+        self.topology = topology?.description ?? drawnTopology
         let slots: [Int] = (0..<count).map { _ in random.one(of: 128, 300, 1_000, 16_384) }
         poolSlots = random.one(of: nil, slots, slots)
         gasLimit = random.one(of: 2_100_000, 2_100_000, 4_200_000, 30_000_000)

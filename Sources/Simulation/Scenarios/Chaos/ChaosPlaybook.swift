@@ -1,4 +1,4 @@
-import Faults
+package import Faults
 import SansIO
 
 /// A playbook that is drawn from a seed: storms of faults, each followed by a calm in which the network must recover.
@@ -24,11 +24,14 @@ package struct ChaosPlaybook: Sendable {
     /// - Parameters:
     ///   - consensus: the names to choose from.
     ///   - nodes: nil for 5 to 13.
+    ///   - topology: nil for a random one.
     ///   - seconds: the time to fill with storms and calms. There is always one storm.
-    package init(seed: UInt64, consensus: [String], nodes: Int? = nil, seconds: Int = minSeconds) {
+    package init(
+        seed: UInt64, consensus: [String], nodes: Int? = nil, topology: NetworkShape? = nil, seconds: Int = minSeconds
+    ) {
         var random = NodeRandom(seed: seed, stream: 0x6368_616f)
         let network: ChaosNetwork = ChaosNetwork(
-            consensus: consensus[Int(seed % UInt64(consensus.count))], nodes: nodes, &random)
+            consensus: consensus[Int(seed % UInt64(consensus.count))], nodes: nodes, topology: topology, &random)
         let storm: Int =
             Int.random(in: 0..<5, using: &random) == 0 ? .random(in: 120...240, using: &random) : Self.storm
         let starts: [Int] = Array(

@@ -168,10 +168,18 @@ package final class Replica {
             case .send(let bytes, _):
                 if let validatorTopic { context.effects.append(.topic(.publish(validatorTopic, bytes))) }
             case .postpone(let message): postponed.append(message)
-            case .discard(let id): context.effects.append(.topic(.judge(id, .ignore)))
+            case .discard(let id):
+                if let bytes = unjudged[id]?.bytes { seen.remove(bytes) }
+                context.effects.append(.topic(.judge(id, .ignore)))
             }
         }
         let (requests, next) = (driver.takeRequests(), driver.deadline.map { max($0, network.now) })
+        for query in driver.takeQueries() {
+            switch query {
+            case .fetch(let hash, let replies): if replies { at(network.now) { self.chain.fetch(hash) } }
+            case .transactions: at(network.now + Self.workTime) { self.notify(.listed([])) }
+            }
+        }
         host = consume driver
         var reaction = cause
         perform(context.effects, &reaction)

@@ -75,6 +75,18 @@ package final class ReplicaChain {
 
     func received(_ block: Block, _ source: Transmission) { enqueue(.pushed(block, source)) }
 
+    /// Asks the other replicas for a block until it is stored, or the attempts are used up.
+    func fetch(_ hash: Hash32, attempts: Int = 120) {
+        let isStored = (try? store.contains(hash)) == true
+        guard !isStored, attempts > 0 else { return replica.notify(.fetched(hash, isStored: isStored)) }
+        for other in replica.network.replicas where other.isRunning && !expects(hash) {
+            guard let block = try? other.chain.store.block(hash) else { continue }
+            replica.network.send(
+                Transmission(.block(block), kind: "block", from: other, isRelayed: true), to: [replica])
+        }
+        replica.at(replica.network.now + .milliseconds(250)) { self.fetch(hash, attempts: attempts - 1) }
+    }
+
     private func enqueue(_ work: Work) {
         queue.append(work)
         if queue.count == 1 { scheduleFirst() }

@@ -1,0 +1,26 @@
+import Chain
+import Consensus
+import Execution
+import Gossip
+import Sync
+
+extension ChainQuery {
+    func perform(_ pool: TransactionPool, _ node: inout ChainContext) {
+        switch self {
+        case .fetch(let hash, let replies): node.withBranches { $0.fetch(hash, replies: replies, &$1) }
+        case .transactions:
+            let takesBlobs = node.configuration.buildsWithBlobs
+            node.notifyConsensus(
+                .listed(pool.candidates(after: node.head).filter { takesBlobs || $0.transaction.type != .blob }), pool)
+        }
+    }
+}
+
+extension BranchExchange.Event {
+    func perform(_ downloader: inout BlockDownloader, _ pool: TransactionPool, _ node: inout ChainContext) {
+        switch self {
+        case .needsDownloader: node.withBranches { $0.download(with: &downloader, &$1) }
+        case .fetched(let hash, let isStored): node.notifyConsensus(.fetched(hash, isStored: isStored), pool)
+        }
+    }
+}

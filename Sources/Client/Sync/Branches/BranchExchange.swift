@@ -1,0 +1,166 @@
+import Chain
+package import DevP2P
+package import Primitives
+import SansIO
+package import Storage
+
+/// Finds the blocks that gossip and the best chain don't bring: peers' side branches, and those that the consensus engine needs
+/// (docs/specs/tips-1.md). `BlockDownloader` fetches them.
+///
+///     Tips, or `fetch` -> wanted -> lookup in the store (a job) -> `download` -> imported, or due again
+package struct BranchExchange: Capability {
+    package typealias Message = TipsMessage
+    package typealias Context = CapabilityContext<Self>
+
+    package enum Event: Sendable {
+        /// Call `download`.
+        case needsDownloader
+        /// The result of a `fetch` that wants one.
+        case fetched(Hash32, isStored: Bool)
+    }
+
+    private struct Wanted: Sendable {
+        let hash: Hash32
+        /// The peer that has announced the block; nil if the engine needs it.
+        let source: ConnectionID?
+        var due: Instant
+        var expiry: Instant = .distantFuture
+        var attempts: Int = 0
+        /// The number of `fetched` events that are owed.
+        var replies: Int = 0
+    }
+
+    package static let name: CapabilityName = .init("st.tips", version: 1)
+
+    /// Batches announcements, and gives gossip the same time to deliver an announced block.
+    private static let delay: Duration = .milliseconds(500)
+    private static let pollInterval: Duration = .milliseconds(100)
+    private static let fetchTime: Duration = .seconds(30)
+    private static let maxFetches: Int = 64
+
+    private let store: ChainStore
+    private let isAnnouncing: Bool
+    /// Oldest first.
+    private var tips: [BlockID]
+    private var stored: RecentSet<Hash32> = RecentSet(capacity: 1_024)
+    private var finalized: UInt64
+    private var wanted: [Wanted] = []
+    private var nextAnnouncement: Instant?
+    /// Nil while a lookup runs.
+    private var nextLookup: Instant? = Instant(nanoseconds: 0)
+
+    /// - Parameter isAnnouncing: if false, the capability isn't negotiated, and only `fetch` has an effect.
+    package init(_ store: ChainStore, head: ChainHead, finalized: UInt64, isAnnouncing: Bool) {
+        self.store = store
+        self.finalized = finalized
+        self.isAnnouncing = isAnnouncing
+        tips = [head.id]
+    }
+
+    package var descriptors: [CapabilityDescriptor] { isAnnouncing ? Self.descriptors : [] }
+
+    // MARK: The chain
+
+    /// Records blocks that were imported or committed again, in ascending order.
+    package mutating func imported(_ blocks: [ChainHead], finalized: UInt64, _ node: inout Context) {
+        self.finalized = finalized
+        resolve(blocks.map(\.hash), &node)
+        if isAnnouncing, let last = blocks.last {
+            let inner = Set(blocks.map(\.header.parentHash) + [last.hash])
+            tips = (tips.filter { !inner.contains($0.hash) && $0.number > finalized } + [last.id]).suffix(
+                TipsMessage.maxTips)
+            nextAnnouncement = nextAnnouncement ?? node.now + Self.delay
+        }
+        updateDeadline(&node)
+    }
+
+    package mutating func fetch(_ hash: Hash32, replies: Bool, _ node: inout Context) {
+        if let index = wanted.firstIndex(where: { $0.hash == hash && $0.source == nil }) {
+            wanted[index].replies += replies ? 1 : 0
+        } else if wanted.count(where: { $0.source == nil && ($0.replies > 0) == replies }) < Self.maxFetches {
+            wanted.append(
+                Wanted(
+                    hash: hash, source: nil, due: node.now, expiry: node.now + Self.fetchTime, replies: replies ? 1 : 0)
+            )
+        } else if replies {
+            node.emit(.fetched(hash, isStored: false))
+        }
+        updateDeadline(&node)
+    }
+
+    /// Starts the download that has been due for longest. An announced block is requested from its announcer, others from each peer in turn.
+    package mutating func download(with downloader: inout BlockDownloader, _ node: inout Context) {
+        let peers = downloader.branchSources(now: node.now)
+        let ready = wanted.indices.filter {
+            wanted[$0].due <= node.now && (wanted[$0].source.map(peers.contains) ?? !peers.isEmpty)
+        }
+        guard let index = ready.min(by: { wanted[$0].due < wanted[$1].due }) else { return }
+        let entry = wanted[index]
+        downloader.fetchBranch(to: entry.hash, from: entry.source ?? peers[entry.attempts % peers.count], now: node.now)
+        let rounds = entry.source == nil ? min(entry.attempts / peers.count, 4) : min(entry.attempts + 3, 10)
+        wanted[index].attempts += 1
+        wanted[index].due = node.now + Self.pollInterval * (1 << rounds)
+        updateDeadline(&node)
+    }
+
+    // MARK: Peers
+
+    package mutating func peerJoined(_ peer: Peer, _ node: inout Context) { node.send(TipsMessage(tips), to: peer) }
+
+    package mutating func peerLeft(_ peer: Peer, _ node: inout Context) {
+        wanted.removeAll { $0.source == peer.connection }
+    }
+
+    /// The list replaces the peer's previous one, which bounds its share.
+    package mutating func received(_ message: TipsMessage, from peer: Peer, _ node: inout Context) {
+        let previous = wanted.filter { $0.source == peer.connection }
+        // A branch that keeps growing must not postpone its download.
+        let due = min(previous.filter { $0.attempts == 0 }.map(\.due).min() ?? .distantFuture, node.now + Self.delay)
+        wanted.removeAll { $0.source == peer.connection }
+        for tip in message.tips where tip.number > finalized && !stored.contains(tip.hash) {
+            wanted.append(
+                previous.first { $0.hash == tip.hash }
+                    ?? Wanted(hash: tip.hash, source: peer.connection, due: max(due, node.now)))
+        }
+        updateDeadline(&node)
+    }
+
+    // MARK: Time
+
+    package mutating func deadlineReached(_ node: inout Context) {
+        if nextAnnouncement ?? .distantFuture <= node.now {
+            nextAnnouncement = nil
+            node.broadcast(TipsMessage(tips), to: node.peers)
+        }
+        if lookupTime ?? .distantFuture <= node.now {
+            nextLookup = nil
+            let hashes = wanted.filter { [now = node.now] in $0.due <= now }.map(\.hash)
+            node.run("look up wanted blocks") { [store] in hashes.filter { (try? store.contains($0)) == true } }
+        }
+        updateDeadline(&node)
+    }
+
+    package mutating func jobCompleted(_ found: [Hash32], _ node: inout Context) {
+        nextLookup = node.now + Self.pollInterval
+        resolve(found, &node)
+        remove(where: { [now = node.now] in $0.expiry <= now }, isStored: false, &node)
+        if !wanted.isEmpty { node.emit(.needsDownloader) }
+        updateDeadline(&node)
+    }
+
+    private mutating func resolve(_ hashes: [Hash32], _ node: inout Context) {
+        for hash in hashes where isAnnouncing { stored.insert(hash, now: node.now) }
+        remove(where: { hashes.contains($0.hash) }, isStored: true, &node)
+    }
+
+    private mutating func remove(where matches: (Wanted) -> Bool, isStored: Bool, _ node: inout Context) {
+        for entry in wanted where matches(entry) {
+            for _ in 0..<entry.replies { node.emit(.fetched(entry.hash, isStored: isStored)) }
+        }
+        wanted.removeAll(where: matches)
+    }
+
+    private var lookupTime: Instant? { nextLookup.flatMap { next in wanted.lazy.map { max($0.due, next) }.min() } }
+
+    private func updateDeadline(_ node: inout Context) { node.deadline = .earliest(nextAnnouncement, lookupTime) }
+}
