@@ -6,13 +6,22 @@ struct Turns: ConsensusPlugin {
     static let name = CapabilityName("turns", version: 1)
     static let versions: [UInt64] = []
 
+    static let methods: [ConsensusMethod] = [
+        ConsensusMethod(
+            "validators_vote", ["account", "add"], "Votes to add or remove a validator.", changesNode: true)
+    ]
+
     let rules: TurnRules
     var chain = ChainPort()
     let key: PrivateKey?
+    /// The operator's vote, which goes into this validator's blocks.
+    var vote: ValidatorWeight?
 
     init?(genesis: Genesis, key: PrivateKey?) {
         guard let validators = GenesisValidators(genesis, title: Self.title) else { return nil }
-        (rules, self.key) = (TurnRules(validators: validators), key)
+        let length = genesis.config.sections[Self.title]?["epoch"] ?? 0
+        let epochs = length > 0 ? ValidatorEpochs(validators, length: length, source: .votes) : nil
+        (rules, self.key) = (TurnRules(validators: validators, epochs: epochs), key)
     }
 
     var producer: Address? { key?.publicKey.address }
@@ -27,9 +36,27 @@ struct Turns: ConsensusPlugin {
     }
 
     mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
-        guard let producer, producer == rules.author(of: chain.head.number + 1), !chain.isSyncing else { return }
+        // The validators are in the database, which only a job may read.
+        node.run("find the leader") { [rules, head = chain.head, store = chain.store] in
+            (head.hash, try? rules.validators(after: head, chain: store).inTurn(head.number + 1))
+        }
+    }
+
+    mutating func jobCompleted(_ turn: (parent: Hash32, leader: Address?), _ node: inout CapabilityContext<Self>) {
+        if turn.leader == nil { chain.reportFailure("the validators can't be read") }
+        guard let producer, turn == (chain.head.hash, producer), !chain.isSyncing else { return }
         let now = node.unixTime.unixSeconds
-        chain.build(BlockDraft(parent: chain.head.hash, timestamp: now, author: producer, content: nil))
+        chain.build(BlockDraft(parent: chain.head.hash, timestamp: now, author: producer, content: vote))
+    }
+
+    mutating func handleRPC(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
+        do throws(ConsensusCallError) {
+            guard rules.epochs != nil else {
+                throw .failed("the validators are fixed, because the genesis sets no epoch")
+            }
+            vote = try ValidatorWeight(account: call.address(0), weight: call.flag(1) ? 1 : 0)
+            node.reply(.success(.null), to: call.receiver)
+        } catch { node.reply(.failure(error), to: call.receiver) }
     }
 
     mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {
@@ -45,20 +72,28 @@ struct Turns: ConsensusPlugin {
 /// What each node checks of a header.
 struct TurnRules: ConsensusRules {
     let validators: GenesisValidators
+    /// Nil if the validators never change.
+    let epochs: ValidatorEpochs?
     var period: UInt64? { validators.period }
 
-    func author(of number: UInt64) -> Address { validators.inTurn(number) }
+    func validators(after parent: ChainHead, chain: ChainStore) throws(ConsensusError) -> any Validators {
+        guard let epochs else { return validators }
+        return try epochs.validators(after: parent, chain: chain)
+    }
 
     func author(of header: Header) -> Address { header.beneficiary }
 
     /// The chain stops without any one of the validators.
     func producers(after head: ChainHead, chain: ChainStore) -> BlockProducers? {
-        BlockProducers(all: validators.accounts, next: [author(of: head.number + 1)], needed: validators.accounts.count)
+        (try? validators(after: head, chain: chain)).map {
+            BlockProducers(all: $0.accounts, next: [$0.inTurn(head.number + 1)], needed: $0.accounts.count)
+        }
     }
 
     /// Without its parent, a block shows only who has sealed it.
     func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
-        guard let sealed = try? SealedHeader(header), sealed.author == author(of: header.number) else { return nil }
+        let leader = try? validators(after: head, chain: chain).inTurn(header.number)
+        guard let sealed = try? SealedHeader(header), sealed.author == leader else { return nil }
         return sealed.isSealedByAuthor ? sealed.author : nil
     }
 
@@ -68,8 +103,10 @@ struct TurnRules: ConsensusRules {
         guard let author = plausibleAuthor(of: header, head: parent, chain: chain) else {
             throw .brokenRule(HeaderRule("the block is sealed by the validator whose turn it is"))
         }
-        try validators.check(SealedHeader(header), parent: parent, now: now)
-        return VerifiedHeader(author: author)
+        let sealed = try SealedHeader(header)
+        try validators.check(sealed, parent: parent, now: now)
+        guard let epochs else { return VerifiedHeader(author: author) }
+        return try epochs.verified(header, author: author, vote: try? sealed.content(), parent: parent, chain: chain)
     }
 }
 

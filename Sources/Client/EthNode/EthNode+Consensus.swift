@@ -19,7 +19,7 @@ extension EthNode {
             to: chain.tip, isSyncing: isSyncing, maySign: signing.isOpen, transactions.pool)
         let (requests, queries) = node.takeConsensusRequests()
         for request in requests { handle(request, from: .engine) }
-        for query in queries { query.perform(transactions.pool, &node) }
+        for query in queries { query.perform(transactions.pool, chain.slowTransactions, &node) }
         return hasChanged || !requests.isEmpty || !queries.isEmpty
     }
 

@@ -108,7 +108,9 @@ extension NodeCore {
         case .topics(.contacts(let contacts, let peer)): addUnverified(contacts.map(NodeContact.init), from: peer)
         case .pieces(let event): withHosts { $0.deliver(event, &$1) }
         case .admission(.admitted(let id)): admitted(id)
-        case .admission(.mayRetry(let ids)): for id in ids { peers.retry(id, now: now) }
+        case .admission(.mayRetry(let ids)):
+            dialing?.allow(ids)
+            for id in ids { peers.retry(id, now: now) }
         case .admission(.notice(let text)): append(.notice(.admission(text)))
         case .admission(.storageFailed(let text)): append(.notice(.storageFailed(text)))
         case .pieceRequest(let request): withHosts { $0.perform(request, of: host, &$1) }

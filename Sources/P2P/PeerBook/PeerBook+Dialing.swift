@@ -114,17 +114,14 @@ extension PeerBook {
     private func hasSlotForDial(to candidate: CandidatePool.Candidate) -> Bool {
         guard candidate.isStatic else { return hasDialedSlot }
         return connections.peerCount + connections.dialingCount < limits.maxPeers
-            || trusted.contains(candidate.contact.id) || yieldingPeer != nil
+            || trusted.contains(candidate.contact.id) || yieldingPeer(toInbound: false) != nil
     }
 
     /// Whether there is a slot for one more dial. Twice as many dials as free slots run at a time, since many fail
     /// (go-ethereum p2p/dial.go).
     private var hasDialedSlot: Bool {
-        let free = dialedSlots - connections.dialedCount
-        guard free > 0, peerCount < limits.maxPeersForDialing, dialedCount + dialingCount < ramp.limit else {
-            return false
-        }
-        return connections.dialingCount < min(2 * free, limits.maxActiveDials)
+        guard lacksDialedPeers, dialedCount + dialingCount < ramp.limit else { return false }
+        return dialingCount < min(2 * (dialedSlots - dialedCount), limits.maxActiveDials)
     }
 
     /// The number of dialed connections in the address's network group that aren't static and have never delivered a

@@ -52,15 +52,18 @@ extension PeerBook {
         close(idler.connection, reason, event: .rotated(idler.id), now: now)
     }
 
-    /// The newest peer to which `PeerLimits.discoveredPeersYield` applies.
-    var yieldingPeer: ConnectionID? {
+    /// The newest peer to which `PeerLimits.discoveredPeersYield` applies. A few yield only to this node's own dials.
+    func yieldingPeer(toInbound: Bool) -> ConnectionID? {
         guard limits.discoveredPeersYield else { return nil }
-        return connections.ready.last { !$0.isInbound && $0.node.map(isOperatorPeer) == false }?.connection
+        let discovered = connections.ready.filter { !$0.isInbound && $0.node.map(isOperatorPeer) == false }
+        return discovered.dropFirst(toInbound ? limits.maxPeers / 12 : 0).last?.connection
     }
 
     /// Whether a peer would give way to a node that has dialed this one.
     func hasReplacement(for link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, now: Instant) -> Bool {
-        if !link.isBrowser, link.isInbound || isStatic(id), yieldingPeer != nil { return true }
+        if link.displacedPeer(as: id, in: self) != nil {
+            return true
+        }
         guard link.isInbound, !link.isBrowser else { return false }
         let newcomer = Rotation.Newcomer(link, as: id, isBehind: isBehind, in: self, now: now)
         return rotation.replacement(for: newcomer, among: slotHolders(now: now), now: now) != nil
@@ -70,7 +73,7 @@ extension PeerBook {
     ///
     /// - Returns: false if no peer gives way.
     mutating func replacePeer(for link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, now: Instant) -> Bool {
-        if !link.isBrowser, link.isInbound || isStatic(id), let yielding = yieldingPeer {
+        if let yielding = link.displacedPeer(as: id, in: self) {
             close(yielding, .tooManyPeers, now: now)
             return true
         }
@@ -92,6 +95,12 @@ extension Rotation.Newcomer {
     fileprivate init(_ link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, in book: PeerBook, now: Instant) {
         let contribution = book.isIgnored(id, now: now) ? .nothing : book.contacts.contribution(of: id)
         self.init(id: id, ip: link.endpoint.ip, contribution: contribution, isBehind: isBehind)
+    }
+}
+
+extension ConnectionTable.Link {
+    fileprivate func displacedPeer(as id: NodeID, in book: PeerBook) -> ConnectionID? {
+        !isBrowser && (isInbound || book.isStatic(id)) ? book.yieldingPeer(toInbound: isInbound) : nil
     }
 }
 

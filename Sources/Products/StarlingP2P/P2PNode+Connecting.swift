@@ -91,7 +91,8 @@ extension P2PNode {
             throw .connectionFailed(error.description)
         }
         let id: NodeID = reference.publicKey.nodeID
-        var isSeeded = false
+        // The peers at the time of the first refusal by a full node.
+        var earlier: Set<NodeID>?
         while true {
             let step = min(.milliseconds(250), timeout - (.now - start))
             if let peer = try await waitForPeer(id, timeout: step) { return peer }
@@ -110,8 +111,12 @@ extension P2PNode {
                 throw .connectionRefused
             }
             if obstacle == .fullNode {
-                if !exchange(&isSeeded, with: true) { try? await service.send(.seedDiscovery(id)) }
-                if hasTimedOut || !waits && peers.contains(where: { $0.peer.id != id }) { throw .peerFull }
+                if earlier == nil {
+                    earlier = Set(peers.map(\.peer.id) + [id])
+                    try? await service.send(.seedDiscovery(id))
+                }
+                let isIntroduced = peers.contains { earlier?.contains($0.peer.id) == false }
+                if hasTimedOut || !waits && isIntroduced { throw .peerFull }
             }
             if obstacle?.scope == .mismatch || hasTimedOut {
                 let cause: String =

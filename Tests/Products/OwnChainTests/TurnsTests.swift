@@ -7,14 +7,19 @@ import Testing
 @Suite(.timeLimit(.minutes(5)))
 struct TurnsTests {
     /// A node of a chain whose blocks the first `count` nodes make, one a second.
-    private func node(_ index: Int, of count: Int, at ip: IPAddress, port: UInt16) throws -> ChainNodeConfiguration {
+    private func node(_ index: Int, of count: Int, at ip: IPAddress, port: UInt16, vote: ValidatorWeight? = nil) throws
+        -> ChainNodeConfiguration
+    {
         var genesis = Genesis.devnet()
         let producers = (0..<count).map { DevAccounts.nodeKey($0).publicKey.address }
         Turns.configure(&genesis, producers: producers.sorted(), period: 1)
+        if vote != nil { genesis.config.sections[Turns.title] = ["period": 1, "epoch": 8] }
         let key = DevAccounts.nodeKey(index)
+        var engine = try #require(Turns(genesis: genesis, key: key))
+        engine.vote = vote
         var configuration = ChainNodeConfiguration(
             key: key, clientID: "node\(index)", genesis: genesis, networkID: genesis.config.chainID,
-            consensus: try #require(Turns(genesis: genesis, key: key)), executor: TransferExecutor(), advertisedIP: ip,
+            consensus: engine, executor: TransferExecutor(), advertisedIP: ip,
             udpPort: port, tcpPort: port)
         configuration.node.discoveryEnabled = false
         return configuration
@@ -54,12 +59,13 @@ struct TurnsTests {
         #expect(verdict.holds, "\(verdict)")
     }
 
-    @Test("four nodes in the simulator make one chain")
+    @Test("three validators in the simulator vote for a fourth, and make one chain")
     func simulator() throws {
         let simulation = Simulation(seed: 1)
+        let vote = ValidatorWeight(account: DevAccounts.nodeKey(3).publicKey.address, weight: 1)
         var contacts: [NodeContact] = []
         for index in 0..<4 {
-            var configuration = try node(index, of: 4, at: .v4(0x0a00_0001 + UInt32(index)), port: 30303)
+            var configuration = try node(index, of: 3, at: .v4(0x0a00_0001 + UInt32(index)), port: 30303, vote: vote)
             configuration.node.staticPeers = contacts.map { .contact($0) }
             contacts.append(Self.contact(configuration.node))
             try simulation.add(configuration)
@@ -68,5 +74,8 @@ struct TurnsTests {
         simulation.run(for: .milliseconds(20_500))
         let heads = simulation.nodes.map(\.chain.status.head)
         #expect(heads[0].number >= 10 && Set(heads.map(\.hash)).count == 1, "\(heads.map(\.number))")
+        #expect(
+            simulation.run(
+                until: { $0.nodes[0].chain.status.head.header.beneficiary == vote.account }, limit: .seconds(5)))
     }
 }

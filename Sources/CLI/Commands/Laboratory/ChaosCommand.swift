@@ -3,6 +3,7 @@ import Cluster
 import Consensus
 import Faults
 import Foundation
+import Links
 import SansIO
 import Scenarios
 

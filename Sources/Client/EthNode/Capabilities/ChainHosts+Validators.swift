@@ -19,6 +19,7 @@ extension ChainHosts {
             case .send(let bytes, let block):
                 withValidators(&kernel) { $0.send(bytes, carrying: block, &$1) }
             case .postpone(let message): validators.capability.postpone(message.id)
+            case .resume: withValidators(&kernel) { $0.resume(&$1) }
             case .discard(let id): withValidators(&kernel) { $0.discard(id, &$1) }
             }
         }

@@ -72,7 +72,7 @@ struct ChainHosts: Sendable {
         branches = CapabilityHost(
             BranchExchange(
                 store, head: head, finalized: consensus.chain.finalized?.number ?? 0,
-                isAnnouncing: configuration.exchangesBranches))
+                isAnnouncing: configuration.exchangesBranches, timeoutScale: timeoutScale))
         assignIndices(from: 0)
     }
 

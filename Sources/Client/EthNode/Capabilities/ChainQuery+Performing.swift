@@ -5,13 +5,14 @@ import Gossip
 import Sync
 
 extension ChainQuery {
-    func perform(_ pool: TransactionPool, _ node: inout ChainContext) {
+    func perform(_ pool: TransactionPool, _ slow: SlowTransactions, _ node: inout ChainContext) {
         switch self {
         case .fetch(let hash, let replies): node.withBranches { $0.fetch(hash, replies: replies, &$1) }
         case .transactions:
             let takesBlobs = node.configuration.buildsWithBlobs
-            node.notifyConsensus(
-                .listed(pool.candidates(after: node.head).filter { takesBlobs || $0.transaction.type != .blob }), pool)
+            var candidates = pool.candidates(after: node.head).filter { takesBlobs || $0.transaction.type != .blob }
+            slow.removePostponed(from: &candidates, now: node.now)
+            node.notifyConsensus(.listed(candidates), pool)
         }
     }
 }

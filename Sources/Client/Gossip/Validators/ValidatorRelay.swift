@@ -134,6 +134,10 @@ package struct ValidatorRelay: Capability {
         downloads.finalized = finalized
         offered.setHead(head, now: node.now)
         node.emit(.proposed(offered.bodies))
+        resume(&node)
+    }
+
+    package mutating func resume(_ node: inout Context) {
         for message in unjudged.resumePostponed() { node.emit(.message(message)) }
     }
 

@@ -30,6 +30,18 @@ package struct BranchExchange: Capability {
         var replies: Int = 0
     }
 
+    /// The downloads for one announcer.
+    private struct Turn: Sendable {
+        var next: Instant
+        /// Since its last branch that was stored.
+        var attempts: Int = 0
+    }
+
+    package struct Found: Sendable {
+        let block: BlockID
+        let isCanonical: Bool
+    }
+
     package static let name: CapabilityName = .init("st.tips", version: 1)
 
     /// Batches announcements, and gives gossip the same time to deliver an announced block.
@@ -40,17 +52,21 @@ package struct BranchExchange: Capability {
 
     private let store: ChainStore
     private let isAnnouncing: Bool
+    private let timeoutScale: Int
     /// Oldest first.
     private var tips: [BlockID]
     private var stored: RecentSet<Hash32> = RecentSet(capacity: 1_024)
     private var finalized: UInt64
     private var wanted: [Wanted] = []
+    private var turns: [ConnectionID: Turn] = [:]
+    private var isEnginesTurn: Bool = true
     private var nextAnnouncement: Instant?
     /// Nil while a lookup runs.
     private var nextLookup: Instant? = Instant(nanoseconds: 0)
 
     /// - Parameter isAnnouncing: if false, the capability isn't negotiated, and only `fetch` has an effect.
-    package init(_ store: ChainStore, head: ChainHead, finalized: UInt64, isAnnouncing: Bool) {
+    package init(_ store: ChainStore, head: ChainHead, finalized: UInt64, isAnnouncing: Bool, timeoutScale: Int) {
+        self.timeoutScale = timeoutScale
         self.store = store
         self.finalized = finalized
         self.isAnnouncing = isAnnouncing
@@ -80,7 +96,8 @@ package struct BranchExchange: Capability {
         } else if wanted.count(where: { $0.source == nil && ($0.replies > 0) == replies }) < Self.maxFetches {
             wanted.append(
                 Wanted(
-                    hash: hash, source: nil, due: node.now, expiry: node.now + Self.fetchTime, replies: replies ? 1 : 0)
+                    hash: hash, source: nil, due: node.now, expiry: node.now + Self.fetchTime * timeoutScale,
+                    replies: replies ? 1 : 0)
             )
         } else if replies {
             node.emit(.fetched(hash, isStored: false))
@@ -88,26 +105,46 @@ package struct BranchExchange: Capability {
         updateDeadline(&node)
     }
 
-    /// Starts the download that has been due for longest. An announced block is requested from its announcer, others from each peer in turn.
+    /// Starts one download. The engine gets every other turn, and asks each peer in turn. The announcers share the other turns.
     package mutating func download(with downloader: inout BlockDownloader, _ node: inout Context) {
-        let peers = downloader.branchSources(now: node.now)
-        let ready = wanted.indices.filter {
-            wanted[$0].due <= node.now && (wanted[$0].source.map(peers.contains) ?? !peers.isEmpty)
-        }
-        guard let index = ready.min(by: { wanted[$0].due < wanted[$1].due }) else { return }
+        let peers = downloader.branchSources
+        guard !peers.isEmpty, let index = nextIndex(peers, head: downloader.local, now: node.now) else { return }
         let entry = wanted[index]
-        downloader.fetchBranch(to: entry.hash, from: entry.source ?? peers[entry.attempts % peers.count], now: node.now)
+        let source = entry.source ?? peers[entry.attempts % peers.count].peer.connection
+        downloader.fetchBranch(to: entry.hash, from: source, now: node.now)
+        isEnginesTurn = entry.source != nil
+        if entry.source != nil, let attempts = turns[source]?.attempts {
+            turns[source] = Turn(next: node.now + Self.pollInterval * (1 << min(attempts, 5)), attempts: attempts + 1)
+        }
         let rounds = entry.source == nil ? min(entry.attempts / peers.count, 4) : min(entry.attempts + 3, 10)
         wanted[index].attempts += 1
         wanted[index].due = node.now + Self.pollInterval * (1 << rounds)
         updateDeadline(&node)
     }
 
+    private func nextIndex(_ peers: [DownloadPeer], head: ChainHead, now: Instant) -> Int? {
+        let due = wanted.indices.filter { wanted[$0].due <= now }.sorted { wanted[$0].attempts < wanted[$1].attempts }
+        let fetch = due.first { wanted[$0].source == nil }
+        let announced = peers.compactMap { peer -> (turn: Instant, index: Int)? in
+            guard let turn = turns[peer.peer.connection]?.next, turn <= now else { return nil }
+            // Gossip or sync brings a better head.
+            let better = peer.promise(over: head, slack: 0) ?? .zero > .zero ? peer.head.hash : nil
+            return due.first { wanted[$0].source == peer.peer.connection && wanted[$0].hash != better }.map {
+                (turn, $0)
+            }
+        }.min { $0.turn < $1.turn }?.index
+        return isEnginesTurn ? fetch ?? announced : announced ?? fetch
+    }
+
     // MARK: Peers
 
-    package mutating func peerJoined(_ peer: Peer, _ node: inout Context) { node.send(TipsMessage(tips), to: peer) }
+    package mutating func peerJoined(_ peer: Peer, _ node: inout Context) {
+        turns[peer.connection] = Turn(next: node.now)
+        node.send(TipsMessage(tips), to: peer)
+    }
 
     package mutating func peerLeft(_ peer: Peer, _ node: inout Context) {
+        turns[peer.connection] = nil
         wanted.removeAll { $0.source == peer.connection }
     }
 
@@ -115,7 +152,9 @@ package struct BranchExchange: Capability {
     package mutating func received(_ message: TipsMessage, from peer: Peer, _ node: inout Context) {
         let previous = wanted.filter { $0.source == peer.connection }
         // A branch that keeps growing must not postpone its download.
-        let due = min(previous.filter { $0.attempts == 0 }.map(\.due).min() ?? .distantFuture, node.now + Self.delay)
+        let due = min(
+            previous.filter { $0.attempts == 0 }.map(\.due).min() ?? .distantFuture, node.now + peer.timeout(Self.delay)
+        )
         wanted.removeAll { $0.source == peer.connection }
         for tip in message.tips where tip.number > finalized && !stored.contains(tip.hash) {
             wanted.append(
@@ -135,14 +174,24 @@ package struct BranchExchange: Capability {
         if lookupTime ?? .distantFuture <= node.now {
             nextLookup = nil
             let hashes = wanted.filter { [now = node.now] in $0.due <= now }.map(\.hash)
-            node.run("look up wanted blocks") { [store] in hashes.filter { (try? store.contains($0)) == true } }
+            node.run("look up wanted blocks") { [store] in
+                hashes.compactMap { try? store.head($0) }.map {
+                    Found(block: $0.id, isCanonical: (try? store.canonicalHash($0.number)) == $0.hash)
+                }
+            }
         }
         updateDeadline(&node)
     }
 
-    package mutating func jobCompleted(_ found: [Hash32], _ node: inout Context) {
+    package mutating func jobCompleted(_ found: [Found], _ node: inout Context) {
         nextLookup = node.now + Self.pollInterval
-        resolve(found, &node)
+        // Side branches from before a restart are relayed too, but displace no tip.
+        for side in found where isAnnouncing && !side.isCanonical && side.block.number > finalized {
+            guard tips.count < TipsMessage.maxTips, !tips.contains(side.block) else { continue }
+            tips.insert(side.block, at: 0)
+            nextAnnouncement = nextAnnouncement ?? node.now + Self.delay
+        }
+        resolve(found.map(\.block.hash), &node)
         remove(where: { [now = node.now] in $0.expiry <= now }, isStored: false, &node)
         if !wanted.isEmpty { node.emit(.needsDownloader) }
         updateDeadline(&node)
@@ -155,6 +204,7 @@ package struct BranchExchange: Capability {
 
     private mutating func remove(where matches: (Wanted) -> Bool, isStored: Bool, _ node: inout Context) {
         for entry in wanted where matches(entry) {
+            if isStored, entry.attempts > 0, let source = entry.source { turns[source]?.attempts = 0 }
             for _ in 0..<entry.replies { node.emit(.fetched(entry.hash, isStored: isStored)) }
         }
         wanted.removeAll(where: matches)

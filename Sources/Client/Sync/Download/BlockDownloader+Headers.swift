@@ -23,9 +23,8 @@ extension BlockDownloader {
     }
 
     /// The peers from which `fetchBranch` can download now. The best chain has priority.
-    func branchSources(now: Instant) -> [ConnectionID] {
-        guard session == nil, importing == nil, local.number < limits.lastBlock else { return [] }
-        return order.filter { peers[$0]?.notBefore ?? .distantFuture <= now }
+    var branchSources: [DownloadPeer] {
+        session == nil && importing == nil && local.number < limits.lastBlock ? order.compactMap { peers[$0] } : []
     }
 
     /// Downloads a block and its missing ancestors, if one response has all of their headers.

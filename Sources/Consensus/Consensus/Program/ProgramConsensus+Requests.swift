@@ -34,7 +34,7 @@ extension ProgramConsensus {
             return
         }
         run("read the validators", &node) { [rules, head = chain.head, store = chain.store] in
-            .signers(try rules.validators(after: head, chain: store))
+            .signers(try rules.signers(after: head, chain: store))
         }
     }
 
@@ -60,8 +60,11 @@ extension ProgramConsensus {
         case .orphan(let header, let hash):
             chain.queries.append(.fetch(header.parentHash, replies: false))
             tell(.failed("judge", hash, "the parent is unknown"), &node)
-        case .signers(let set):
-            if rules.setSigners(set), life?.hasStarted == true { life?.newValidators = .validators(set) }
+        case .signers(let signers):
+            guard exchange(&rules.signers, with: signers).current != signers.current else { break }
+            if life?.hasStarted == true { life?.newValidators = .validators(signers.current) }
+            strangers.signersChanged()
+            chain.validatorRequests.append(.resume)
         case .event(let event): tell(event, &node)
         case .fault(let fault): end(fault, &node)
         }
@@ -101,7 +104,7 @@ extension ProgramConsensus {
         case .pool: request { $0.listTransactions() }
         case .build(let building):
             var draft = try building.draft(by: ownKey.publicKey.address, rules, listed: life?.listed ?? [:])
-            if draft.transactions == nil {
+            if draft.transactions == nil || chain.hasLegacyPeers {
                 draft.maxTransactionBytes = maxProposalBytes(isRetry: proposedOn == building.parent)
             }
             request { $0.build(draft) }

@@ -51,6 +51,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
     var unanswered = 0
     /// The head after which `rules.signers` were read.
     var signersHead: Hash32?
+    var strangers: UnknownSigners = .init()
     private var rates = MessageRates()
     /// The head of which the program knows, and whether the node was syncing.
     private var shown = (head: Hash32(), isSyncing: false)
@@ -72,15 +73,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
         self.key = key.flatMap { Sealing.hasEpochs || validators.contains($0.publicKey.address) ? $0 : nil }
     }
 
-    package static func validate(genesis: Genesis) -> String? {
-        if Sealing.hasEpochs, let section = genesis.config.sections[title],
-            section["epoch"] == 0 || section.others["epoch"] != nil
-        {
-            return "its epoch must be a positive number of blocks"
-        }
-        return GenesisValidators(genesis, title: title)?.totalWeight ?? 0 > ProgramJSON.maxInteger
-            ? "the sum of its weights must be below 2^53, the largest integer that JSON represents portably" : nil
-    }
+    package static func validate(genesis: Genesis) -> String? { Sealing.validate(genesis: genesis) }
 
     package static func suitsLegacyPeers(_ message: [UInt8]) -> Bool { ProgramMessage.suitsLegacyPeers(message) }
 
@@ -145,9 +138,14 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
 
     package mutating func topicMessage(_ message: TopicMessage, _ node: inout CapabilityContext<Self>) -> TopicVerdict {
         defer { advance(&node) }
+        guard !strangers.contains(message) else { return postpone(message) }
+        guard !strangers.checks.isExceeded(by: message.peer.connection, now: node.now) else {
+            return discard(message.id)
+        }
         do { return try take(message.bytes, now: node.now) ? .accept : discard(message.id) } catch {
-            // This node may not have the block yet that has added the signer.
-            return Sealing.hasEpochs && error == .unknownSigner ? discard(message.id) : .reject
+            guard Sealing.hasEpochs, error == .unknownSigner else { return .reject }
+            strangers.insert(message, now: node.now)
+            return postpone(message)
         }
     }
 
@@ -183,7 +181,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
         case (.event, _): return node.reply(.failure(.failed(fault.description)), to: call.receiver)
         case (.attach, _):
             end(ProgramFault("another plugin has attached"), &node)
-            life = ProgramLife()
+            (life, signersHead) = (ProgramLife(), nil)
         case (.answer, .string(let text)): take(answer: Array(text.utf8), &node)
         case (.detach, _): end(ProgramFault("it has exited"), &node)
         case (.answer, _), (nil, _):

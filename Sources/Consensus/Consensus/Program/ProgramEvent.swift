@@ -156,7 +156,7 @@ extension ConsensusValue {
         return [
             "hash": .data(hash), "parent": .data(header.parentHash), "number": .integer(header.number),
             "timestamp": .integer(header.timestamp), "author": .data(header.beneficiary),
-            "content": .json(content.json),
+            "content": .json(content.json), "gas_limit": .integer(min(header.gasLimit, ProgramJSON.maxInteger)),
             "vote": content.vote.map { ["account": .data($0.account), "weight": .integer($0.weight)] } ?? .null,
         ]
     }

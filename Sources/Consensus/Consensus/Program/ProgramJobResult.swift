@@ -17,7 +17,7 @@ package struct ProgramJobResult: Sendable {
         case checked(Block)
         /// The store lacks the parent of a block that is to be judged.
         case orphan(Header, Hash32)
-        case signers(EpochValidators)
+        case signers((current: EpochValidators, former: EpochValidators))
         case event(ProgramEvent)
         case fault(ProgramFault)
     }

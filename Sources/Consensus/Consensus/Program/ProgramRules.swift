@@ -17,8 +17,8 @@ package struct ProgramRules: ConsensusRules {
     let needsQuorum: Bool
     /// Nil if the validators never change.
     private(set) var epochs: ValidatorEpochs?
-    /// The validators whose messages are accepted: those after the head, and those before their last change.
-    private(set) var signers: (current: EpochValidators, former: EpochValidators)
+    /// The validators whose messages are accepted: those after the head, and those of the epoch before.
+    var signers: (current: EpochValidators, former: EpochValidators)
 
     init(validators: GenesisValidators, needsQuorum: Bool, epochLength: UInt64? = nil) {
         self.validators = validators
@@ -32,11 +32,10 @@ package struct ProgramRules: ConsensusRules {
 
     func isSigner(_ account: Address) -> Bool { signers.current.contains(account) || signers.former.contains(account) }
 
-    /// Returns whether they have changed.
-    mutating func setSigners(_ current: EpochValidators) -> Bool {
-        guard current != signers.current else { return false }
-        signers = (current, signers.current)
-        return true
+    func signers(after head: ChainHead, chain: ChainStore) throws -> (current: EpochValidators, former: EpochValidators)
+    {
+        let earlier = try chain.canonicalHash(head.number - min(head.number, epochs?.length ?? 0)).flatMap(chain.head)
+        return try (validators(after: head, chain: chain), validators(after: earlier ?? head, chain: chain))
     }
 
     func validators(after parent: ChainHead, chain: ChainStore) throws(ConsensusError) -> EpochValidators {

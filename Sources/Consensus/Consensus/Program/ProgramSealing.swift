@@ -1,3 +1,6 @@
+import Chain
+import ConsensusPort
+
 /// What a block of a `ProgramConsensus` needs. A genesis chooses it by the name of the consensus.
 package protocol ProgramSealing: Sendable {
     static var title: String { get }
@@ -8,6 +11,16 @@ package protocol ProgramSealing: Sendable {
 
 extension ProgramSealing {
     package static var hasEpochs: Bool { false }
+
+    static func validate(genesis: Genesis) -> String? {
+        if hasEpochs, let section = genesis.config.sections[title],
+            section["epoch"] == 0 || section.others["epoch"] != nil
+        {
+            return "its epoch must be a positive number of blocks"
+        }
+        return GenesisValidators(genesis, title: title)?.totalWeight ?? 0 > ProgramJSON.maxInteger
+            ? "the sum of its weights must be below 2^53, the largest integer that JSON represents portably" : nil
+    }
 }
 
 /// The seals of a quorum (`Validators.quorumWeight`).

@@ -75,4 +75,6 @@ package indirect enum ValidatorRequest: Sendable {
     case send([UInt8], Block?)
     case postpone(TopicMessage)
     case discard(TopicMessageID)
+    /// Delivers the postponed messages again.
+    case resume
 }

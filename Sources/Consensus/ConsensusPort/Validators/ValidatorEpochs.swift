@@ -43,7 +43,7 @@ public struct ValidatorEpochs: Sendable {
     private static let weights = Record<[ValidatorWeight]>("validators")
 
     private let first: EpochValidators
-    private let length: UInt64
+    package let length: UInt64
     private let source: Source
 
     /// - Parameter length: the number of blocks of an epoch; at least 1.

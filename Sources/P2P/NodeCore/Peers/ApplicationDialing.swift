@@ -10,11 +10,19 @@ package struct ApplicationDialing: Sendable {
     /// The nodes whose last session was ended on request, by either side.
     private var disconnected: RecentSet<NodeID> = RecentSet(capacity: 65_536)
 
-    package init(dialsDiscoveredNodes: Bool?) { setting = dialsDiscoveredNodes }
+    /// Then a peer also ends a session on request if it refuses this node, which may pass.
+    private let isPermissioned: Bool
+
+    package init(dialsDiscoveredNodes: Bool?, isPermissioned: Bool) {
+        setting = dialsDiscoveredNodes
+        self.isPermissioned = isPermissioned
+    }
 
     var dialsDiscoveredNodes: Bool { setting == true }
 
-    func avoids(_ id: NodeID) -> Bool { disconnected.contains(id) }
+    func avoids(_ id: NodeID) -> Bool { setting == false || disconnected.contains(id) }
+
+    mutating func allow(_ ids: some Sequence<NodeID>) { for id in ids { disconnected.remove(id) } }
 
     /// Returns whether the request has turned `dialsDiscoveredNodes` on.
     mutating func handle(_ request: TopicRequest) -> Bool {
@@ -25,7 +33,8 @@ package struct ApplicationDialing: Sendable {
 
     mutating func handle(_ event: PeerEvent, now: Instant) {
         switch event {
-        case .disconnected(let id, .local(.requested)), .disconnected(let id, .remote(.requested)):
+        case .disconnected(let id, .remote(.requested)) where !isPermissioned,
+            .disconnected(let id, .local(.requested)):
             disconnected.insert(id, now: now)
         case .connected(let id, _): disconnected.remove(id)
         default: break

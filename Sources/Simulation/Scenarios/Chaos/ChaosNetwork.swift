@@ -1,5 +1,6 @@
 import Consensus
 import Faults
+import Links
 import SansIO
 
 /// The network and the load of a random playbook.

@@ -1,4 +1,5 @@
-package import Faults
+import Faults
+package import Links
 import SansIO
 
 /// A playbook that is drawn from a seed: storms of faults, each followed by a calm in which the network must recover.

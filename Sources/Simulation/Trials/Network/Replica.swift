@@ -152,6 +152,10 @@ package final class Replica {
     func updateView(to tip: ChainTip, isSyncing: Bool) {
         guard host?.updateView(to: tip, isSyncing: isSyncing) == true else { return }
         notify(.chainChanged)
+        resume()
+    }
+
+    private func resume() {
         for message in exchange(&postponed, with: []) { call(.topicMessage(message), unjudged[message.id]) }
     }
 
@@ -168,6 +172,7 @@ package final class Replica {
             case .send(let bytes, _):
                 if let validatorTopic { context.effects.append(.topic(.publish(validatorTopic, bytes))) }
             case .postpone(let message): postponed.append(message)
+            case .resume: at(network.now) { self.resume() }
             case .discard(let id):
                 if let bytes = unjudged[id]?.bytes { seen.remove(bytes) }
                 context.effects.append(.topic(.judge(id, .ignore)))
