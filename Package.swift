@@ -522,7 +522,7 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         ),
         tests("NamesTests", "names TestVectors", publicOnly: true),
         tests("OwnChainTests", "own-chain", publicOnly: true),
-        tests("P2PTests", "StarlingTesting"),
+        tests("P2PTests", "StarlingTesting Logging"),
         tests("ReleaseTests", "Starling TestVectors", publicOnly: true, exclude: ["Names"]),
         tests(
             "TechniquesTests",

@@ -171,4 +171,14 @@ struct MessageTests {
         let names = try blocks.prefix(3).flatMap { try desk.ask(["request": "judge", "block": $0]).names }
         #expect(names == ["judged", "failed", "judged"])
     }
+
+    @Test func anAddressedMessageIsRelayedButReachesOnePlugin() throws {
+        let (recipient, other) = try (Desk(1), Desk(2))
+        let account = "0x" + Committee.accounts[1].hex
+        let bytes = try Desk(0).send(["to": account, "data": [1, 2]])
+        let message = try recipient.message(bytes)
+        #expect(message["to"] as? String == account && message["data"] as? [Int] == [1, 2])
+        _ = other.lines()
+        #expect(other.receive(bytes) == .accept && other.lines().isEmpty)
+    }
 }

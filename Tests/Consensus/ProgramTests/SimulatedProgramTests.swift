@@ -17,7 +17,9 @@ import Testing
 @Suite("Consensus programs in virtual time", .timeLimit(.minutes(2)))
 struct SimulatedProgramTests {
     /// Four validators, which run the programs in turn.
-    private func network(_ programs: [LockstepPlugin], genesis: Genesis = Committee.genesis()) throws -> Simulation {
+    private func network(_ programs: [LockstepPlugin], genesis: Genesis = Committee.genesis(), isLine: Bool = false)
+        throws -> Simulation
+    {
         let simulation = Simulation(seed: 1)
         var contacts: [NodeContact] = []
         for (index, key) in Committee.keys.enumerated() {
@@ -27,7 +29,7 @@ struct SimulatedProgramTests {
                 consensus: driver, executor: TransferExecutor(), advertisedIP: .v4(0x0a00_0001 + UInt32(index)),
                 udpPort: 30303, tcpPort: 30303)
             configuration.node.discoveryEnabled = false
-            configuration.node.staticPeers = contacts.map { .contact($0) }
+            configuration.node.staticPeers = contacts.suffix(isLine ? 1 : 4).map { .contact($0) }
             let node = configuration.node
             contacts.append(
                 NodeContact(publicKey: node.key.publicKey, ip: node.advertisedIP, udpPort: 30303, tcpPort: 30303))
@@ -126,5 +128,56 @@ struct SimulatedProgramTests {
         simulation.run(for: .seconds(1))
         #expect(Set(faults(simulation)) == ["it keeps triggering events without becoming idle"])
         program.end()
+    }
+
+    /// The shorter branch is committed during a partition, or after the relays have the longer one.
+    @Test(arguments: [false, true])
+    func aCommittedSideBranchCrossesRelaysThatFollowALongerOne(isPartitioned: Bool) throws {
+        let program = try ExampleProgram(
+            methods: """
+                sealing = "author"
+                def on_started(self, *_):
+                    self.genesis = self.head
+                    if self.account == self.validators[0]: self.timer("12", 15000); self.timer("2", 20000)
+                def on_timer(self, name):
+                    self.block, self.length = self.genesis, int(name)
+                    self.on_done("commit", None)
+                def on_built(self, block):
+                    self.block = block
+                    self.commit(block["hash"])
+                def on_done(self, *_):
+                    if self.block["number"] < self.length: self.build(self.block["hash"], self.block["timestamp"] + 1, self.length)
+                    elif self.length == 2: raise Exception(self.block["hash"])
+                """)
+        defer { program.end() }
+        let simulation = try network(
+            [LockstepPlugin(path: program.path)], genesis: Committee.genesis(ProgramConsensus<AuthorSealing>.self),
+            isLine: true)
+        if isPartitioned { simulation.crash(simulation.nodes[1]) }
+        simulation.run(for: .seconds(25))
+        if isPartitioned { try simulation.restart(simulation.nodes[1]) }
+        simulation.run(for: .seconds(30))
+        // The exception only reports the hash.
+        let tip = try #require(faults(simulation).first.flatMap { Hash32(hex: String($0.dropLast().suffix(66))) })
+        #expect(
+            try simulation.nodes.allSatisfy {
+                try ChainStore($0.store).contains(tip) && $0.chain.status.head.number == 12
+            })
+    }
+
+    @Test func aFetchEndsWithTheBlockOrAFailure() throws {
+        let program = try ExampleProgram(
+            methods: """
+                def on_started(self, *_): self.fetch(self.head["hash"])
+                def on_done(self, *_): self.fetch("0x" + "ab" * 32)
+                def on_failed(self, request, block, error): raise Exception(error)
+                """)
+        defer { program.end() }
+        let simulation = try network([LockstepPlugin(path: program.path)])
+        simulation.run(for: .seconds(29))
+        #expect(faults(simulation) == [])
+        simulation.run(for: .seconds(5))
+        #expect(faults(simulation).count { $0.contains("no peer has sent the block") } == 4)
+        #expect(!simulation.nodes.flatMap(\.events).contains { if case .offence = $0 { true } else { false } })
     }
 }

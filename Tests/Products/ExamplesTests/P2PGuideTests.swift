@@ -1,3 +1,5 @@
+import Logging
+import StarlingP2PService
 import StarlingTesting
 import Testing
 
@@ -75,5 +77,22 @@ struct P2PGuideTests {
                 try await stream.read()
             }
         }
+    }
+
+    func serve(_ messages: MessageProtocol, logger: Logger) async throws {
+        let node = try await P2PNode.start(messages, settings: P2PSettings { $0.logger = logger })
+        try await ServiceGroup(services: [node], gracefulShutdownSignals: [.sigterm], logger: logger).run()
+    }
+
+    @Test func aServiceGroupStopsTheNode() async throws {
+        let node = try await P2PNode.start("served", settings: P2PSettings(host: "127.0.0.1"))
+        let group = ServiceGroup(services: [node], logger: Logger(label: "test"))
+        let running = Task { try await group.run() }
+        try await P2PNode.run("served", settings: P2PSettings(host: "127.0.0.1")) {
+            _ = try await $0.connect(node.enode)
+        }
+        await group.triggerGracefulShutdown()
+        try await running.value
+        await #expect(throws: MessageError.stopped) { try await node.peers }
     }
 }

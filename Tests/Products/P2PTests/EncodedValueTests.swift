@@ -150,4 +150,15 @@ struct EncodedValueTests {
         #expect(throws: MessageError.self) { try deep.decode(as: Exponential.self) }
         #expect(throws: MessageError.self) { try MessageCoding.decode(Lossy.self, from: [0xc1, 0x85]) }
     }
+
+    @Test func aTypeThatOnlyEncodesCanBeSent() throws {
+        struct Outgoing: Codable {
+            let text: String
+            init() { text = "a" }
+            init(from decoder: any Decoder) throws { throw CancellationError() }
+        }
+        let encoded = try EncodedValue(Outgoing())
+        try encoded.checkPositional(as: Outgoing.self)
+        #expect(try encoded.decode() == Line(text: "a"))
+    }
 }

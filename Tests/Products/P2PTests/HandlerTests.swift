@@ -137,4 +137,16 @@ struct HandlerTests {
         #expect(try [2, 3].map { try peer.request(Add(left: $0, right: 0)) } == [2, 5])
         #expect(throws: MessageError.rejected("no")) { try peer.request(Wait()) }
     }
+
+    @Test func aHigherLimitPerPeerAdmitsMoreRequests() async throws {
+        var messages = service(isBlocking: false)
+        messages.maxConcurrentHandlersPerPeer = 40
+        try await withClients(1, of: messages) { _, peers in
+            let waiting = (0..<39).map { _ in wait(at: peers[0]) }
+            try await counts.wait(started: 39, ended: 0)
+            let sum = try await peers[0].request(Add(left: 1, right: 1))
+            #expect(sum == 2)
+            for task in waiting { task.cancel() }
+        }
+    }
 }

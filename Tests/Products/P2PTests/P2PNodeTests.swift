@@ -154,7 +154,7 @@ struct P2PNodeTests {
         }
         try await P2PNode.run("tested", settings: Self.local) { client in
             await #expect(throws: MessageError.connectionRefused) {
-                try await client.connect(url, timeout: .seconds(3600))
+                try await client.connect(url)
             }
             let settings = P2PSettings(host: "127.0.0.1", port: url.tcpPort, key: key) {
                 $0.node.discoveryEnabled = false
@@ -257,5 +257,36 @@ struct P2PNodeTests {
         try Data([0xc5, 1]).write(to: URL(fileURLWithPath: path + "/peers.rlp"))
         let error = await #expect(throws: StartError.self) { try await P2PNode.start("tested", settings: settings) }
         #expect(error?.description.contains("is damaged; remove it") == true)
+    }
+
+    @Test(arguments: [false, true])
+    func connectWaitsWithATimeoutOrForAFormerPeer(wasPeer: Bool) async throws {
+        try await P2PNode.run("tested", settings: Self.local) { client in
+            let (key, url) = try await P2PNode.run(.tested, settings: Self.local) { node in
+                if wasPeer { try await client.connect(node.enode) }
+                return (node.service.configuration.node.key, try await node.enode)
+            }
+            while try await !client.peers.isEmpty { try await Task.sleep(for: .milliseconds(10)) }
+            let dial = Task { try await wasPeer ? client.connect(url) : client.connect(url, timeout: .seconds(60)) }
+            try await Task.sleep(for: .seconds(1))
+            try await P2PNode.run(.tested, settings: P2PSettings(host: "127.0.0.1", port: url.tcpPort, key: key)) { _ in
+                let sum = try await dial.value.request(Add(left: 1, right: 1))
+                #expect(sum == 2)
+            }
+        }
+    }
+
+    @Test func aFullNodeIntroducesItsPeers() async throws {
+        try await P2PNode.run("room", settings: P2PSettings(host: "127.0.0.1", maxPeers: 1)) { full in
+            try await P2PNode.run("room", settings: Self.local) { member in
+                try await member.connect(full.enode)
+                try await P2PNode.run("room", settings: Self.local) { newcomer in
+                    _ = try await newcomer.subscribe(to: "lobby", of: Line.self)
+                    await #expect(throws: MessageError.peerFull) { try await newcomer.connect(full.enode) }
+                    let ids = try await newcomer.peers.map(\.id)
+                    #expect(ids.contains(member.id))
+                }
+            }
+        }
     }
 }

@@ -105,6 +105,26 @@ struct SimulatedStreamTests {
         try write.wait(.seconds(6))
     }
 
+    @Test func aQueueInTheOppositeDirectionLeavesThePacersWindow() {
+        func window(isForward: Bool) -> Int {
+            var (pacer, now) = (StreamPacer(), Instant(nanoseconds: 0))
+            for round in 0..<6 {
+                let queue = Duration.milliseconds(round == 0 ? 0 : 800)
+                var count = 0
+                while pacer.hasCapacity {
+                    pacer.sent(1_024, now: now)
+                    count += 1
+                }
+                let arrival = now + .milliseconds(20) + (isForward ? queue : .zero)
+                now = now + .milliseconds(40) + queue
+                for _ in 0..<count { _ = pacer.acknowledge(arrival: UInt64(arrival.nanoseconds / 1_000), now: now) }
+                if round == 5 { return count }
+            }
+            return 0
+        }
+        #expect(window(isForward: true) == 4 && window(isForward: false) >= 8)
+    }
+
     @Test func limitsAreReportedAndUnacceptedStreamsAreForgotten() throws {
         #expect(throws: MessageError.self) { try peer.openStream(Chunk(number: 0), acceptedBy: server) }
         #expect(throws: MessageError.timedOut(.seconds(10))) {
@@ -140,7 +160,7 @@ struct SimulatedStreamTests {
             #expect(try send([.stream(id: 2, open), .stream(id: 2, frame)]).offences == 1)
         }
         #expect(try send([.stream(id: 2, .data(noise(65_537)[...]))]).offences == 1)
-        #expect(try send([.ack]).offences == 1)
+        #expect(try send([.ack()]).offences == 1)
         #expect(try send([.stream(id: 2, open)], version: 1).offences == 1)
     }
 }

@@ -234,4 +234,13 @@ struct SimulatedTopicTests {
             try subscribe([node])
         }
     }
+
+    @Test func aBurstIsBatchedButFlushedWhole() throws {
+        let topics = try subscribe(network(3) { $0 - 1 })
+        for number in 0..<300 { try topics[0].publish(Note(number: number)) }
+        try topics[0].flush()
+        simulation.crash(simulation.nodes[0])
+        simulation.run(for: .seconds(2))
+        #expect(unread(topics[2]) == Array(0..<300) && offences.isEmpty)
+    }
 }

@@ -187,4 +187,21 @@ struct BuilderTests {
         config.amsterdamTime = 0
         #expect(throws: BuildError.unsupportedFork(.amsterdam)) { try build(config) }
     }
+
+    @Test func aDraftsTransactionsAreIncludedInOrderOrNamed() throws {
+        let node = try CliqueFixture(signers: "A")
+        let builder = BlockBuilder(chain: node.chain, config: node.genesis.config, executor: TransferExecutor())
+        let (head, pooled) = try (node.head(), RecoveredTransaction(recovering: CliqueFixture.transfer("Z", nonce: 0)))
+        func build(_ chosen: [Transaction]) throws(BuildError) -> [Transaction] {
+            var draft = BlockDraft(parent: head.hash, timestamp: head.timestamp + 1, author: Address())
+            draft.transactions = chosen
+            return try builder.build(on: head, transactions: [pooled], draft: draft).block.transactions
+        }
+        let (first, second) = (CliqueFixture.transfer("Y", nonce: 0), CliqueFixture.transfer("X", nonce: 0))
+        for chosen in [[first, second], [second, first], []] { #expect(try build(chosen) == chosen) }
+        for invalid in [first, CliqueFixture.transfer("X", nonce: 1), CliqueFixture.transfer("P", nonce: 0)] {
+            let error = #expect(throws: BuildError.self) { try build([first, invalid, second]) }
+            #expect(error?.description.hasPrefix("can't include transaction 1, \(invalid.hash): ") == true)
+        }
+    }
 }
