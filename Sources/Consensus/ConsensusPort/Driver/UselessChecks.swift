@@ -1,26 +1,27 @@
-package import DevP2P
-package import SansIO
+public import DevP2P
+public import SansIO
 
-/// Counts the messages of each connection that were checked and of no use. To learn who has signed a message costs a signature recovery, so
-/// a peer that sends much that nobody needs isn't listened to for a while.
+/// A quota per connection for messages that cost an engine a signature check and were of no use. Above it, `discard` them unchecked.
 ///
-/// An honest peer may send some: it passes on what it has taken itself, and nodes may differ in that. So nobody is blamed.
-package struct UselessChecks: Sendable {
+/// Exceeding it is no offence: an honest peer relays what it has accepted, and nodes may differ in that.
+public struct UselessChecks: Sendable {
     /// The number of useless messages in `period`.
     package static let limit: Int = 256
     private static let period: Duration = .seconds(10)
 
     private var counts: [ConnectionID: (count: Int, since: Instant)] = [:]
 
-    package init() {}
+    /// Creates a quota of 256 messages in 10 s for each connection.
+    public init() {}
 
-    package mutating func note(_ connection: ConnectionID, now: Instant) {
+    /// Counts a useless message.
+    public mutating func note(_ connection: ConnectionID, now: Instant) {
         counts = counts.filter { now - $0.value.since < Self.period }
         counts[connection, default: (0, now)].count += 1
     }
 
     /// Whether messages of this connection are dropped now.
-    package func isExceeded(by connection: ConnectionID, now: Instant) -> Bool {
+    public func isExceeded(by connection: ConnectionID, now: Instant) -> Bool {
         guard let (count, since) = counts[connection] else { return false }
         return count >= Self.limit && now - since < Self.period
     }
