@@ -2,6 +2,7 @@ import Logging
 import StarlingP2PService
 import StarlingTesting
 import Testing
+import UnixSignals
 
 /// The code of docs/guides/p2p.md that is in no example.
 @Suite("The guide to peer-to-peer applications", .serialized, .timeLimit(.minutes(2)))

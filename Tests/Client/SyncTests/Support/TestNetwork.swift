@@ -193,8 +193,8 @@ func describe(_ action: DownloadAction) -> String {
     case .run(let task):
         switch task.work {
         case .find: return "find"
-        case .headers(let list): return "decode \(list.count) headers"
-        case .bodies(let list, _, _): return "decode \(list.count) bodies"
+        case .headers(let list, _): return "decode \(list.count) headers"
+        case .bodies(let list, _): return "decode \(list.count) bodies"
         }
     case .importBlocks(let blocks, _): return "import \(blocks.first?.number ?? 0)...\(blocks.last?.number ?? 0)"
     case .report(let offence, let peer): return "report \(offence) \(peer.connection)"

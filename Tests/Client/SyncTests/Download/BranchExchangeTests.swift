@@ -1,0 +1,43 @@
+import Chain
+import DevP2P
+import EthWire
+import Primitives
+import SansIO
+import Storage
+import Testing
+
+@testable import Sync
+
+@Suite("Downloads of side branches") struct BranchExchangeTests {
+    /// Peer 1 announces 16 unknown tips first, and peer 2 relays a block before each turn.
+    @Test func theEngineAndEachAnnouncerGetTheirTurn() throws {
+        let bench = try Bench(TestChain(length: 8), upTo: 1)
+        var host = CapabilityHost(
+            BranchExchange(bench.store, head: bench.chain.head(1), finalized: 0, isAnnouncing: true, timeoutScale: 1))
+        func with(_ body: (inout BranchExchange, inout BranchExchange.Context) -> Void) {
+            var context = HostContext<BranchExchange.Event>(now: bench.now, random: NodeRandom(seed: 1))
+            host.withContext(&context, body)
+        }
+        func hash(_ number: UInt64) -> Hash32 { UInt256(number).bigEndian }
+        for (peer, numbers) in [(Peer.numbered(1), UInt64(1)...16), (.numbered(2), 20...20)] {
+            _ = bench.join(peer, at: 1)
+            with { $0.peerJoined(peer, &$1) }
+            with { $0.received(TipsMessage(numbers.map { BlockID(number: 1, hash: hash($0)) }), from: peer, &$1) }
+            _ = bench.wait(.seconds(1))
+        }
+        with { $0.fetch(hash(30), replies: true, &$1) }
+        var requested: [Hash32] = []
+        for number in 2...5 {
+            _ = bench.announce(.numbered(2), number)
+            _ = bench.localHead(number)
+            with { $0.download(with: &bench.downloader, &$1) }
+            _ = bench.wait(.seconds(1))
+            let (id, message, peer) = try #require(bench.requests.last)
+            if case .getBlockHeaders(_, let request) = message, case .hash(let start) = request.start {
+                requested.append(start)
+            }
+            #expect(bench.headers([], id: id, from: peer) + bench.work() == ["decode 0 headers"])
+        }
+        #expect(requested == [30, 1, 30, 20].map(hash))
+    }
+}
