@@ -6,9 +6,7 @@ do {
     try await P2PNode.run("room") { node in
         let room = try await node.subscribe(to: "room/lobby", of: Line.self)
         for url in CommandLine.arguments.dropFirst() {
-            do { try await node.connect(url) } catch let error as MessageError where error == .peerFull {
-                Terminal.show("that node is full; joining through its peers")
-            }
+            do { try await node.connect(url) } catch let error as MessageError where error == .peerFull {}
         }
         Terminal.show("\(try await node.enode)")
         Task { for await line in room { Terminal.show(line.value.text) } }

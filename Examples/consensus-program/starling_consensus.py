@@ -27,6 +27,7 @@ class Block(TypedDict):
     author: str  # What the header says. Only a seal or a message proves it.
     content: Any  # The author's JSON: check its type.
     vote: Vote | None
+    gas_limit: int
 
 
 class Statement(TypedDict):
@@ -53,7 +54,9 @@ class Consensus:
     sealing = "quorum"  # "author" for chains with the consensus program-solo.
 
     now: int  # Unix time in milliseconds.
-    account: str | None  # None if this node is no validator.
+    account: str | None  # None if this node is no validator. With program-dynamic, also check that it is in `validators`.
+    epoch_length: int | None  # The blocks per epoch, with program-dynamic.
+    failed_index: int | None  # In `on_failed`, the transaction that `build` couldn't include.
     validators: list[str]  # Ascending.
     weights: dict[str, int]
     quorum: int  # Two thirds of all weights, rounded up.
@@ -198,7 +201,7 @@ class Consensus:
         if event["sealing"] != self.sealing:
             name = "program" if self.sealing == "quorum" else "program-solo"
             raise ValueError(f"{type(self).__name__} is for chains with the consensus {name}")
-        self.account, self.period = event["account"], event["period"]
+        self.account, self.period, self.epoch_length = event["account"], event["period"], event.get("epoch")
         self.random = random.Random(event["seed"])
         unused = [name for name in _ARGUMENTS if getattr(type(self), "on_" + name) is getattr(Consensus, "on_" + name)]
         self._ask("mute", events=[name for name in unused if name not in ("head", "validators")])
@@ -208,6 +211,8 @@ class Consensus:
         name, self.now = event["event"], event["now"]
         if name == "started":
             self._start(event)
+        if name == "failed":
+            self.failed_index = event.get("index")
         if "validators" in event:
             self.weights = {validator["account"]: validator["weight"] for validator in event["validators"]}
             self.validators, self.quorum = list(self.weights), event["quorum"]

@@ -5,7 +5,6 @@
     python3 Tests/Interop/dynamic_engine.py --serve SOCKET      # only the plugin, for --consensus program-dynamic
 """
 
-import re
 import subprocess
 import sys
 import tempfile
@@ -40,6 +39,7 @@ class DynamicStreamlet(Streamlet):
     def on_head(self):
         has_target = self.target in self.weights
         if has_target != self.had_target and self.head["parent"] == self.previous["hash"]:  # Reorgs don't count.
+            assert self.head["number"] % self.epoch_length == 0, "the validators changed within an epoch"
             observe("additions" if has_target else "removals", self.head["hash"])
         self.previous, self.had_target = self.head, has_target
         super().on_head()
@@ -105,9 +105,8 @@ class DynamicStreamlet(Streamlet):
             super().on_message(self.proposal)
 
     def on_failed(self, request, block, error):
-        rejected = re.search(r"can't include transaction (\d+)", error)
-        if request == "build" and rejected and int(rejected[1]) < len(self.chosen):
-            index = int(rejected[1])
+        index = self.failed_index
+        if index is not None and index < len(self.chosen):
             self.chosen[index:] = [item for item in self.chosen[index:] if item["from"] != self.chosen[index]["from"]]
             self.propose()
 

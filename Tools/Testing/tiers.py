@@ -130,6 +130,7 @@ def integration_scripts(kills: int) -> list[Part]:
             "{starling} chaos --profile configurations --seeds 324 --no-shrink --features qbft,star,snap-sync,pruning,newcomers,"
             "upload-limit,slow-links,large-blocks,slow-execution,empty-block-period,free-gas",
         ),
+        RELEASE.script("dynamic engine", "python3 Tests/Interop/dynamic_engine.py {starling} 1"),
         RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
         RELEASE.script("sync recovery", "{starling} simulate sync-recovery --seeds 1..10 --jobs 1 --quiet"),
         RELEASE.script("public network", "{starling} simulate public-network --nodes 20000 --seeds 1..3 --jobs 1"),

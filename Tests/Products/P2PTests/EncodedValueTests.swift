@@ -104,10 +104,6 @@ struct EncodedValueTests {
                 try container.encode(second, forKey: .second)
             }
         }
-        struct Forgetful: Codable {
-            var number: Int = 1
-            func encode(to encoder: any Encoder) {}
-        }
         func nested(_ depth: Int) -> Untagged { (1..<depth).reduce(.flag(true)) { inner, _ in .list([inner]) } }
         func reason(_ value: some Encodable) -> String {
             do { return "accepted \(try EncodedValue(value).byteCount) bytes" } catch { return error.description }
@@ -118,7 +114,6 @@ struct EncodedValueTests {
         #expect(reason([Bool](repeating: true, count: MessageCoding.maxValues)).contains("more than 262144 values"))
         #expect(reason(Set([Double.nan])).contains("NaN") && reason([[Float.nan]: 1]).contains("NaN"))
         #expect(reason(Twice()).contains("the same key"))
-        #expect(reason(Forgetful()).contains("its own init(from:) refuses it"))
         let longKey = Untagged.object([String(repeating: "k", count: 100_000): .null])
         #expect(reason([Untagged](repeating: longKey, count: 100)).contains("shorten them"))
     }

@@ -168,7 +168,9 @@ struct P2PNodeTests {
 
     @Test func nodesFindEachOtherThroughTheNodeThatTheyConnectTo() async throws {
         try await withPair { client, server, _ in
-            try await P2PNode.run(.tested, settings: P2PSettings(host: "127.0.0.1", maxPeers: .max)) { third in
+            var settings = P2PSettings(host: "127.0.0.1", maxPeers: .max)
+            settings.dialsDiscoveredNodes = true
+            try await P2PNode.run(.tested, settings: settings) { third in
                 try await third.connect(server.enode)
                 while try await client.peers.count < 2 { try await Task.sleep(for: .milliseconds(50)) }
                 await server.stop()

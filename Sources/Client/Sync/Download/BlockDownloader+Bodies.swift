@@ -62,7 +62,7 @@ extension BlockDownloader {
         peers[peer.connection]?.received(bodies: bodies.count, of: requested.count, limits, now: now)
         // Another peer may have been faster.
         let answered = requested.prefix(bodies.count).filter {
-            queue.contains($0) ? queue.lacksBody($0.number) : $0.number > local.number
+            queue.contains($0) ? queue.lacksBody($0.number) : $0.number > max(local.number, importing?.lastNumber ?? 0)
         }
         guard !answered.isEmpty else { return }
         queue.markUnderway(queue.lacking(answered))
@@ -97,6 +97,7 @@ extension BlockDownloader {
         guard !ready.blocks.isEmpty else { return }
         let id = nextID()
         importing = Import(id: id, session: current.id, count: ready.blocks.count, bytes: ready.bytes)
+        importing?.lastNumber = ready.blocks.last?.number ?? 0
         outbox.append(.importBlocks(ready.blocks, id: id))
     }
 

@@ -44,6 +44,7 @@ public struct BlockDownloader: Sendable {
         let session: UInt64
         let count: Int
         let bytes: Int
+        var lastNumber: UInt64 = 0
     }
 
     private(set) var limits: DownloadLimits

@@ -37,6 +37,7 @@ struct ProgramEvent: Sendable {
             [
                 "version": .integer(1), "account": account.map { .data($0) } ?? .null,
                 "period": .integer(rules.validators.period),
+                "epoch": rules.epochs.map { .integer(min($0.length, ProgramJSON.maxInteger)) } ?? .null,
                 "sealing": .string(rules.needsQuorum ? "quorum" : "author"), "seed": .bytes(seed),
                 "record": .json(record.text), "blocks": .list(record.blocks.map { .block($0.header, $0.hash) }),
             ])
@@ -72,6 +73,7 @@ struct ProgramEvent: Sendable {
                 "size": .integer(UInt64(transaction.size)), "value": .string("\(transaction.value)"),
                 "max_fee": .string("\(transaction.maxFeePerGas)"),
                 "max_priority_fee": .string("\(transaction.maxPriorityFeePerGas)"),
+                "blobs": .integer(UInt64(transaction.blobHashes.count)),
                 "input": .bytes(Array(transaction.data.prefix(68))),
             ]
         }
@@ -122,6 +124,14 @@ struct ProgramEvent: Sendable {
             ["request": .string(request), "block": block.map { .data($0) } ?? .null, "error": .string("\(error)")])
     }
 
+    private static func notBuilt(_ error: BuildError, on parent: Hash32) -> Self {
+        var event = failed("build", parent, error)
+        if case .execution(.inTransaction(let index, _)) = error {
+            event.members.append(.init("index", .integer(UInt64(index))))
+        }
+        return event
+    }
+
     static func response(_ response: ChainResponse) -> Self {
         func outcome(_ request: ProgramRequest, _ hash: Hash32?, _ error: ImportError?) -> Self {
             if let error { return .failed(request.name, hash, error) }
@@ -129,7 +139,7 @@ struct ProgramEvent: Sendable {
         }
         return switch response {
         case .built(let built, _): .built(built.block)
-        case .notBuilt(let error, let draft): .failed("build", draft.parent, error)
+        case .notBuilt(let error, let draft): .notBuilt(error, on: draft.parent)
         case .judged(let block, nil): .judged(block)
         case .judged(let block, let error): outcome(.judge(block.hash), block.hash, error)
         case .committed(let block, let error), .inserted(let block, _, let error):

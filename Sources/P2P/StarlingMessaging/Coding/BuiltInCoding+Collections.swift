@@ -57,8 +57,7 @@ extension Array: BuiltInDecodable where Element: Decodable {
 
 extension Set: BuiltInEncodable where Element: Encodable {
     func encoded(by encoder: ValueEncoder) throws -> ValueNode {
-        if contains(where: { $0 != $0 }) { encoder.session.failure = .unequalKey }
-        return ValueNode(.list, children: sortedByEncoding(try map { try encoder.child($0) }))
+        ValueNode(.list, children: sortedByEncoding(try map { try encoder.checkedKey($0) }))
     }
 }
 
@@ -78,8 +77,9 @@ extension Set: BuiltInDecodable where Element: Decodable {
 
 extension Dictionary: BuiltInEncodable where Key: Encodable, Value: Encodable {
     func encoded(by encoder: ValueEncoder) throws -> ValueNode {
-        if keys.contains(where: { $0 != $0 }) { encoder.session.failure = .unequalKey }
-        let pairs = try map { ValueNode(.list, children: [try encoder.child($0.key), try encoder.child($0.value)]) }
+        let pairs = try map {
+            ValueNode(.list, children: [try encoder.checkedKey($0.key), try encoder.child($0.value)])
+        }
         return ValueNode(Key.self is any CodingKeyRepresentable.Type ? .map : .pairs, children: sortedByEncoding(pairs))
     }
 }
@@ -138,6 +138,21 @@ private struct CheckedKey<Key: Decodable & Hashable>: Decodable, BuiltInDecodabl
         let copy = try nanCount() == before ? key : decode()
         guard key == copy else { throw CodingFailure.unequalKey }
         return Self(value: key)
+    }
+}
+
+extension ValueEncoder {
+    /// Encodes a key, and fails if the receiver's `CheckedKey` would.
+    fileprivate func checkedKey<Key: Encodable & Hashable>(_ key: Key) throws -> ValueNode {
+        let node = try child(key)
+        if key != key {
+            session.failure = .unequalKey
+        } else if node.containsNaN, let type = Key.self as? any Decodable.Type,
+            let copy = try? EncodedValue(node).decode(as: type) as? Key, copy != key
+        {
+            session.failure = .unequalKey
+        }
+        return node
     }
 }
 

@@ -42,6 +42,14 @@ final class ValueNode {
     var isNil: Bool { unwrapped.kind.isOptional }
     var isOmitted: Bool { kind == .omissible && children.isEmpty }
 
+    var containsNaN: Bool {
+        switch kind {
+        case .float: (try? Float(bitPattern: UInt32(rlp: bytes)))?.isNaN == true
+        case .double: (try? Double(bitPattern: UInt64(rlp: bytes)))?.isNaN == true
+        default: children.contains(where: \.containsNaN)
+        }
+    }
+
     var hasRepeatedKey: Bool {
         kind == .record && children.count > 1 && Set(children.map(\.key)).count < children.count
             || children.contains(where: \.hasRepeatedKey)

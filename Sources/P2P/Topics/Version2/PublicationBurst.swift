@@ -15,7 +15,9 @@ struct PublicationBurst: Sendable {
 
     /// Returns until when a message may wait; nil if it leaves now, along with those before it.
     mutating func hold(_ cost: Int, now: Instant) -> Instant? {
-        let isHeld = (isHolding || !allowance.take(now: now)) && heldCost + cost <= Self.maxCost
+        let isHeld =
+            cost <= PushSelection.smallBytes && (isHolding || !allowance.take(now: now))
+            && heldCost + cost <= Self.maxCost
         heldCost = isHeld ? heldCost + cost : 0
         return isHeld ? now + Self.delay : nil
     }

@@ -65,14 +65,16 @@ extension Lane {
     func receiveBytes(_ bytes: [UInt8], of id: ConnectionID, from: Remote, _ isPastLink: Bool, at node: SimulatedNode) {
         let connection = node.connections[id]
         if isPastLink {
-            connection?.isReceiving = false
+            connection?.queuedBytes -= bytes.count
             deliver(bytes, of: id, from: from, at: node)
-        } else if let connection, connection.isReceiving {
+        } else if let connection, !connection.hasRoomInDownlink {
             return connection.inbound.append(bytes)
         } else {
             return enterDownlink(bytes, of: id, from: from, at: node)
         }
-        while let connection = node.connections[id], !connection.isReceiving, let next = connection.inbound.popFirst() {
+        while let connection = node.connections[id], connection.hasRoomInDownlink,
+            let next = connection.inbound.popFirst()
+        {
             enterDownlink(next, of: id, from: from, at: node)
         }
         if let connection, connection.isRemoteClosed { receiveClose(of: id, at: node) }
@@ -82,7 +84,7 @@ extension Lane {
     func receiveClose(of id: ConnectionID, at node: SimulatedNode) {
         let connection = node.connections[id]
         connection?.isRemoteClosed = true
-        guard connection?.isReceiving != true else { return }
+        guard connection?.queuedBytes ?? 0 <= 0 else { return }
         enqueue(.trace(Trace.Event(.closed)), node)
         guard let connection else { return }
         connection.machine.remoteClosed(now: node.clock.local(now))
@@ -92,7 +94,7 @@ extension Lane {
     private func enterDownlink(_ bytes: [UInt8], of id: ConnectionID, from: Remote, at node: SimulatedNode) {
         let reception = simulation.network.receive(bytes.count, at: node.index, isDatagram: false, now: now)
         guard case .later(let moment) = reception else { return deliver(bytes, of: id, from: from, at: node) }
-        node.connections[id]?.isReceiving = true
+        node.connections[id]?.queuedBytes += bytes.count
         schedule(.bytes(id, bytes, from: from, isPastLink: true), at: moment, node)
     }
 

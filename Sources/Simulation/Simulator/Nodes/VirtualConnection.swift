@@ -19,12 +19,15 @@ final class VirtualConnection {
     var isPaused = false
     /// The number of bytes sent since the last acknowledgement, which a partition may block.
     var unacknowledged = 0
-    /// Whether a received segment is crossing the node's downlink.
-    var isReceiving: Bool = false
-    /// The segments behind it. They enter the downlink one at a time, so that connections share it.
+    /// The received bytes in the queue of the node's downlink.
+    var queuedBytes: Int = 0
+    /// The segments that wait for room there.
     var inbound: Deque<[UInt8]> = []
     /// Whether the peer's FIN waits behind them.
     var isRemoteClosed: Bool = false
+
+    /// As with TCP's window, one connection delays the others by a bounded amount.
+    var hasRoomInDownlink: Bool { queuedBytes < 64 << 10 }
 
     init(_ machine: consuming PeerConnection, remote: Remote, lastArrival: Instant) {
         self.machine = machine
