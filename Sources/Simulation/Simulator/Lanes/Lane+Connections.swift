@@ -1,4 +1,3 @@
-import DequeModule
 import DevP2P
 import Faults
 import Links
@@ -66,17 +65,13 @@ extension Lane {
         let connection = node.connections[id]
         if isPastLink {
             connection?.queuedBytes -= bytes.count
-            deliver(bytes, of: id, from: from, at: node)
-        } else if let connection, !connection.hasRoomInDownlink {
-            return connection.inbound.append(bytes)
-        } else {
-            return enterDownlink(bytes, of: id, from: from, at: node)
-        }
-        while let connection = node.connections[id], connection.hasRoomInDownlink,
-            let next = connection.inbound.popFirst()
+        } else if case .later(let moment) = simulation.network.receive(
+            bytes.count, at: node.index, isDatagram: false, now: now)
         {
-            enterDownlink(next, of: id, from: from, at: node)
+            connection?.queuedBytes += bytes.count
+            return schedule(.bytes(id, bytes, from: from, isPastLink: true), at: moment, node)
         }
+        deliver(bytes, of: id, from: from, at: node)
         if let connection, connection.isRemoteClosed { receiveClose(of: id, at: node) }
     }
 
@@ -89,13 +84,6 @@ extension Lane {
         guard let connection else { return }
         connection.machine.remoteClosed(now: node.clock.local(now))
         flush(id, connection, of: node)
-    }
-
-    private func enterDownlink(_ bytes: [UInt8], of id: ConnectionID, from: Remote, at node: SimulatedNode) {
-        let reception = simulation.network.receive(bytes.count, at: node.index, isDatagram: false, now: now)
-        guard case .later(let moment) = reception else { return deliver(bytes, of: id, from: from, at: node) }
-        node.connections[id]?.queuedBytes += bytes.count
-        schedule(.bytes(id, bytes, from: from, isPastLink: true), at: moment, node)
     }
 
     private func deliver(_ bytes: [UInt8], of id: ConnectionID, from: Remote, at node: SimulatedNode) {

@@ -1,4 +1,3 @@
-import DequeModule
 import DevP2P
 import Links
 import SansIO
@@ -21,13 +20,8 @@ final class VirtualConnection {
     var unacknowledged = 0
     /// The received bytes in the queue of the node's downlink.
     var queuedBytes: Int = 0
-    /// The segments that wait for room there.
-    var inbound: Deque<[UInt8]> = []
     /// Whether the peer's FIN waits behind them.
     var isRemoteClosed: Bool = false
-
-    /// As with TCP's window, one connection delays the others by a bounded amount.
-    var hasRoomInDownlink: Bool { queuedBytes < 64 << 10 }
 
     init(_ machine: consuming PeerConnection, remote: Remote, lastArrival: Instant) {
         self.machine = machine
