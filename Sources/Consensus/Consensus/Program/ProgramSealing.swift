@@ -1,7 +1,7 @@
 import Chain
 import ConsensusPort
 
-/// What a block of a `ProgramConsensus` needs. A genesis chooses it by the name of the consensus.
+/// The seals that a `ProgramConsensus` requires in a block. A genesis selects them by the name of the consensus.
 package protocol ProgramSealing: Sendable {
     static var title: String { get }
     static var needsQuorum: Bool { get }
