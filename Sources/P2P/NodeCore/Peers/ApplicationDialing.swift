@@ -10,7 +10,7 @@ package struct ApplicationDialing: Sendable {
     /// The nodes whose last session was ended on request, by either side.
     private var disconnected: RecentSet<NodeID> = RecentSet(capacity: 65_536)
 
-    /// Then a peer also ends a session on request if it refuses this node, which may pass.
+    /// Admission refusals use the same disconnect reason and may be temporary, so remote disconnects are then not remembered.
     private let isPermissioned: Bool
 
     package init(dialsDiscoveredNodes: Bool?, isPermissioned: Bool) {
