@@ -29,8 +29,11 @@ public struct RequestTable<Pending: Sendable>: Sendable {
     private struct Entry: Sendable {
         let connection: ConnectionID
         let pending: Pending
-        /// The limit for `extendTimeouts`.
-        let latest: Instant
+        /// The timeout, of which `extendTimeouts` grants multiples.
+        let unit: Duration
+        let sentAt: Instant
+        /// When the peer's own transfer last progressed, or `sentAt`.
+        var progressedAt: Instant
     }
 
     /// A request id with its receiver: identifies a late response.
@@ -88,7 +91,7 @@ public struct RequestTable<Pending: Sendable>: Sendable {
         nextID &+= 1
         entries[id] = Entry(
             connection: peer.connection, pending: pending,
-            latest: now + min(timeout, .seconds(60)) * TransferProgress.maxTimeoutFactor)
+            unit: min(timeout, .seconds(60)), sentAt: now, progressedAt: now)
         countByPeer[peer.connection] = owed + 1
         deadlines.set(id, to: now + timeout)
         deadline = deadlines.next
@@ -105,20 +108,22 @@ public struct RequestTable<Pending: Sendable>: Sendable {
         return .expected(entry.pending)
     }
 
-    /// Postpones the timeouts of requests to peers whose responses may still be arriving.
+    /// Postpones the timeouts of requests whose responses may still be arriving, or queued behind other peers' on the local link.
     ///
     /// - Parameter transfers: `HostContext.transfers`.
     /// - Complexity: O(n log n).
     package mutating func extendTimeouts(
         _ transfers: [ConnectionID: Instant], where matches: (Pending) -> Bool = { _ in true }
     ) {
+        guard let progress = transfers.values.max() else { return }
         for id in entries.keys.sorted() {
-            guard let entry = entries[id], let progress = transfers[entry.connection], let due = deadlines[id],
-                matches(entry.pending)
-            else {
-                continue
-            }
-            deadlines.set(id, to: max(due, min(progress + TransferProgress.grace, entry.latest)))
+            guard let entry = entries[id], let due = deadlines[id], matches(entry.pending) else { continue }
+            let own = max(entry.progressedAt, transfers[entry.connection] ?? entry.sentAt)
+            entries[id]?.progressedAt = own
+            let limit = min(
+                own + max(entry.unit * TransferProgress.maxSilenceFactor, TransferProgress.grace),
+                entry.sentAt + entry.unit * TransferProgress.maxTimeoutFactor)
+            deadlines.set(id, to: max(due, min(progress + TransferProgress.grace, limit)))
         }
         deadline = deadlines.next
     }

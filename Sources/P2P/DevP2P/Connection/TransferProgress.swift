@@ -8,6 +8,8 @@ package struct TransferProgress: Sendable {
     package static let grace: Duration = .seconds(5)
     /// A peer can keep its link busy with other messages, so a request's timeout grows by this factor at most.
     package static let maxTimeoutFactor: Int = 16
+    /// Other peers' slow transfers may fill the local link, so they excuse a peer's silence, for this many timeouts at most.
+    static let maxSilenceFactor: Int = 4
     private static let interval: Duration = .seconds(1)
 
     /// The time of the last read, if it ended within a frame.
