@@ -43,7 +43,10 @@ struct Turns: ConsensusPlugin {
     }
 
     mutating func jobCompleted(_ turn: (parent: Hash32, leader: Address?), _ node: inout CapabilityContext<Self>) {
-        if turn.leader == nil { chain.reportFailure("the validators can't be read") }
+        if turn.leader == nil {
+            chain.reportFailure("the validators can't be read")
+            node.deadline = node.now + .seconds(1)
+        }
         guard let producer, turn == (chain.head.hash, producer), !chain.isSyncing else { return }
         let now = node.unixTime.unixSeconds
         chain.build(BlockDraft(parent: chain.head.hash, timestamp: now, author: producer, content: vote))

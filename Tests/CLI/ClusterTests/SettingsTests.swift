@@ -226,7 +226,8 @@ struct SettingsTests {
         }
         for folder in ["Tools", "Tests", "Sources"] {
             let files = try #require(
-                FileManager.default.enumerator(at: root.appending(path: folder), includingPropertiesForKeys: nil))
+                FileManager.default.enumerator(
+                    at: root.appending(path: folder), includingPropertiesForKeys: nil, options: .skipsHiddenFiles))
             for case let file as URL in files
             where ["swift", "", "py"].contains(file.pathExtension) && !file.path.contains("Settings") {
                 // Regular expressions are slow in debug builds.

@@ -235,7 +235,7 @@ struct SimulatedTopicTests {
         }
     }
 
-    @Test func aBurstIsBatchedButFlushedWhole() throws {
+    @Test func aBurstIsFlushedWhole() throws {
         let topics = try subscribe(network(3) { $0 - 1 })
         for number in 0..<300 { try topics[0].publish(Note(number: number)) }
         try topics[0].flush()

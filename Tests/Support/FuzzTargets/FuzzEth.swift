@@ -3,6 +3,7 @@ import DevP2P
 import EthWire
 import Gossip
 import RLP
+import Sync
 import Topics
 
 /// The messages of all versions of eth: the bytes as the payload of every id.
@@ -94,19 +95,23 @@ public func fuzzTopics(_ bytes: [UInt8]) throws(BrokenProperty) {
     }
 }
 
-/// The messages of st.bft/1.
+/// The messages of st.bft/1 and st.tips/1.
 public func fuzzBFT(_ bytes: [UInt8]) throws(BrokenProperty) {
     for payload in RLPMender.variants(bytes) {
-        for id in 0...BFTMessage.reservedIDs {
-            let name = "st.bft/1 message \(id)"
-            let message = try HeldMemory.bounded(name, wireBytes: payload.count, factor: 2) {
-                try? BFTMessage(id: id, payload: payload[...])
-            }
-            guard let message else { continue }
-            try require(message.id == id, "\(name) becomes message \(message.id)")
-            try checkEncoding(message, version: 1, of: payload, name)
-        }
+        for id in 0...BFTMessage.reservedIDs { try check(BFTMessage.self, id: id, payload, "st.bft/1 message \(id)") }
+        try check(TipsMessage.self, id: 0, payload, "Tips")
     }
+}
+
+private func check<Message: CapabilityMessage>(_: Message.Type, id: UInt8, _ payload: [UInt8], _ name: String)
+    throws(BrokenProperty)
+{
+    let message = try HeldMemory.bounded(name, wireBytes: payload.count, factor: 2) {
+        try? Message(id: id, payload: payload[...])
+    }
+    guard let message else { return }
+    try require(message.id == id, "\(name) becomes message \(message.id)")
+    try checkEncoding(message, version: 1, of: payload, name)
 }
 
 /// The messages of st.txids/1.

@@ -40,7 +40,7 @@ public struct FuzzTarget: Sendable {
         FuzzTarget(
             "topics2", "messages and sessions of topics/2", maxBytes: 2048, seeds: Seeds.topics2, run: fuzzTopics2),
         FuzzTarget("blocks", "messages of blocks/1", maxBytes: 16_384, seeds: Seeds.blocks, run: fuzzBlocks),
-        FuzzTarget("bft", "messages of st.bft/1", maxBytes: 4096, seeds: Seeds.bft, run: fuzzBFT),
+        FuzzTarget("bft", "messages of st.bft/1 and st.tips/1", maxBytes: 4096, seeds: Seeds.bft, run: fuzzBFT),
         FuzzTarget("txids", "messages of st.txids/1", maxBytes: 4096, seeds: Seeds.txids, run: fuzzTxIDs),
         FuzzTarget(
             "pieces", "messages and transfers of st.piece/1", maxBytes: 4096, seeds: Seeds.pieces, run: fuzzPieces),

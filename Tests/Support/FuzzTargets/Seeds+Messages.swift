@@ -122,7 +122,9 @@ extension Seeds {
             .have, .outline(outline), .getTransactions(TransactionIndices([0, 2])),
             .transactions(EncodedList(block.transactions)),
         ]
-        return bodies.map { encoded(BFTMessage($0, about: TopicMessageID(1, 2))) }
+        var tips = RLPWriter()
+        tips.write(list: [block.id])
+        return bodies.map { encoded(BFTMessage($0, about: TopicMessageID(1, 2))) } + [tips.bytes]
     }
 
     @Sendable static func txids() -> [[UInt8]] {

@@ -26,8 +26,21 @@ package struct BranchExchange: Capability {
         var due: Instant
         var expiry: Instant = .distantFuture
         var attempts: Int = 0
+        /// The peers that were asked in the current round.
+        var asked: Set<ConnectionID> = []
         /// The number of `fetched` events that are owed.
         var replies: Int = 0
+
+        /// Returns the most responsive peer that hasn't been asked in this round.
+        mutating func nextSource(of downloader: BlockDownloader) -> ConnectionID? {
+            let peers = downloader.branchSources.map { entry in
+                let record = downloader.responses(of: entry.peer)
+                return (id: entry.peer.connection, cost: (1 - (record?.successRate ?? 1), record?.p95 ?? .zero))
+            }
+            if peers.allSatisfy({ asked.contains($0.id) }) { asked = [] }
+            let best = peers.filter { !asked.contains($0.id) }.min { $0.cost < $1.cost }
+            return best.map { asked.insert($0.id).memberAfterInsert }
+        }
     }
 
     /// The downloads for one announcer.
@@ -110,7 +123,7 @@ package struct BranchExchange: Capability {
         let peers = downloader.branchSources
         guard !peers.isEmpty, let index = nextIndex(peers, head: downloader.local, now: node.now) else { return }
         let entry = wanted[index]
-        let source = entry.source ?? peers[entry.attempts % peers.count].peer.connection
+        guard let source = entry.source ?? wanted[index].nextSource(of: downloader) else { return }
         downloader.fetchBranch(to: entry.hash, from: source, now: node.now)
         isEnginesTurn = entry.source != nil
         if entry.source != nil, let attempts = turns[source]?.attempts {

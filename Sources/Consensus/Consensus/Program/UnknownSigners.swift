@@ -16,5 +16,6 @@ struct UnknownSigners: Sendable {
         checks.note(message.peer.connection, now: now)
     }
 
-    mutating func signersChanged() { checked = RecentSet(capacity: Self.capacity) }
+    /// Also renews the quotas: an honest relay may have used up its own for a validator that is now known.
+    mutating func signersChanged() { self = Self() }
 }

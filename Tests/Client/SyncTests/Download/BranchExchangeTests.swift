@@ -40,4 +40,25 @@ import Testing
         }
         #expect(requested == [30, 1, 30, 20].map(hash))
     }
+
+    @Test func aSlowPeerIsAskedLast() throws {
+        let bench = try Bench(TestChain(length: 2), upTo: 1)
+        var host = CapabilityHost(
+            BranchExchange(bench.store, head: bench.chain.head(1), finalized: 0, isAnnouncing: false, timeoutScale: 1))
+        let (slow, fast) = (Peer.numbered(1), Peer.numbered(2))
+        _ = bench.join(slow, at: 1) + bench.join(fast, at: 1)
+        let asked = try (0..<4).map { _ in
+            var context = HostContext<BranchExchange.Event>(now: bench.now, random: NodeRandom(seed: 1))
+            host.withContext(&context) {
+                $0.fetch(.zero, replies: false, &$1)
+                $0.download(with: &bench.downloader, &$1)
+            }
+            _ = bench.wait(.milliseconds(10))
+            let (id, _, peer) = try #require(bench.requests.last)
+            if peer == slow { _ = bench.wait(.seconds(1)) }
+            _ = bench.headers([], id: id, from: peer) + bench.work() + bench.wait(.seconds(1))
+            return peer
+        }
+        #expect(asked == [slow, fast, fast, slow])
+    }
 }
