@@ -31,7 +31,8 @@ final class MessageLogger: Sendable {
             return
         }
         logger.warning(
-            "\(name.visible) messages arrive but are never read; call messages(of:), or check the type's messageName")
+            "\(name.visible) messages arrive but are never read; call messages(of:), or check the type's messageName. A handler needs request, not send"
+        )
     }
 
     func handled(_ name: MessageName, for peer: Peer, _ result: HandlerResult) {

@@ -93,6 +93,7 @@ extension P2PNode {
         let id: NodeID = reference.publicKey.nodeID
         // The peers at the time of the first refusal by a full node.
         var earlier: Set<NodeID>?
+        var lastDial = start
         while true {
             let step = min(.milliseconds(250), timeout - (.now - start))
             if let peer = try await waitForPeer(id, timeout: step) { return peer }
@@ -109,6 +110,11 @@ extension P2PNode {
                 && peers.contains { $0.capabilities.contains(ReachCapability.name) }
             if obstacle == .closedPort, session == nil, hasTimedOut || !waits && !mayTraverseNAT {
                 throw .connectionRefused
+            }
+            // The backoff would outlast a short timeout. A closed port has no limit on attempts to exceed.
+            if obstacle == .closedPort, waits, .now - lastDial >= .milliseconds(500) {
+                lastDial = .now
+                try? await service.addPeer(reference)
             }
             if obstacle == .fullNode {
                 if earlier == nil {
