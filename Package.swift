@@ -271,7 +271,7 @@ let rpc = layer(
         module(
             "StarlingMonitoring",
             """
-            Primitives SansIO RLP EthCrypto Chain Storage NodeRecord DevP2P PeerBook Reach Gossip Sync \
+            Primitives SansIO KeyValue RLP EthCrypto Chain Storage NodeRecord DevP2P PeerBook Reach Gossip Sync \
             Discovery StarlingAdmission NodeCore EthNode Files StarlingAssets NodeNIO StarlingHTTP StarlingJSONRPC DequeModule \
             Logging NIOCore NIOHTTP1 StarlingLibC
             """, exclude: ["Dashboard/Page"]),

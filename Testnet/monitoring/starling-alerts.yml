@@ -52,6 +52,12 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.node }} has no peers"
+      - alert: DatabaseReadsFail
+        expr: starling_database_read_failures_total > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.node }} can't read parts of its database"
       - alert: DiskAlmostFull
         expr: starling_database_free_bytes < 5e9
         for: 5m

@@ -93,6 +93,8 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("engine", run + "engine.py {starling}", WAITS),
         RELEASE.script("dns", "python3 Tests/Interop/dns.py {starling}", WAITS),
         replace(interop("history mirror", run + "history_mirror.py {starling}"), needs=("build", "pip", "nginx")),
+        replace(interop("shared RPC", run + "shared_rpc.py {starling}"), needs=("build", "pip", "nginx")),
+        interop("damage", run + "damage.py {starling} 30 3"),
         interop("reach", run + "reach.py reach --only checks,hosts,library --starling {starling}", WAITS, no_routers),
         interop("transports", run + "transports.py transports --only ports,mixed,replay,guards --starling {starling}", WAITS, no_quic),
         interop("fixture checker tests", "{python} Tools/Conformance/test_fixtures.py"),

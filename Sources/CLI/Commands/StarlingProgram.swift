@@ -114,7 +114,7 @@ struct RootCommand: AsyncParsableCommand {
                 name: "Node operation",
                 subcommands: [
                     PeersCommand.self, ValidatorsCommand.self, TransactionCommand.self, AppCommand.self,
-                    DatabaseCommand.self, HistoryCommand.self,
+                    DatabaseCommand.self, HistoryCommand.self, TokenCommand.self,
                 ]),
             CommandGroup(
                 name: "Protocol",

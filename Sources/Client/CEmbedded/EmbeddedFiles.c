@@ -232,6 +232,9 @@ static const uint8_t page_proposers_js[] = {
 static const uint8_t page_recent_js[] = {
 #embed "../../RPC/StarlingMonitoring/Dashboard/Page/recent.js"
 };
+static const uint8_t page_login_js[] = {
+#embed "../../RPC/StarlingMonitoring/Dashboard/Page/login.js"
+};
 static const uint8_t page_rpc_js[] = {
 #embed "../../RPC/StarlingMonitoring/Dashboard/Page/rpc.js"
 };
@@ -453,6 +456,7 @@ static const starling_embedded_file files[] = {
     FILE_AT("Page/index.html", page_index_html),
     FILE_AT("Page/layout.js", page_layout_js),
     FILE_AT("Page/links.js", page_links_js),
+    FILE_AT("Page/login.js", page_login_js),
     FILE_AT("Page/logs.js", page_logs_js),
     FILE_AT("Page/network.js", page_network_js),
     FILE_AT("Page/node.js", page_node_js),

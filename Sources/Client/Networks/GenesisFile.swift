@@ -15,13 +15,11 @@ public enum GenesisFile {
     ///
     /// - Returns: the genesis, and notes to the author of the file that are not errors, one sentence each.
     public static func loadWithNotes(_ path: String) throws(GenesisFileError) -> (genesis: Genesis, notes: [String]) {
-        let text: [UInt8]
-        do throws(InputError) {
-            text = try InputFile.textBytes(path, .genesis)
-        } catch {
-            throw GenesisFileError(error, file: path)
-        }
-        return try parse(text, file: path)
+        try parse(text(of: path), file: path)
+    }
+
+    static func text(of path: String) throws(GenesisFileError) -> [UInt8] {
+        do { return try InputFile.textBytes(path, .genesis) } catch { throw GenesisFileError(error, file: path) }
     }
 
     /// Parses the text of a genesis file.
@@ -31,6 +29,14 @@ public enum GenesisFile {
     public static func parse(
         _ json: [UInt8], file: String
     ) throws(GenesisFileError) -> (genesis: Genesis, notes: [String]) {
+        let parsed = try parseLocating(json, file: file)
+        return (parsed.genesis, parsed.notes)
+    }
+
+    /// Also returns where the text has the members of `alloc`.
+    static func parseLocating(_ json: [UInt8], file: String) throws(GenesisFileError) -> (
+        genesis: Genesis, notes: [String], alloc: Range<Int>
+    ) {
         let source = GenesisSource(file: file, text: json)
         let root: LocatedJSON
         do throws(JSONError) {
@@ -57,7 +63,10 @@ public enum GenesisFile {
         try checkFixedBaseFee(genesis.config, configField)
         try checkClique(genesis, document)
         try checkQBFT(genesis, document)
-        return (genesis, notes)
+        let start = try document.member("alloc").offset + 1
+        let brace = UInt8(ascii: "}")
+        let next = try document.members().map(\.field.offset).first { $0 > start } ?? json.lastIndex(of: brace) ?? start
+        return (genesis, notes, start..<(json[start..<next].lastIndex(of: brace) ?? start))
     }
 
     /// Outside of this range no valid block can follow (go-ethereum's `MinGasLimit` and `MaxGasLimit`). As in

@@ -28,11 +28,14 @@ struct NetworkFolder {
         }
     }
 
-    func load() throws(NetworkError) -> NetworkDefinition {
+    func load(cache: GenesisCache? = nil) throws(NetworkError) -> NetworkDefinition {
         let (genesis, notes): (Genesis, [String])
         do throws(GenesisFileError) {
             guard let json = try contents(genesisPath, .genesis) else { throw .unreadable(file: genesisPath) }
-            (genesis, notes) = try GenesisFile.parse(json, file: genesisPath)
+            (genesis, notes) =
+                if let cache { try cache.parse(json, file: genesisPath) } else {
+                    try GenesisFile.parse(json, file: genesisPath)
+                }
         } catch {
             throw .genesis(error)
         }

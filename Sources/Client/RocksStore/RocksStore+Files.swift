@@ -65,7 +65,9 @@ extension RocksStore {
         defer { gate.leave() }
         let checkpoint = try Self.checked { error in rocksdb_checkpoint_object_create(database, error) }
         defer { rocksdb_checkpoint_object_destroy(checkpoint) }
+        let batch = try ownTable.batchNumber()
         try Self.checked { error in rocksdb_checkpoint_create(checkpoint, path, 0, error) }
+        try CommitFile(in: path).reset(to: batch)
     }
 
     /// The number of entries of a table and its size in bytes, as RocksDB estimates them: entries that were replaced or
@@ -89,6 +91,11 @@ extension RocksStore {
         defer { rocksdb_compactoptions_destroy(compaction) }
         rocksdb_compactoptions_set_bottommost_level_compaction(compaction, Self.rewritesLastLevel)
         rocksdb_compact_range_cf_opt(database, handle(column), compaction, nil, 0, nil, 0)
+        // The batch number alone would keep the old log.
+        if columns.keys.map(table).allSatisfy(\.hasEmptyMemtable) {
+            try noting { () throws(StorageError) in try Self.checked(path, ownTable.flush) }
+        }
+        updateMarker()
     }
 
     /// `kForceOptimized`. By default a file with nothing below it is only moved to the last level, with what marks removed ranges. Files

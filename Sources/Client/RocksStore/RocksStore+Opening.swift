@@ -35,7 +35,7 @@ extension RocksStore {
         let names = try checked(path) { rocksdb_list_column_families(options, path, &count, $0) }
         guard let names else { return nil }
         defer { rocksdb_list_column_families_destroy(names, count) }
-        // RocksDB's own table isn't used.
+        // RocksDB's own table has only the batch number.
         return (0..<count).compactMap { names[$0].map { String(cString: $0) } }.filter { $0 != "default" }
     }
 

@@ -72,7 +72,7 @@ extension RocksStore {
         try store.checkpoint(path: copy)
     }
 
-    private func drop(_ column: Column) throws(StorageError) {
+    func drop(_ column: Column) throws(StorageError) {
         try enter()
         defer { gate.leave() }
         try Self.checked(path) { rocksdb_drop_column_family(database, handle(column), $0) }

@@ -20,14 +20,14 @@ import Synchronization
 ///
 /// `@unchecked Sendable`: the handles are set once, in the initializer, and destroyed in `close`, which waits for calls
 /// in progress and refuses later ones. RocksDB allows every call made in between from any thread.
-public final class RocksStore: KeyValueStore, @unchecked Sendable {
+public final class RocksStore: KeyValueStore, ReadFailureSource, @unchecked Sendable {
     let database: OpaquePointer
     /// The folder of the database.
     let path: String
     let isReadOnly: Bool
     let columns: [Column: OpaquePointer]
-    /// The handle of `default`, a column family that RocksDB requires.
-    private let defaultColumn: OpaquePointer?
+    /// `default`, a column family that RocksDB requires. It has the number of the last batch.
+    let ownTable: RocksTable
     private let reading: ReadOptions
     private let writing: OpaquePointer
     private let writingDurably: OpaquePointer
@@ -41,6 +41,12 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
     private let closing = Mutex(())
     /// Held during each write, so that no write can begin while another one fails.
     private let turn = Mutex(())
+    /// Guarded by `turn`, like `batchNumber`. Nil for a read-only store.
+    private var commits: CommitFile?
+    private var batchNumber: UInt64 = 0
+    /// The number of batches that weren't durable, and were missing when the store was opened.
+    package private(set) var lostBatches: UInt64 = 0
+    package let readFailures: ReadFailures = .init()
     private let obstacle = Mutex<StorageError?>(nil)
     /// See `limitRoom`.
     private let room = Mutex<Int?>(nil)
@@ -64,11 +70,29 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
     ) throws(StorageError) -> RocksStore {
         try makeFolders(path)
         try checkFiles(in: path)
+        let file = try CommitFile(in: path)
+        let lost = try DatabaseCheck(path: path, file).checkLog()
+        // A marker may have outlived its database.
+        if !isPresent(at: path), file.marker != nil { try file.reset(to: 0) }
         let tuning = RocksTuning(options, columns: [nil] + columns)
         let store = try open(path, [nil] + columns, tuning, isReadOnly: false, onChange)
+        store.lostBatches = lost
+        try store.attach(file)
         removeTemporaryFiles(in: path)
         return store
     }
+
+    /// An open flushes the log, so all batches are durable.
+    func attach(_ file: CommitFile) throws(StorageError) {
+        batchNumber = try ownTable.batchNumber()
+        try file.reset(to: batchNumber)
+        commits = file
+    }
+
+    /// Records a change of the manifest without waiting for the next batch.
+    func updateMarker() { turn.withLock { _ in _ = commits?.record(0, isDurable: false) } }
+
+    private var allTables: [RocksTable] { columns.keys.map(table) + [ownTable] }
 
     /// Opens a database that is only read. No file is created or changed, so it may be on a read-only file system, and another process
     /// may write to it: its later writes aren't seen.
@@ -85,7 +109,7 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
     }
 
     /// - Parameter columns: nil stands for RocksDB's own `default`.
-    private static func open(
+    static func open(
         _ path: String, _ columns: [Column?], _ tuning: borrowing RocksTuning, isReadOnly: Bool,
         _ onChange: @escaping @Sendable (StorageError?) -> Void
     ) throws(StorageError) -> RocksStore {
@@ -99,22 +123,24 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
                     : rocksdb_open_column_families(options, path, count, names, tables, &handles, error)
             }
         }
-        guard let database else { throw .failed(reason: "RocksDB returned no database") }
-        return RocksStore(database, path, Array(zip(columns, handles)), isReadOnly: isReadOnly, onChange)
+        guard let database, let own = handles[0] else { throw .failed(reason: "RocksDB returned no database") }
+        return RocksStore(
+            RocksTable(database: database, handle: own), path, Array(zip(columns, handles)), isReadOnly: isReadOnly,
+            onChange)
     }
 
     private init(
-        _ database: OpaquePointer, _ path: String, _ handles: [(Column?, OpaquePointer?)], isReadOnly: Bool,
+        _ ownTable: RocksTable, _ path: String, _ handles: [(Column?, OpaquePointer?)], isReadOnly: Bool,
         _ onChange: @escaping @Sendable (StorageError?) -> Void
     ) {
-        self.database = database
+        database = ownTable.database
         self.path = path
         self.isReadOnly = isReadOnly
         self.onChange = onChange
         var columns: [Column: OpaquePointer] = [:]
         for case (let column?, let handle?) in handles { columns[column] = handle }
         self.columns = columns
-        defaultColumn = handles.first { $0.0 == nil }?.1
+        self.ownTable = ownTable
         reading = ReadOptions(snapshot: nil)
         writing = rocksdb_writeoptions_create()
         writingDurably = rocksdb_writeoptions_create()
@@ -131,10 +157,14 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
 
     private func destroy() {
         releaseSnapshots()
-        if !isReadOnly, !hasFailed.load(ordering: .relaxed) { columns.keys.map(table).flushIfLarge() }
+        let isWritable = !isReadOnly && !hasFailed.load(ordering: .relaxed)
+        let isSynced = isWritable && (try? Self.checked { rocksdb_flush_wal(database, 1, $0) }) != nil
+        if isSynced { allTables.flushIfLarge() }
         for handle in columns.values { rocksdb_column_family_handle_destroy(handle) }
-        defaultColumn.map(rocksdb_column_family_handle_destroy)
+        rocksdb_column_family_handle_destroy(ownTable.handle)
         rocksdb_close(database)
+        commits?.record(batchNumber, isDurable: isSynced)
+        commits?.release()
         rocksdb_writeoptions_destroy(writing)
         rocksdb_writeoptions_destroy(writingDurably)
     }
@@ -170,7 +200,7 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
         guard has(column) else { return nil }
         let table: RocksTable = table(column)
         return try rows.value(of: key, in: UInt(bitPattern: table.handle), at: version) { () throws(StorageError) in
-            try table.get(key, options)
+            try readFailures.counting { () throws(StorageError) in try table.get(key, options) }
         }
     }
 
@@ -183,7 +213,7 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
             if let before, !before.isTemporary { return (before as StorageError?, before as StorageError?) }
             var after: StorageError?
             do throws(StorageError) { try writeNow(batch, durable: durable) } catch {
-                after = error == before ? error : columns.keys.map(table).escalating(error)
+                after = error == before ? error : allTables.escalating(error)
             }
             obstacle.withLock { $0 = after }
             if after != nil { hasFailed.store(true, ordering: .relaxed) }
@@ -205,9 +235,12 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
         let changes = rocksdb_writebatch_create()
         defer { rocksdb_writebatch_destroy(changes) }
         try BatchEncoder(store: self).encode(batch, into: changes)
+        ownTable.put(batchNumber: batchNumber + 1, into: changes)
         try Self.checked(path) { error in
             rows.invalidating { rocksdb_write(database, durable ? writingDurably : writing, changes, error) }
         }
+        batchNumber += 1
+        commits?.record(durable ? batchNumber : batchNumber - 1, isDurable: durable)
     }
 
     public func scan(
@@ -259,6 +292,7 @@ public final class RocksStore: KeyValueStore, @unchecked Sendable {
             if reverse { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
         }
         // An iterator becomes invalid at an error as well as at its end.
-        try Self.checked { error in rocksdb_iter_get_error(iterator, error) }
+        try readFailures.counting { () throws(StorageError) in try Self.checked { rocksdb_iter_get_error(iterator, $0) }
+        }
     }
 }

@@ -29,6 +29,23 @@ struct RocksTable {
         return [UInt8](UnsafeRawBufferPointer(start: bytes, count: count))
     }
 
+    /// Reads all entries, including those under range tombstones, which compactions still read.
+    func verify(progress: (Double) -> Bool) throws(StorageError) {
+        let options = ReadOptions(snapshot: nil)
+        rocksdb_readoptions_set_ignore_range_deletions(options.long, 1)
+        let iterator = rocksdb_create_iterator_cf(database, options.long, handle)
+        defer { withExtendedLifetime(options) { rocksdb_iter_destroy(iterator) } }
+        let total = Double(entries + 1)
+        var count = 0
+        rocksdb_iter_seek_to_first(iterator)
+        while rocksdb_iter_valid(iterator) != 0 {
+            if count.isMultiple(of: 1_024), !progress(min(1, Double(count) / total)) { return }
+            count += 1
+            rocksdb_iter_next(iterator)
+        }
+        try RocksStore.checked { rocksdb_iter_get_error(iterator, $0) }
+    }
+
     private func property(_ name: String) -> UInt64 {
         var value: UInt64 = 0
         return rocksdb_property_int_cf(database, handle, "rocksdb." + name, &value) == 0 ? value : 0
@@ -55,6 +72,23 @@ struct RocksTable {
         let options: OpaquePointer? = rocksdb_flushoptions_create()
         defer { rocksdb_flushoptions_destroy(options) }
         rocksdb_flush_cf(database, options, handle, error)
+    }
+}
+
+// Each batch writes its number to `default`. RocksDB's own sequence number is in the manifest too, so it would survive the loss of the batch.
+extension RocksTable {
+    private static let batchKey: [UInt8] = Array("batch".utf8)
+
+    func batchNumber() throws(StorageError) -> UInt64 {
+        UInt64(littleEndianBytes: try get(Self.batchKey, ReadOptions(snapshot: nil)) ?? [])
+    }
+
+    func put(batchNumber: UInt64, into batch: OpaquePointer?) {
+        Self.batchKey.withChars { key in
+            batchNumber.littleEndianBytes.withChars {
+                rocksdb_writebatch_put_cf(batch, handle, key, Self.batchKey.count, $0, 8)
+            }
+        }
     }
 }
 

@@ -3,6 +3,16 @@ import KeyValue
 
 /// RocksDB's options for given `RocksOptions`. RocksDB copies them, so they are only needed until the database is open.
 struct RocksTuning: ~Copyable {
+    /// How an open treats damage.
+    enum Recovery {
+        /// Replays the log up to its first bad record.
+        case pointInTime
+        /// Tolerates only an incomplete last record.
+        case strict
+        /// Tolerates unreadable table files.
+        case ignoringTableFiles
+    }
+
     let database: OpaquePointer
     /// The options of each table, in the order of `columns`.
     let tables: [OpaquePointer?]
@@ -21,9 +31,9 @@ struct RocksTuning: ~Copyable {
     private static let bloomBitsPerKey = 10.0
 
     /// - Parameters:
-    ///   - columns: nil stands for RocksDB's own `default`, which is not used.
+    ///   - columns: nil stands for RocksDB's own `default`.
     ///   - creates: whether to create the database and the tables that are absent.
-    init(_ options: RocksOptions, columns: [Column?], creates: Bool = true) {
+    init(_ options: RocksOptions, columns: [Column?], creates: Bool = true, recovery: Recovery = .pointInTime) {
         cache = rocksdb_cache_create_lru(options.cacheBytes)
         let base = rocksdb_options_create()
         rocksdb_options_set_create_if_missing(base, creates ? 1 : 0)
@@ -38,6 +48,10 @@ struct RocksTuning: ~Copyable {
         rocksdb_options_set_info_log_level(base, Self.silence)
         rocksdb_options_set_keep_log_file_num(base, 2)
         rocksdb_options_set_stats_dump_period_sec(base, 0)
+        if recovery == .strict {
+            rocksdb_options_set_wal_recovery_mode(base, Int32(rocksdb_tolerate_corrupted_tail_records_recovery))
+        }
+        if recovery == .ignoringTableFiles { rocksdb_options_set_paranoid_checks(base, 0) }
         database = Self.adding(Self.others, to: base)
         let cache = cache
         tables = columns.map { Self.table($0, cache: cache, options) }

@@ -1,6 +1,6 @@
 import CLibCrypto
 import Files
-import Primitives
+package import Primitives
 import StarlingLibC
 
 /// A file that is read byte for byte. `FileReader` would decompress it, which changes its hash.
@@ -66,15 +66,15 @@ final class RawFile {
 }
 
 /// An incremental SHA-256.
-struct RunningHash {
+package struct RunningHash {
     private var context: SHA256_CTX = SHA256_CTX()
 
-    init() { starling_sha256_init(&context) }
+    package init() { starling_sha256_init(&context) }
 
-    mutating func update(_ bytes: [UInt8]) { starling_sha256_update(&context, bytes, bytes.count) }
+    package mutating func update(_ bytes: [UInt8]) { starling_sha256_update(&context, bytes, bytes.count) }
 
     /// The hash of the bytes so far.
-    var value: Hash32 {
+    package var value: Hash32 {
         var context: SHA256_CTX = context
         return Hash32(filledBy: { starling_sha256_final(&context, $0.baseAddress?.assumingMemoryBound(to: UInt8.self)) }
         )

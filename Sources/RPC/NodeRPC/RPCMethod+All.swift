@@ -32,13 +32,13 @@ extension RPCMethod {
     /// The enabled methods of a server.
     ///
     /// - Parameters:
-    ///   - names: the namespaces that the operator enables, with all of their methods; nil for the default.
+    ///   - names: the namespaces that the operator enables, and single methods; nil for the default.
     ///   - host: the address that the server listens on.
     ///   - methods: all methods that the server has.
     static func enabled(_ names: [String]?, on host: String, of methods: [RPCMethod] = all) -> [RPCMethod] {
-        let isLoopback = host.lowercased() == "localhost" || IPAddress(host)?.isLoopback == true
+        let isLoopback = RPCServer.isLoopback(host)
         return methods.filter { method in
-            if let names { return names.contains(String(method.namespace)) }
+            if let names { return names.contains(String(method.namespace)) || names.contains(method.name) }
             return !method.changesNode && (isLoopback || openNamespaces.contains(String(method.namespace)))
         }
     }
@@ -66,7 +66,9 @@ extension RPCMethod {
 
     private var row: String {
         let parameters = parameters.map { "`\($0)`" }.joined(separator: ", ")
-        return "| `\(name)` | \(parameters) | \(summary)\(changesNode ? " Must be enabled with `--http.api`." : "") |\n"
+        let access =
+            changesNode ? " Must be enabled with `--http.api`." : isControl ? " Not for read-only clients." : ""
+        return "| `\(name)` | \(parameters) | \(summary)\(access) |\n"
     }
 }
 
@@ -90,6 +92,8 @@ private let referenceHead: String = """
     | Listening on loopback (the default) | All methods except those that administer the node, such as `admin_addPeer` and `debug_setHead` |
     | Listening on any other address | Only the namespaces `web3`, `net`, `eth`, `txpool` and `rpc`, which reveal no details about peers |
     | `--http.api eth,net,admin` | Exactly the listed namespaces, with all of their methods |
+    | `--http.api eth,debug_traceCall` | A namespace, and a single method |
+    | `--rpc.readonly`, or a read-only token | The same without [control methods](../guides/shared-rpc.md#read-only-access) |
 
     Administrative methods are disabled even on loopback until you list their namespace in `--http.api`. The reason is that any local process
     can reach the port. Such a process could replace the node's peers, and so control the node's view of the chain. Calling a disabled method
@@ -110,6 +114,8 @@ private let referenceHead: String = """
     - Blocks include `totalDifficulty` only on chains that never switch to proof of stake, because total difficulty determines the fork choice
       only there.
     - A request for a pruned block returns error 4444. Its `data` gives the stored range, as `oldestBlock` and `newestBlock`.
+    - During a backfill, `eth_getTransactionReceipt` fails with `the receipt isn't available yet` if the node has the transaction's block, or
+      if it is a local transaction whose nonce is used. For other transactions in missing blocks it returns null.
 
     ### State
 
@@ -176,7 +182,7 @@ private let referenceHead: String = """
     ## Traces
 
     The `debug_trace*` and `trace_*` methods re-execute a block, so they need the [state](#state) of its parent. On a non-loopback
-    address, enable them with `--http.api eth,debug,trace`. The `timeout` option, for example `"10s"`, sets the time limit per transaction.
+    address, enable them with `--http.api eth,debug,trace --rpc.readonly`. The `timeout` option, for example `"10s"`, sets the time limit per transaction.
 
     Without a `tracer`, the result is an opcode trace, configured with `enableMemory`, `disableStack`, `disableStorage`,
     `enableReturnData` and `limit`. These go-ethereum tracers are also supported:

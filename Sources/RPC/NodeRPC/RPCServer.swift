@@ -1,4 +1,5 @@
 public import Logging
+import Primitives
 import SansIO
 import StarlingEngineAPI
 import StarlingEthRPC
@@ -38,8 +39,10 @@ public actor RPCServer {
     }
 
     private struct Running {
-        let listener: HTTPListener
-        let workers: Workers
+        /// Nil for a server with only a Unix socket.
+        let listener: HTTPListener?
+        let connections: OpenConnections
+
         let context: RPCContext
         var socket: SocketListener?
     }
@@ -71,7 +74,7 @@ public actor RPCServer {
         methods: [RPCMethod] = [], logger: Logger = Logger(label: "starling.rpc"),
         onPause: @escaping @Sendable () -> Void = {}, onFull: @escaping @Sendable () -> Void = {}
     ) {
-        let all = RPCMethod.all + (node.development == nil ? [] : RPCMethod.development) + methods
+        let all = RPCMethod.all + (node.development == nil ? [] : RPCMethod.development.map(\.asControl)) + methods
         precondition(
             Set(all.map(\.name)).count == all.count && methods.allSatisfy { $0.name.contains("_") },
             "a method has a namespace, and a name that no other method has")
@@ -140,40 +143,47 @@ public actor RPCServer {
     ///
     /// - Returns: the TCP port that the server listens on.
     /// - Throws: why the port can't be opened; `alreadyStarted`.
-    public func start() async throws(RPCServerError) -> Int {
+    public func start() async throws(RPCServerError) -> Int { try await start(requiring: nil) }
+
+    /// - Parameter secret: signs the `AccessToken`s that clients need; nil admits everyone.
+    package func start(requiring secret: EngineSecret?) async throws(RPCServerError) -> Int {
         guard case .idle = state else { throw .alreadyStarted }
         state = .starting
-        let workers = Workers(options.workLimits)
-        let context = RPCContext(
-            node: access, workers: workers, now: HTTPService.systemTime,
-            methods: RPCMethod.enabled(options.namespaces, on: host, of: methods), options: options,
-            isEnginePort: engine != nil)
+        let context = makeContext()
         if let engine { context.shared.object { engine } }
+        let routes = RPCRoutes(dispatcher(context), options, secret: engine?.secret, accessSecret: secret)
+        let service = HTTPService(maxBodyBytes: options.maxBodyBytes, now: HTTPService.systemTime, plan: routes.plan)
         do {
             let listener = try await HTTPListener.open(
-                host: host, port: port, service(context), options.httpLimits, logger, onPause: onPause, onFull: onFull)
+                host: host, port: port, service, options.httpLimits, logger, onPause: onPause, onFull: onFull)
             guard case .starting = state else {
                 await listener.close()
                 throw CancellationError()
             }
-            state = .running(Running(listener: listener, workers: workers, context: context))
+            state = .running(Running(listener: listener, connections: listener.connections, context: context))
+            if secret == nil { warnAboutOpenControl(context.methods, port: listener.port) }
             if engine == nil { recording = Task { await context.history.record(context) } }
             return listener.port
         } catch {
             state = .stopped
-            await workers.stop()
+            await context.workers.stop()
             throw RPCServerError(error, host: host, port: port)
         }
     }
 
     /// Serves the same over a Unix socket too, for programs of the node's own user: all methods, whatever is enabled on the port.
-    /// Called after `start`. Its file is removed by `stop`.
+    /// Without an earlier `start`, the server has no port. The file is removed by `stop`.
     package func openSocket(at path: String) async throws(SocketPathError) {
+        if case .idle = state {
+            let connections = OpenConnections(
+                maxConnections: options.maxConnections, maxHeldBytes: options.maxHeldBytes, onFull: onFull)
+            state = .running(Running(listener: nil, connections: connections, context: makeContext()))
+        }
         guard case .running(var running) = state, running.socket == nil else { return }
         var context = running.context
         context.methods = methods
         let socket = try await SocketListener.open(
-            at: path, streams(dispatcher(context)), in: running.listener.connections)
+            at: path, dispatcher(context).streams(), in: running.connections)
         guard case .running = state else { return await socket.close() }
         running.socket = socket
         state = .running(running)
@@ -190,8 +200,8 @@ public actor RPCServer {
         recording?.cancel()
         running.context.subscriptions.stop()
         await running.socket?.close()
-        await running.listener.close()
-        await running.workers.stop()
+        if let listener = running.listener { await listener.close() } else { await running.connections.end() }
+        await running.context.workers.stop()
     }
 
     private func dispatcher(_ context: RPCContext) -> Dispatcher {
@@ -201,18 +211,22 @@ public actor RPCServer {
         return Dispatcher(context: context, unavailable: unavailable)
     }
 
-    private func streams(_ dispatcher: Dispatcher) -> StreamService {
-        StreamService(
-            maxMessageBytes: options.maxBodyBytes, readTimeout: options.responseTimeout,
-            maxBacklogBytes: options.maxBacklogBytes, subscriptions: dispatcher.context.subscriptions,
-            closingMessage: { $0.response }, answer: { await dispatcher.answer(to: $0, for: $1, stream: $2)?.bytes() })
+    private func makeContext() -> RPCContext {
+        RPCContext(
+            node: access, workers: Workers(options.workLimits), now: HTTPService.systemTime,
+            methods: RPCMethod.enabled(options.namespaces, on: host, of: methods), options: options,
+            isEnginePort: engine != nil)
     }
 
-    private func service(_ context: RPCContext) -> HTTPService {
-        let dispatcher = dispatcher(context)
-        return HTTPService(
-            maxBodyBytes: options.maxBodyBytes, now: HTTPService.systemTime,
-            plan: RPCRoutes(dispatcher, options, secret: engine?.secret).plan,
-            streams: streams(dispatcher))
+    static func isLoopback(_ host: String) -> Bool {
+        host.lowercased() == "localhost" || IPAddress(host)?.isLoopback == true
+    }
+
+    private func warnAboutOpenControl(_ enabled: [RPCMethod], port: Int) {
+        let names = enabled.filter(\.changesNode).map(\.name).joined(separator: ", ")
+        guard !names.isEmpty, !options.isReadOnly, !Self.isLoopback(host), access.development == nil else { return }
+        logger.warning(
+            "any host that reaches \(url(port: port)) can control this node with \(names); add --rpc.readonly or --rpc.jwtsecret"
+        )
     }
 }

@@ -50,7 +50,7 @@ public final class BrowserTransport: Transport {
                     return BrowserFiles.plan(request, nodeInfo: nodeInfo)
                 }
                 return Self.upgrade(request, accept: context.accept)
-            }, streams: nil)
+            })
         let host: String = context.bindAddress.description
         do {
             let opened: HTTPListener = try await HTTPListener.open(

@@ -6,14 +6,18 @@ package import StarlingJSONRPC
 
 // The methods that sign. A node has the keys of test accounts only, and a development chain can also impersonate accounts.
 extension RPCMethod {
-    package static let ethAccounts: [RPCMethod] = [
-        RPCMethod(
-            "eth_accounts", [],
-            "Returns the well-known development accounts if the chain funds them, "
-                + "and otherwise an empty list. The node holds no other keys."
-        ) { (context, _) async throws(RPCError) in
-            .array(context.node.profile.accounts?.addresses.map { .data($0) } ?? [])
-        },
+    package static let ethAccounts: [RPCMethod] =
+        [
+            RPCMethod(
+                "eth_accounts", [],
+                "Returns the well-known development accounts if the chain funds them, "
+                    + "and otherwise an empty list. The node holds no other keys."
+            ) { (context, _) async throws(RPCError) in
+                .array(context.node.profile.accounts?.addresses.map { .data($0) } ?? [])
+            }
+        ] + signing.map(\.asControl)
+
+    private static let signing: [RPCMethod] = [
         RPCMethod(
             "eth_sendTransaction", ["transaction"],
             "Signs a transaction with one of `eth_accounts`, submits it and returns its hash. Missing fields are filled in."
@@ -55,7 +59,9 @@ extension RPCMethod {
         }
     }
 
-    package static let personal: [RPCMethod] = [
+    package static let personal: [RPCMethod] = personalSigning.map(\.asControl)
+
+    private static let personalSigning: [RPCMethod] = [
         RPCMethod(
             "personal_sign", ["data", "address", "password?"],
             "Same as `eth_sign`, with the parameter order that wallets use."

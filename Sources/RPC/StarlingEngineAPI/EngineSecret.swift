@@ -33,17 +33,26 @@ public struct EngineSecret: Sendable {
     public var hex: String { Hex.encode(bytes) }
 
     /// The Authorization header of a request that is made at this Unix time.
-    package func authorization(at seconds: Int) -> String {
-        let signed = [#"{"alg":"HS256","typ":"JWT"}"#, #"{"iat":\#(seconds)}"#]
-            .map { BitText.base64URL.encode($0.utf8) }.joined(separator: ".")
-        return
-            "Bearer \(signed).\(BitText.base64URL.encode(HMACSHA256.authenticate(key: bytes, Array(signed.utf8)).bytes))"
+    package func authorization(at seconds: Int) -> String { "Bearer " + token(#"{"iat":\#(seconds)}"#) }
+
+    func token(_ claims: String) -> String {
+        let signed = [#"{"alg":"HS256","typ":"JWT"}"#, claims].map { BitText.base64URL.encode($0.utf8) }.joined(
+            separator: ".")
+        return signed + "." + BitText.base64URL.encode(HMACSHA256.authenticate(key: bytes, Array(signed.utf8)).bytes)
     }
 
     /// Checks the Authorization header of a request.
     ///
     /// - Parameter now: the time of day.
     func check(_ authorization: String?, now: Instant) throws(JWTRejection) {
+        guard let issuedAt = try unexpiredClaims(authorization, now: now)["iat"] else { throw .missingIssuedAt }
+        guard let issuedAt = issuedAt.seconds else { throw .invalidToken }
+        let age = Double(now.nanoseconds) / 1e9 - issuedAt
+        guard age <= Self.tolerance else { throw .stale }
+        guard -age <= Self.tolerance else { throw .future }
+    }
+
+    func unexpiredClaims(_ authorization: String?, now: Instant) throws(JWTRejection) -> JSON {
         let scheme = "bearer "
         guard let authorization, authorization.lowercased().hasPrefix(scheme),
             authorization.utf8.count > scheme.utf8.count
@@ -54,10 +63,7 @@ public struct EngineSecret: Sendable {
             guard let expiry = expiry.seconds else { throw .invalidToken }
             guard time < expiry else { throw .expired }
         }
-        guard let issuedAt = claims["iat"] else { throw .missingIssuedAt }
-        guard let issuedAt = issuedAt.seconds else { throw .invalidToken }
-        guard time - issuedAt <= Self.tolerance else { throw .stale }
-        guard issuedAt - time <= Self.tolerance else { throw .future }
+        return claims
     }
 
     /// The claims of a token with a valid signature. Only HS256 is allowed, so that nobody can choose `none`.
@@ -77,7 +83,7 @@ public struct EngineSecret: Sendable {
 
 extension JSON {
     /// A NumericDate of RFC 7519: seconds of Unix time.
-    fileprivate var seconds: Double? {
+    var seconds: Double? {
         guard case .number(let text) = self, let seconds = Double(text), seconds.isFinite else { return nil }
         return seconds
     }

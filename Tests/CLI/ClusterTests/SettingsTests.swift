@@ -38,7 +38,10 @@ struct SettingsTests {
         #expect(source.map { found?.hasSuffix($0) == true } ?? (found == nil), "\(found ?? "none")")
     }
 
-    @Test(arguments: ["ALLOWLIST", "FOUNDERS", "NETRESTRICT", "STAKE_PER_SLOT", "SENTRIES"])
+    @Test(arguments: [
+        "ALLOWLIST", "FOUNDERS", "NETRESTRICT", "STAKE_PER_SLOT", "SENTRIES", "ACCOUNTS_ALLOWLIST", "MIN_NODE_ID_WORK",
+        "RPC_JWTSECRET", "RPC_READONLY",
+    ])
     func anEmptyRestrictionIsRefused(_ name: String) {
         let error = #expect(throws: SettingErrors.self) {
             _ = try RootCommand.parse(["node"], environment: ["STARLING_" + name: ""])

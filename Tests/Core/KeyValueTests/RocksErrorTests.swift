@@ -37,7 +37,7 @@ struct RocksErrorTests {
             ),
         ])
     func sentences(text: String, sentence: String) {
-        #expect("\(RocksStore.error(text, "/d"))" == sentence)
+        #expect("\(RocksStatus.error(text, "/d"))" == sentence)
     }
 
     /// After a write that failed there is no other, however much room there is again; what was written is read, and the

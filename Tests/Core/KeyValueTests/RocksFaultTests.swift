@@ -1,7 +1,8 @@
 import Foundation
 import KeyValue
-import RocksStore
 import Testing
+
+@testable import RocksStore
 
 /// A file system of its own, which is soon full.
 final class SmallFileSystem: Sendable {
@@ -150,6 +151,7 @@ struct RocksFaultTests {
 
     enum Damage: String, CaseIterable {
         case missingTable, shortTable, damagedTable, missingManifest, damagedManifest, missingCurrent, missingLog
+        case shortManifest, shortLog, damagedLog, missingNewestLog, recordType
     }
 
     /// A read must not give another value than the one that was written, and no text may be missing.
@@ -164,13 +166,22 @@ struct RocksFaultTests {
         // Writes a table, and begins a new log. The old one is still needed for the other column.
         try first.compact(.texts)
         try first.put([([2], [2])], in: .numbers)
+        // A wrong checksum counts even in batches that aren't durable.
+        try first.write(WriteBatch(), durable: damage != .damagedLog)
         try FileManager.default.copyItem(atPath: folder.path + "/first", toPath: path)
         first.close()
 
         let table = try #require(try Self.files(path, ".sst").first)
         let names = try FileManager.default.contentsOfDirectory(atPath: path)
         let manifest = path + "/" + (try #require(names.first { $0.hasPrefix("MANIFEST") }))
+        let log = try #require(try Self.files(path, ".log").last)
         switch damage {
+        case .shortManifest:
+            #expect(truncate(manifest, try Data(contentsOf: URL(fileURLWithPath: manifest)).count - 1) == 0)
+        case .recordType: try Self.flip(Self.files(path, ".log")[0], at: 6, bits: 4)
+        case .shortLog: #expect(truncate(log, 10) == 0)
+        case .damagedLog: try Self.flip(log, at: 10)
+        case .missingNewestLog: try FileManager.default.removeItem(atPath: log)
         case .missingTable: try FileManager.default.removeItem(atPath: table)
         case .shortTable: #expect(truncate(table, 5_000) == 0)
         case .damagedTable: try Self.flip(table, at: 20_000)
@@ -191,9 +202,9 @@ struct RocksFaultTests {
         #expect("\(error ?? .closed)".contains("restore DATADIR/chain from a backup"))
     }
 
-    private static func flip(_ path: String, at offset: Int) throws {
+    private static func flip(_ path: String, at offset: Int, bits: UInt8 = 0xff) throws {
         var bytes = try Data(contentsOf: URL(fileURLWithPath: path))
-        bytes[offset] ^= 0xff
+        bytes[offset] ^= bits
         try bytes.write(to: URL(fileURLWithPath: path))
     }
 
@@ -209,5 +220,33 @@ struct RocksFaultTests {
             #expect(error == .notWritable(path: path, reason: "Permission denied"))
         }
         try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: path)
+    }
+
+    @Test(.enabled(if: SmallFileSystem.isAllowed, "this user may not mount a small file system"))
+    func fullDiskAtTheSwitchOfAMemtable() throws {
+        let system = try SmallFileSystem()
+        let folder = system.folder.path
+        let store = try RocksStore.open(path: folder + "/chain", options: RocksOptions(writeBufferBytes: 4 << 20))
+        defer { store.close() }
+        // The next write replaces this table's full memtable by an empty one, before it fails.
+        try store.put([([1], [UInt8](repeating: 1, count: 2_500_000))])
+        let free = try FileManager.default.attributesOfFileSystem(forPath: folder)[.systemFreeSize] as? Int
+        try Data(count: try #require(free)).write(to: URL(fileURLWithPath: folder + "/filler"))
+        #expect(throws: StorageError.self) { try store.put([([2], Self.value(50_000))]) }
+        #expect(store.failure?.isTemporary == true)
+    }
+
+    @Test(arguments: [false, true]) func afterARebootOnlyDurableBatchesMustBeIntact(isDurable: Bool) throws {
+        let folder = try TemporaryFolder()
+        let path = folder.path + "/copy"
+        let store = try RocksStore.open(path: folder.path + "/chain")
+        defer { store.close() }
+        for _ in 0..<3 { try store.write(WriteBatch(), durable: isDurable) }
+        try FileManager.default.copyItem(atPath: folder.path + "/chain", toPath: path)
+        var marker = try #require(try CommitFile(in: path).marker)
+        marker.boot ^= 1
+        try Data(marker.bytes).write(to: URL(fileURLWithPath: path + "/COMMITTED"))
+        try Self.flip(Self.files(path, ".log")[0], at: 10)
+        #expect((try? RocksStore.open(path: path).lostBatches) == (isDurable ? nil : 2))
     }
 }

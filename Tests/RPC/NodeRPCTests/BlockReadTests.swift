@@ -225,4 +225,18 @@ struct BlockReadTests {
         #expect(kept(of: (0..<300).map { entry($0, logBytes: 0) }) == Array(44..<300))
         #expect(kept(of: [entry(0, logBytes: 0), entry(1, logBytes: 900_000)]) == [0])
     }
+
+    @Test func aKnownTransactionsReceiptIsAnErrorDuringABackfill() async throws {
+        let node = try TestNode()
+        let block = try await sealTransfers(node)
+        try change(node) {
+            $0.delete(.receipts, from: [], to: nil)
+            try ChainHistory(node.chain).addGap(1...block.number, to: &$0)
+        }
+        try await withServer(node) { (client) async throws in
+            let error = try await client.error("eth_getTransactionReceipt", #""\#(block.transactions[0].hash)""#)
+            #expect(error.message.hasPrefix("the receipt isn't available yet"))
+            #expect(try await client.result("eth_getTransactionReceipt", #""\#(block.hash)""#) == .null)
+        }
+    }
 }

@@ -167,7 +167,7 @@ struct TransactionJournalTests {
             let journal = Self.journal(path)
             #expect(await journal.transactions() == [all[4], all[3]])
             for (pooled, status) in zip(all, statuses + [nil, nil]) {
-                #expect(await journal.outcome(of: pooled.hash) == status)
+                #expect(journal.outcome(of: pooled.hash) == status)
             }
             await journal.rotate { Set($0) }
         }

@@ -69,7 +69,7 @@ final class EmbeddedServer {
         }
         let service = HTTPService(
             maxBodyBytes: 1 << 20, now: { Instant(nanoseconds: 0) },
-            plan: { Self.plan($0, allowsUpgrade: streams != nil) }, streams: streams)
+            plan: { Self.plan($0, streams) })
         let limits = HTTPListener.Limits(maxConnections: 2, maxHeldBytes: 1 << 24, progress: .init())
         let connections = OpenConnections(maxConnections: 2, maxHeldBytes: limits.maxHeldBytes) {}
         let logger = Logger(label: "fuzz") { _ in SwiftLogNoOpLogHandler() }
@@ -90,14 +90,14 @@ final class EmbeddedServer {
     }
 
     /// Runs every parser that the real routes run on a request's head.
-    private static func plan(_ request: HTTPRequest, allowsUpgrade: Bool) -> HTTPPlan {
+    private static func plan(_ request: HTTPRequest, _ streams: StreamService?) -> HTTPPlan {
         let origins = CrossOrigin(allowedOrigins: ["https://example.org"])
         if let refusal = HostCheck(["localhost"]).refusal(of: request) { return .respond(refusal) }
         if WebSocketUpgrade.isWanted(by: request) {
             if let refusal = origins.refusal(of: request) ?? WebSocketUpgrade.refusal(of: request) {
                 return .respond(refusal)
             }
-            if allowsUpgrade { return .upgrade }
+            if let streams { return .upgrade(streams) }
         }
         let text = "\(request.path.utf8.count) \(request.parameters.count) \(request.isJSON)"
         return .respond(HTTPResponse(.ok, text: text).adding(origins.headers(for: request)))

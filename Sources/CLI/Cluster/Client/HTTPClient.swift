@@ -34,7 +34,7 @@ final class HTTPClient: Sendable {
     func post(_ body: [UInt8], headers: [String: String] = [:], timeout: Duration = .seconds(5)) async throws -> [UInt8]
     {
         try Task.checkCancellation()
-        guard url.scheme == "http" else {
+        guard url.scheme == "http" || socket != nil else {
             return try await Curl.post(body, to: url, headers: headers, timeout: timeout)
         }
         return try await send(head(.POST, length: body.count, headers), body, timeout: timeout)

@@ -12,12 +12,15 @@ package struct RPCClient: Sendable {
     }
 
     let url: URL
+    private let token: String?
     private let http: HTTPClient
     private var ipc: HTTPClient?
 
-    package init(url: URL) {
+    /// - Parameter url: an HTTP URL, or the file URL of an IPC socket.
+    package init(url: URL, token: String? = nil) {
         self.url = url
-        http = HTTPClient(url)
+        self.token = token
+        http = HTTPClient(url, socket: url.isFileURL ? url.relativePath : nil)
     }
 
     /// Creates a client that prefers the node's IPC socket, which serves all namespaces regardless of `--http.api`.
@@ -29,6 +32,8 @@ package struct RPCClient: Sendable {
     private func post(_ body: [UInt8], headers: [String: String] = [:], timeout: Duration = .seconds(5)) async throws
         -> [UInt8]
     {
+        var headers = headers
+        if let token { headers["Authorization"] = "Bearer " + token }
         do {
             return try await (ipc ?? http).post(body, headers: headers, timeout: timeout)
         } catch HTTPClient.Failure.noSocket {
@@ -55,6 +60,9 @@ package struct RPCClient: Sendable {
         let body = try await post(request.encoded, headers: headers, timeout: timeout)
         guard let answer = try? JSONReader.read(body), case .object = answer else {
             let start = String(decoding: body.prefix(80).prefix { $0 != 10 }, as: UTF8.self)
+            if JWTRejection(rawValue: start) != nil, headers.isEmpty {
+                throw Failure(description: "\(start); pass a valid --token-file, or the data directory with --rpc")
+            }
             throw Failure(description: "\(method): the response is not a JSON object: \(start)")
         }
         if let message = Self.error(in: answer) {

@@ -119,7 +119,8 @@ public struct ClusterOptions: Sendable {
     /// The options of `starling node` that the cluster sets itself.
     public static let ownOptions: Set<String> = [
         "--genesis", "--network", "--networkid", "--datadir", "--port", "--discovery.port", "--addr", "--http.port",
-        "--http.addr", "--no-http", "--http", "--nodekey", "--nodekeyhex", "--nat", "--bootnodes", "--staticnodes",
+        "--rpc.jwtsecret", "--http.addr", "--no-http", "--http", "--nodekey", "--nodekeyhex", "--nat", "--bootnodes",
+        "--staticnodes",
         "--trustednodes", "--nodiscover", "--mine", "--miner.key", "--until-stdin-closes", "--capability", "--identity",
         "--fork", "--sentries", "--private-peers", "--quic.port",
     ]

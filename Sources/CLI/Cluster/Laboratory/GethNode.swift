@@ -84,7 +84,9 @@ final class GethNode: Sendable {
             "--authrpc.port", "\(enginePort)", "--authrpc.jwtsecret", folder + "/jwtsecret",
         ]
         process = try NodeProcess(executable: "/bin/sh", arguments: arguments, log: folder + ".log")
-        let clients = [httpPort, enginePort].compactMap { URL(string: "http://127.0.0.1:\($0)").map(RPCClient.init) }
+        let clients = [httpPort, enginePort].compactMap {
+            URL(string: "http://127.0.0.1:\($0)").map { RPCClient(url: $0) }
+        }
         engine = EngineClient(client: clients[1], secret: secret, config: genesis.config)
         Task { await watch(clients[0]) }
         if !layout.record.isProofOfStake { Task { await keepInStep(clients[0]) } }

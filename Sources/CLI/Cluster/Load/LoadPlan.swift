@@ -6,6 +6,8 @@ package import Foundation
 package struct LoadPlan: Sendable {
     /// The JSON-RPC of the nodes. The senders are spread over them, and the chains of all are watched.
     package var nodes: [URL]
+    /// The bearer token for all of them.
+    package var token: String?
     /// Transactions a second, of all senders together.
     package var rate: Double
     package var mix: LoadMix

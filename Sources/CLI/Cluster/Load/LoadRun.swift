@@ -13,7 +13,7 @@ extension LoadPlan {
     /// - Throws: only before the first transaction: if the plan is wrong or doesn't suit the chain, or if no node responds.
     package func run(progress: @Sendable (LoadProgress) -> Void = { _ in }) async throws(ClusterError) -> LoadReport {
         try check()
-        let clients = nodes.map(RPCClient.init)
+        let clients = nodes.map { RPCClient(url: $0, token: token) }
         do {
             return await LoadRun(self, clients, try await LoadChain(self, clients)).run(progress)
         } catch {

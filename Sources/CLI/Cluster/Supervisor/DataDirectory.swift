@@ -5,7 +5,7 @@ package enum DataDirectory {
     package static let signedHeightPrefix: String = "signed-height-"
 
     /// Returns the paths of the files with a validator's signed height.
-    static func signedHeights(in datadir: String) -> [String] {
+    package static func signedHeights(in datadir: String) -> [String] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: datadir)) ?? []
         return names.filter { $0.contains(signedHeightPrefix) }.map { "\(datadir)/\($0)" }
     }

@@ -12,26 +12,26 @@ import StarlingAdmission
 /// The options of `starling node` for permissioned networks (docs/guides/permissioning.md).
 struct AdmissionFlags: ParsableArguments {
     @Option(
-        "netrestrict", value: "range,…",
+        "netrestrict", value: "range,…", restricts: true,
         help: "Comma-separated CIDR ranges to which peers and discovery are restricted, such as 10.0.0.0/8.")
     var netrestrict: String?
 
     @Option(
-        "allowlist", value: "file",
+        "allowlist", value: "file", restricts: true,
         help:
             "File with the enode URLs of the nodes to admit: one per line, a JSON array (permissioned-nodes.json), or "
             + "Besu's permissions_config.toml. It is reloaded when it changes.", completion: .file())
     var allowlist: String?
 
     @Option(
-        "accounts-allowlist", value: "file",
+        "accounts-allowlist", value: "file", restricts: true,
         help:
             "File with the only accounts whose transactions this node accepts, relays and mines: one address per line, "
             + "a JSON array, or Besu's permissions_config.toml. It is reloaded when it changes.", completion: .file())
     var accountsAllowlist: String?
 
     @Option(
-        "founders", value: "address,…",
+        "founders", value: "address,…", restricts: true,
         help:
             "Comma-separated addresses of the keys whose invitations admit nodes; see '\(StarlingProgram.name) credential'."
     )
@@ -44,7 +44,7 @@ struct AdmissionFlags: ParsableArguments {
     var sponsorSlots: Int?
 
     @Option(
-        "stake-per-slot", value: "ether",
+        "stake-per-slot", value: "ether", restricts: true,
         help: "Admit nodes with a stake voucher. An account gets one peer slot for each such amount of its balance in "
             + "the latest final block.")
     var stakePerSlot: UInt64?

@@ -26,7 +26,7 @@ struct AdmissionMethods: Sendable {
                 {
                     try await submit($0.bytes(0))
                     return true
-                },
+                }.asControl,
             ]
     }
 

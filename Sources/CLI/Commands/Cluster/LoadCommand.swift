@@ -36,9 +36,11 @@ struct LoadCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Comma-separated JSON-RPC URLs. Can be repeated. Default: the nodes of the running cluster.",
+            "Comma-separated JSON-RPC URLs, data directories or IPC sockets. Can be repeated. Default: the nodes of the running cluster.",
             valueName: "url,…"))
     var rpc: [String] = []
+
+    @OptionGroup var token: TokenOption
 
     @OptionGroup var target: ClusterCommand.Target
 
@@ -82,13 +84,8 @@ struct LoadCommand: AsyncParsableCommand {
                 wait: try Self.time(wait, "--wait"))
             if !key.isEmpty { plan.keys = try key.map(KeyFile.read) }
             plan.maxFeeGwei = maxFee
-            plan.nodes = try addresses.map { text in
-                guard let url = URL(string: text), ["http", "https"].contains(url.scheme), url.host?.isEmpty == false
-                else {
-                    throw ValidationError("--rpc \(text): use http://<host>:<port>")
-                }
-                return url
-            }
+            plan.nodes = try addresses.map(RPCEndpoint.url)
+            plan.token = try token.read()
             return plan
         }
     }

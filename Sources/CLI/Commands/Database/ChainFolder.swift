@@ -15,6 +15,7 @@ struct ChainFolder {
     var options = RocksOptions()
     /// Gets a line when the takeover begins and ends, and each ten seconds if nobody looks at a terminal.
     let say: (String) -> Void
+    var warn: (String) -> Void = Commands.warn
 
     /// Whether there is a chain.
     func isPresent() throws(StorageError) -> Bool {
@@ -32,8 +33,18 @@ struct ChainFolder {
         isStopped: () -> Bool, onChange: @escaping @Sendable (StorageError?) -> Void = { _ in }
     ) throws -> RocksStore? {
         try RocksStore.finishReplacing(path: path)
+        try DataDirectoryCopy.checkComplete(URL(fileURLWithPath: path).deletingLastPathComponent().path)
+        try DatabaseRepair(path: path).checkFinished()
+        let checksums = BackupChecksums(directory: path)
+        if checksums.exists { say("verifying the backup in \(path)") }
+        try checksums.verify(isDataDirectory: true, warn: warn) { _ in !isStopped() }
+        try checksums.remove()
         if try isOfFirstFormat() { guard try takeOver(isStopped) else { return nil } }
-        let store = try RocksStore.open(path: path, columns: columns, options: options, onChange: onChange)
+        let store: RocksStore
+        do { store = try RocksStore.open(path: path, columns: columns, options: options, onChange: onChange) } catch {
+            throw error.withRepairHint
+        }
+        if let warning = DatabaseCheck.warning(lostBatches: store.lostBatches) { warn(warning) }
         return try accept(store)
     }
 

@@ -22,10 +22,10 @@ extension DatabaseCommand {
         func run() throws {
             let directory = UserPath.expandingTilde(path)
             let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
-            guard names.allSatisfy({ $0 == "lost+found" }) else {
+            guard names.allSatisfy({ $0 == "lost+found" || DataDirectoryCopy.isPartialCopy($0) }) else {
                 throw CleanExit.failure("db: \(path) isn't empty; choose a new directory")
             }
-            let head = try DatabaseCommand.copyDirectory(target.network.folder, to: directory)
+            let head = try DatabaseCommand.copyDirectory(target.network.folder, to: directory, isBackup: true)
             print("backed up block \(head) to \(path)")
         }
     }
@@ -50,15 +50,16 @@ extension DatabaseCommand {
     }
 
     /// Returns the number of the copy's head block.
-    fileprivate static func copyDirectory(_ source: String, to target: String) throws -> UInt64 {
+    fileprivate static func copyDirectory(_ source: String, to target: String, isBackup: Bool = false) throws -> UInt64
+    {
         guard !source.isEmpty, !target.isEmpty else { throw CleanExit.failure("db: a directory name is empty") }
         FileDescriptors.raiseLimit()
         let signals = SignalTrap()
         let bar = ProgressLine()
         defer { bar.end() }
         do {
-            return try DataDirectoryCopy(source: source, target: target).run { share in
-                bar.update(share, "copying")
+            return try DataDirectoryCopy(source: source, target: target, isBackup: isBackup).run { share in
+                bar.update(share, "copying and verifying")
                 return !signals.wasCaught
             }
         } catch {

@@ -13,10 +13,10 @@ import Storage
 
 struct DatabaseCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "db", abstract: "Back up, import, export, verify and prune a node's database.",
+        commandName: "db", abstract: "Back up, import, export, verify, repair and prune a node's database.",
         subcommands: [
             Import.self, Export.self, ImportState.self, ExportState.self, Verify.self, Stats.self, Checkpoint.self,
-            Prune.self, Rewind.self, Backup.self, Restore.self,
+            Prune.self, Rewind.self, Backup.self, Restore.self, Repair.self,
         ])
 
     /// The chain in a node's folder.
@@ -108,6 +108,8 @@ struct DatabaseCommand: AsyncParsableCommand {
                 OutputDescriptor.standardError.writeLine(line)
             }
             guard try access == .making || chain.isPresent() else { throw missing }
+            // A normal open changes the files.
+            if access == .reading, BackupChecksums(directory: folder).exists { return try chain.openForReading() }
             // Ctrl-C stops a takeover. Each command has its own way with it afterwards.
             var signals: SignalTrap?
             defer { if signals != nil { for number in [SIGINT, SIGTERM] { signal(number, SIG_DFL) } } }
@@ -124,7 +126,7 @@ struct DatabaseCommand: AsyncParsableCommand {
             }
         }
 
-        private var missing: SetupError {
+        var missing: SetupError {
             SetupError("there is no chain in \(network.folder): pass a node's data directory with --datadir")
         }
     }

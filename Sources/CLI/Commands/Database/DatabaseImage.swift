@@ -1,5 +1,8 @@
 import Files
 import Foundation
+import Primitives
+import RocksStore
+import StarlingArchives
 
 /// The files of a RocksDB database at one moment, as a crash would have left them. Another process may be writing to it.
 ///
@@ -28,20 +31,30 @@ struct DatabaseImage {
         /// Writes a durable copy that only its owner can read.
         ///
         /// - Parameter progress: receives the size of each chunk, and returns whether to continue.
-        func copy(to directory: String, progress: (Int) -> Bool = { _ in true }) throws {
-            let path = "\(directory)/\(name)"
-            try handle.seek(toOffset: 0)
-            try AtomicFile.write(to: path, mode: 0o600, replacing: false) {
+        /// - Returns: the SHA-256 of the content.
+        @discardableResult
+        func copy(to directory: String, progress: (Int) -> Bool = { _ in true }) throws -> Hash32 {
+            var hash = RunningHash()
+            try AtomicFile.write(to: "\(directory)/\(name)", mode: 0o600, replacing: false) {
                 (append: AtomicFile.Append) throws(FileError) in
-                var left = Int(size)
-                while left > 0 {
-                    guard let chunk = try? handle.read(upToCount: min(left, 4 << 20)), !chunk.isEmpty else {
-                        throw .failed(path: path, reason: "the original can't be read")
-                    }
-                    guard progress(chunk.count) else { throw .failed(path: path, reason: "interrupted") }
-                    try append(Array(chunk))
-                    left -= chunk.count
+                try read(progress: progress) { (chunk) throws(FileError) in
+                    hash.update(chunk)
+                    try append(chunk)
                 }
+            }
+            return hash.value
+        }
+
+        func read(progress: (Int) -> Bool, into consume: AtomicFile.Append) throws(FileError) {
+            for offset in stride(from: 0, to: Int(size), by: 4 << 20) {
+                guard
+                    let chunk = DescriptorIO.readFully(
+                        handle.fileDescriptor, count: min(Int(size) - offset, 4 << 20), at: offset)
+                else {
+                    throw .failed(path: name, reason: "the original can't be read")
+                }
+                guard progress(chunk.count) else { throw .failed(path: name, reason: "interrupted") }
+                try consume(chunk)
             }
         }
     }
@@ -49,8 +62,11 @@ struct DatabaseImage {
     private static let maxAttempts: Int = 100
 
     let parts: [Part]
+    /// The commit marker, which is overwritten in place. It is read first, so that it claims no more than the parts have.
+    let marker: [UInt8]
 
     init(of directory: String) throws {
+        marker = Array(FileManager.default.contents(atPath: "\(directory)/\(DatabaseCheck.markerName)") ?? Data())
         for _ in 0..<Self.maxAttempts {
             let before = try Self.manifest(in: directory)
             let names = try Self.names(in: directory)
@@ -65,7 +81,8 @@ struct DatabaseImage {
             }
             Thread.sleep(forTimeInterval: 0.02)
         }
-        throw SetupError("the manifest of \(directory) is missing or changes constantly; stop the node, and try again")
+        _ = try RocksStore.tables(in: directory)
+        throw SetupError("the manifest of \(directory) changes constantly; stop the node, and try again")
     }
 
     private static func names(in directory: String) throws -> [String] {

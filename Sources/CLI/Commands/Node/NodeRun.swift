@@ -3,6 +3,7 @@ import Cluster
 import EthCrypto
 import EthNode
 import EthService
+import Files
 import Foundation
 import KeyValue
 import Logging
@@ -25,6 +26,7 @@ struct NodeRun {
     /// The file of the validator key; nil if it has none, or is the data directory's own.
     private let signerPath: String?
     private let http: HTTPOptions
+    private let accessSecret: EngineSecret?
     private let webSocket: WebSocketOptions
     private let engine: EngineOptions
     private let transports: TransportFlags
@@ -48,6 +50,7 @@ struct NodeRun {
         signerPath =
             sealing.key ?? (setup.signer?.publicKey == setup.node.node.key.publicKey ? command.peers.nodekey : nil)
         http = command.http
+        accessSecret = try http.secretFile.map { try EngineSecret.read(UserPath.expandingTilde($0)) }
         webSocket = command.webSocket
         (engine, transports) = (command.engine, command.transports)
         faults = command.clusterMember.flatMap {
@@ -94,7 +97,7 @@ struct NodeRun {
             // Last, because health checks and scripts take a response on this port to mean that the node is ready.
             let server = try await startRPC(service, node, allowlists)
             log.started(
-                setup, try await service.snapshot, rpc: server?.url, engine: engine?.text, metrics: metrics?.url)
+                setup, try await service.snapshot, rpc: server.url, engine: engine?.text, metrics: metrics?.url)
             if let second { log.logger.info("WebSocket on \(second.url)") }
             transports.log(to: log.logger)
             if let content { log.logger.info("BitTorrent on \(content.portsText)") }
@@ -111,7 +114,7 @@ struct NodeRun {
             log.stopping()
             sharing?.cancel()
             await sharing?.value
-            for case let server? in [engine?.server, second?.server, server?.server] { await server.stop() }
+            for case let server? in [engine?.server, second?.server, server.server] { await server.stop() }
             await metrics?.close()
         } catch {
             await service.stop()
@@ -163,13 +166,16 @@ struct NodeRun {
 
     /// - Returns: nil if a signal has come while the chain of an earlier version was taken over.
     private func openStore(until signals: SignalTrap) throws -> RocksStore? {
-        let folder = ChainFolder(
+        var folder = ChainFolder(
             path: setup.chainFolder, columns: NodeCore.columns + setup.chain.columns, options: database
         ) { [log] in log.logger.info("\($0)") }
-        return try folder.open(isStopped: { signals.wasCaught }) { [log] error in
+        folder.warn = { [log] in log.logger.warning("\($0)") }
+        let store = try folder.open(isStopped: { signals.wasCaught }) { [log] error in
             log.storeChanged(error)
             if let error, !error.isTemporary { signals.requestShutdown() }
         }
+        store?.readFailures.observe { [log] in log.logger.error("\(counted($1, "read")) failed: \($0.withRepairHint)") }
+        return store
     }
 
     /// Lets the program of `--consensus-program` decide on blocks.
@@ -237,20 +243,19 @@ struct NodeRun {
 
     private func startRPC(
         _ service: NodeService, _ node: RunningNode, _ allowlists: Allowlists
-    ) async throws -> (server: RPCServer, url: String)? {
-        guard http.isEnabled else { return nil }
+    ) async throws -> (server: RPCServer, url: String?) {
         var options = RPCOptions()
         options.allowedOrigins = http.cors.origins
         options.namespaces = http.namespaces
         options.servesMetrics = metrics.metrics
-        let server = makeServer(service, node, allowlists, at: (http.address, http.port), options)
-        let port = try await server.start()
+        let server = try makeServer(service, node, allowlists, at: (http.address, http.port), options)
+        let port = http.isEnabled ? try await server.start(requiring: accessSecret) : nil
         do throws(SocketPathError) {
             try await server.openSocket(at: http.socketPath(in: setup.folder))
         } catch {
             log.logger.warning("no IPC: \(error)")
         }
-        return (server, server.url(port: port))
+        return (server, port.map(server.url))
     }
 
     private func startWebSocket(
@@ -260,24 +265,30 @@ struct NodeRun {
         var options = RPCOptions()
         options.allowedOrigins = webSocket.origins.map(HTTPOptions.list) ?? []
         options.namespaces = webSocket.api.map(HTTPOptions.list)
-        let server = makeServer(service, node, allowlists, at: (webSocket.address ?? "127.0.0.1", port), options)
-        return (server, "ws" + server.url(port: try await server.start()).trimmingPrefix("http"))
+        let server = try makeServer(service, node, allowlists, at: (webSocket.address ?? "127.0.0.1", port), options)
+        return (server, "ws" + server.url(port: try await server.start(requiring: accessSecret)).trimmingPrefix("http"))
     }
 
     private func makeServer(
         _ service: NodeService, _ node: RunningNode, _ allowlists: Allowlists, at address: (host: String, port: UInt16),
         _ options: RPCOptions
-    ) -> RPCServer {
+    ) throws -> RPCServer {
+        let methods =
+            RPCMethod.methods(of: type(of: setup.chain.consensus), at: service) + log.methods
+            + AdmissionMethods(service: service, allowlists: allowlists).all
+        let names = Set((RPCMethod.all + methods).map(\.name))
+        if let unknown = options.namespaces?.first(where: { $0.contains("_") && !names.contains($0) }) {
+            throw SetupError("this node has no method \(unknown); remove it from --http.api or --ws.api")
+        }
         var options = options
+        options.isReadOnly = http.isReadOnly
         options.allowedHosts = HTTPOptions.list(http.virtualHosts)
         options.gasCap = http.gasCap
         options.callTime = http.evmTimeout.duration
         let (logger, most) = (log.logger, options.maxConnections)
         return RPCServer(
             access: node, host: address.host, port: Int(address.port), options: options,
-            methods: RPCMethod.methods(of: type(of: setup.chain.consensus), at: service) + log.methods
-                + AdmissionMethods(service: service, allowlists: allowlists).all,
-            logger: logger,
+            methods: methods, logger: logger,
             onPause: { service.lackedDescriptors() },
             onFull: {
                 logger.warning(

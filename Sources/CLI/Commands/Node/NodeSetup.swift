@@ -53,8 +53,9 @@ struct NodeSetup {
         + "restrict --torrent.port with --netrestrict or a firewall"
 
     init(_ command: NodeCommand) throws {
-        network = try Self.network(command.network)
+        network = try Self.network(command.network, updatesCache: true)
         folder = command.network.folder
+        try DataDirectoryCopy.checkComplete(folder)
         do throws(FileError) {
             try Folder.make(folder)
         } catch {
@@ -103,6 +104,7 @@ struct NodeSetup {
         let merge: String? = try Self.mergeWarning(network, choice, hasChain: RocksStore.isPresent(at: chainFolder))
         warnings =
             [
+                (peers.nodekey ?? peers.nodekeyhex) == nil ? NodeFiles(directory: folder).check(key) : nil,
                 merge, Self.bootnodeWarning(peers, configuration.node), command.programs.warning(for: choice.consensus),
                 command.usesTorrents && admission?.summary != nil && admission?.rules.networks == nil
                     ? Self.openTorrentPortWarning : nil,
@@ -152,16 +154,17 @@ struct NodeSetup {
         return reservation
     }
 
-    static func network(_ options: NetworkOptions) throws -> NetworkDefinition {
+    static func network(_ options: NetworkOptions, updatesCache: Bool = false) throws -> NetworkDefinition {
+        let cache = GenesisCache(directory: options.folder, isWritable: updatesCache)
         var network: NetworkDefinition
         if let path = options.genesis {
-            let (genesis, notes) = try GenesisFile.loadWithNotes(path)
+            let (genesis, notes) = try cache.load(path)
             network = NetworkDefinition(name: path, genesis: genesis)
             network.notes = notes
         } else if options.isDevnet {
             network = try options.devnet()
         } else {
-            network = try NetworkDefinition.named(options.network)
+            network = try cache.network(named: options.network)
         }
         guard options.fork == nil || options.isDevnet else {
             throw SetupError(

@@ -14,7 +14,7 @@ import Storage
 
 /// The files with the highest block that a validator may have signed: one in its data directory, and others that outlive it.
 ///
-/// Each has the number on its first line, and the path of the database on its second. They are locked while the node runs.
+/// Each has the number on its first line, the path of the database on its second, and a copy of the number on its third. They are locked while the node runs.
 struct SignedHeightFiles: SignedHeightStore {
     private struct File: Sendable {
         let path: String
@@ -93,13 +93,20 @@ struct SignedHeightFiles: SignedHeightStore {
             return warnings.append(
                 "another running node uses this validator key, and has locked \(path); stop one of the two")
         }
+        let content = try Self.parse(path)
+        files.append(File(path: path, lock: lock, height: content.height, database: content.database))
+    }
+
+    static func parse(_ path: String) throws(SetupError) -> (height: UInt64, database: String) {
         let lines = String(decoding: FileManager.default.contents(atPath: path) ?? Data(), as: UTF8.self).split(
             separator: "\n")
-        guard lines.count >= 2, lines[0].count == Self.digits, let height = UInt64(lines[0]) else {
+        guard lines.count >= 2, lines[0].count == digits, let height = UInt64(lines[0]),
+            lines.dropFirst(2).prefix(1).allSatisfy({ !$0.hasPrefix("=") || $0.dropFirst() == lines[0] })
+        else {
             throw SetupError(
                 "\(path) is damaged; let the node catch up without its validator key, and then delete the file")
         }
-        files.append(File(path: path, lock: lock, height: height, database: String(lines[1])))
+        return (height, String(lines[1]))
     }
 
     /// A new database beside an intact one starts another network with the same keys, as tests often do. Nothing was lost.
@@ -117,7 +124,7 @@ struct SignedHeightFiles: SignedHeightStore {
 
     private func content(_ height: UInt64) -> [UInt8] {
         let number = (String(repeating: "0", count: Self.digits) + "\(height)").suffix(Self.digits)
-        return Array("\(number)\n\(database)\n".utf8)
+        return Array("\(number)\n\(database)\n=\(number)\n".utf8)
     }
 
     /// Returns the height when the node started.

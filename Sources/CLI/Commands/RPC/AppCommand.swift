@@ -23,31 +23,28 @@ struct AppCommand: AsyncParsableCommand {
 
         @Flag(help: "Read the payload and print the response as hexadecimal.") var hex = false
 
-        @Option(help: ArgumentHelp("JSON-RPC URL of the node.", valueName: "url"))
-        var rpc = "http://127.0.0.1:8545"
+        @OptionGroup var endpoint: RPCEndpoint
 
         /// Runs `body` with the node, the application's address and the bytes, once the node has said that there is such an application.
         func deliver(_ body: (RPCClient, Address, [UInt8]) async throws -> Void) async throws {
-            guard let url = URL(string: rpc), ["http", "https"].contains(url.scheme) else {
-                throw ValidationError("--rpc \(rpc): use http://<host>:<port>")
-            }
+
             guard let address = Address(application: application) else {
                 throw ValidationError("\(ApplicationSetupError.invalidName(application))")
             }
             guard let bytes = hex ? [UInt8](hex: words.joined()) : Array(words.joined(separator: " ").utf8) else {
                 throw ValidationError("--hex: use two hexadecimal digits for each byte")
             }
-            let node = RPCClient(url: url)
+            let node = try endpoint.client()
             do {
                 guard
                     try await node.call("eth_getCode", ["\(address)", "latest"]).json == .data(Genesis.applicationCode)
-                else { throw SetupError("the chain at \(rpc) has no application \(application)") }
+                else { throw SetupError("the chain at \(endpoint.rpc) has no application \(application)") }
                 try await body(node, address, bytes)
             } catch  where error is RPCClient.Failure || error is SetupError {
                 throw CleanExit.failure("app: \(error)".visible)
             } catch {
                 throw CleanExit.failure(
-                    "app: no response from \(rpc); check --rpc, and that the node runs without --no-http")
+                    "app: \(endpoint.silence)")
             }
         }
     }

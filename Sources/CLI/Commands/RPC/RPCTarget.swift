@@ -5,11 +5,12 @@ import NodeRPC
 
 /// The options of commands that query a running node.
 struct RPCTarget: ParsableArguments {
-    @Option(help: ArgumentHelp("JSON-RPC URL of the node.", valueName: "url"))
-    var rpc = "http://127.0.0.1:8545"
+    @OptionGroup var endpoint: RPCEndpoint
 
     @Flag(help: "Print JSON, for scripts.")
     var json = false
+
+    var rpc: String { endpoint.rpc }
 
     /// Calls a method. Failures become messages with a remedy.
     func call(_ method: String, _ parameters: [String] = []) async throws -> RPCClient.Reply {
@@ -18,18 +19,16 @@ struct RPCTarget: ParsableArguments {
 
     /// Runs `body` with a client of the node. Failures become messages with a remedy.
     func withClient<Value>(_ body: (RPCClient) async throws -> Value) async throws -> Value {
-        guard let url = URL(string: rpc), ["http", "https"].contains(url.scheme) else {
-            throw ValidationError("--rpc \(rpc): use http://<host>:<port>")
-        }
+        let client = try endpoint.client()
         do {
-            return try await body(RPCClient(url: url))
+            return try await body(client)
         } catch let status as ExitCode {
             throw status
         } catch let error as RPCClient.Failure {
             throw CleanExit.failure("starling: \(error)")
         } catch {
             throw CleanExit.failure(
-                "starling: no response from \(rpc); check --rpc, and that the node runs without --no-http")
+                "starling: \(endpoint.silence)")
         }
     }
 

@@ -20,11 +20,12 @@ final class OptionDeclarations: Sendable {
 
 /// Reports an option to the collector, if there is one, and returns ArgumentParser's form of it. A one-letter name is a short name.
 private func declare(
-    _ names: [String], _ kind: OptionDefinition.Kind, _ value: String?, _ help: String
+    _ names: [String], _ kind: OptionDefinition.Kind, _ value: String?, _ help: String, restricts: Bool = false
 ) -> (name: NameSpecification, help: ArgumentHelp) {
     if let collector = OptionDeclarations.current {
         let option = OptionDefinition(
-            names: names.filter { $0.count > 1 }, kind: kind, valueName: value ?? names[0], help: help)
+            names: names.filter { $0.count > 1 }, kind: kind, valueName: value ?? names[0], help: help,
+            restricts: restricts)
         collector.options.withLock { $0.append(option) }
     }
     let elements: [NameSpecification.Element] = names.map {
@@ -34,17 +35,20 @@ private func declare(
 }
 
 extension Option {
-    init(wrappedValue: Value, _ names: String..., value: String, help: String, completion: CompletionKind? = nil)
+    init(
+        wrappedValue: Value, _ names: String..., value: String, restricts: Bool = false, help: String,
+        completion: CompletionKind? = nil
+    )
     where Value: ExpressibleByArgument {
         let text = wrappedValue.defaultValueDescription
-        let option = declare(names, .single(default: text.isEmpty ? nil : text), value, help)
+        let option = declare(names, .single(default: text.isEmpty ? nil : text), value, help, restricts: restricts)
         self.init(wrappedValue: wrappedValue, name: option.name, help: option.help, completion: completion)
     }
 
     init<Wrapped: ExpressibleByArgument>(
-        _ names: String..., value: String, help: String, completion: CompletionKind? = nil
+        _ names: String..., value: String, restricts: Bool = false, help: String, completion: CompletionKind? = nil
     ) where Value == Wrapped? {
-        let option = declare(names, .single(default: nil), value, help)
+        let option = declare(names, .single(default: nil), value, help, restricts: restricts)
         self.init(name: option.name, help: option.help, completion: completion)
     }
 
@@ -78,9 +82,10 @@ extension Option {
 
 extension Flag where Value == Bool {
     /// - Parameter hasInverse: whether `--no-NAME` turns the flag off.
-    init(wrappedValue: Bool, _ name: String, hasInverse: Bool = false, help: String) {
+    init(wrappedValue: Bool, _ name: String, hasInverse: Bool = false, restricts: Bool = false, help: String) {
         let flag = declare(
-            [name], .flag(default: wrappedValue, inverseName: hasInverse ? "no-" + name : nil), nil, help)
+            [name], .flag(default: wrappedValue, inverseName: hasInverse ? "no-" + name : nil), nil, help,
+            restricts: restricts)
         if hasInverse {
             self.init(wrappedValue: wrappedValue, name: flag.name, inversion: .prefixedNo, help: flag.help)
         } else {

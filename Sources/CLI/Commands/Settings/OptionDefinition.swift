@@ -17,6 +17,8 @@ struct OptionDefinition: Hashable {
     /// The placeholder for the value in `--help`, such as `port`.
     let valueName: String
     let help: String
+    /// Whether the option restricts access. An empty environment variable is then an error, because it would lift the restriction.
+    var restricts: Bool = false
     /// The title of the option's section in `--help`.
     var section: String?
     /// Whether other options begin with this name and a dot. TOML doesn't allow a key to be both a value and a table.

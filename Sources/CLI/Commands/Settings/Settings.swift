@@ -10,11 +10,6 @@ struct Settings {
     private(set) var warnings: [String]
     private let commandLine: CommandLineSettings
 
-    /// The options without which a node accepts any peer.
-    private static let restrictions: Set<String> = [
-        "allowlist", "founders", "netrestrict", "stake-per-slot", "sentries",
-    ]
-
     /// - Parameter arguments: the arguments after the subcommand's name.
     init(_ table: OptionTable, arguments: [String], environment: [String: String]) {
         let variables: SettingVariables = SettingVariables(environment, table)
@@ -35,7 +30,7 @@ struct Settings {
         }
         let given = Set(layers.joined().flatMap(\.overriddenNames))
         for (name, option) in variables.empty where !given.contains(option.name) {
-            if Self.restrictions.contains(option.name) {
+            if option.restricts {
                 let problem = "it is empty, which would turn off --\(option.name); give it a value, or unset it"
                 errors.append(SettingError(source: .variable(name), problem: problem))
             } else {

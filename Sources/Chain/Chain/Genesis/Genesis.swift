@@ -23,6 +23,7 @@ public struct Genesis: Hashable, Sendable {
     public var coinbase = Address()
     /// The accounts, ascending by address, each address once.
     public private(set) var alloc: [GenesisAllocation] = []
+    private var memo: Memo = .init()
     /// The header's gas used.
     public var gasUsed: UInt64 = 0
     /// The header's parent hash; usually zero.
@@ -47,9 +48,27 @@ public struct Genesis: Hashable, Sendable {
 
     /// Replaces the accounts. If an address occurs more than once, the last account is used.
     public mutating func setAlloc(_ accounts: [GenesisAllocation]) {
+        memo = Memo()
         var unique: [Address: GenesisAccount] = [:]
         for (address, account) in accounts.map({ ($0.address, $0.account) }) { unique[address] = account }
         alloc = unique.map { GenesisAllocation(address: $0.key, account: $0.value) }.sorted { $0.address < $1.address }
+    }
+
+    /// The state root of `alloc`, if it was set with the accounts.
+    package var knownStateRoot: Hash32? { memo.stateRoot }
+
+    /// - Parameter accounts: ascending by address, each address once.
+    package mutating func setAlloc(sorted accounts: [GenesisAllocation], stateRoot: Hash32) {
+        alloc = accounts
+        memo.stateRoot = stateRoot
+    }
+
+    /// Derived values, which don't affect equality.
+    private struct Memo: Hashable {
+        var stateRoot: Hash32?
+
+        static func == (_: Memo, _: Memo) -> Bool { true }
+        func hash(into _: inout Hasher) {}
     }
 
     private static let defaultGasLimit: UInt64 = 4_712_388

@@ -53,6 +53,7 @@ public enum GenesisState {
     private static func load(
         _ genesis: Genesis, into chain: ChainStore?
     ) throws(ExecutionError) -> (root: Hash32, rest: WriteBatch) {
+        if chain == nil, let root = genesis.knownStateRoot { return (root, WriteBatch()) }
         let hashes = Keccak256.hashes(of: genesis.alloc.map(\.address))
         var loader = StateLoader(into: chain)
         // Empty accounts in the genesis exist until a transaction touches them (EIP-161).

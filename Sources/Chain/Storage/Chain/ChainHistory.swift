@@ -109,7 +109,7 @@ package struct ChainHistory: Sendable {
                     isComplete = false
                     break
                 }
-                batch.index(body.transactions, of: low - 1)
+                if try !isIndexed(body, of: hash) { batch.index(body.transactions, of: low - 1) }
                 indexed += body.transactions.count + 4
             }
             low -= 1
@@ -119,6 +119,14 @@ package struct ChainHistory: Sendable {
         batch.put(gaps)
         try chain.store.write(batch, durable: false)
         return isComplete
+    }
+
+    /// A body from a peer is indexed as it arrives, in one batch.
+    private func isIndexed(_ body: BlockBody, of hash: Hash32) throws(StorageError) -> Bool {
+        guard let last = body.transactions.last, let location = try chain.transactionLocation(last.hash) else {
+            return false
+        }
+        return location.blockHash == hash && location.index == body.transactions.count - 1
     }
 
     /// Prepares a database of a release that didn't record gaps, once, and returns its gaps.

@@ -67,7 +67,7 @@ extension WriteBatch {
     }
 
     /// Adds the transactions of a canonical block to the index.
-    mutating func index(_ transactions: [Transaction], of number: UInt64) {
+    package mutating func index(_ transactions: [Transaction], of number: UInt64) {
         for (index, transaction) in transactions.enumerated() {
             let location = Schema.location(number: number, index: UInt32(truncatingIfNeeded: index))
             put(.transactions, transaction.hash.bytes, location)

@@ -25,6 +25,8 @@ package struct HealthCheck: Sendable {
     package var thresholds: Thresholds
     /// The time since the last `engine_forkchoiceUpdated`, or since the start; nil without the Engine API.
     package var forkchoiceAge: Duration?
+    /// The damage that a read of the database has found.
+    package var damage: String?
     package let node: NodeSnapshot
     package let chain: ChainSnapshot
     private let now: Instant
@@ -55,7 +57,7 @@ package struct HealthCheck: Sendable {
     /// The problems, a sentence each; empty if the node is healthy.
     package var reasons: [String] {
         var reasons = chain.stallFacts.storeFailure.map { ["\($0)"] } ?? []
-        reasons += [chain.conflict, chain.stallFacts.awaitedEvidence].compactMap(\.self)
+        reasons += [damage, chain.conflict, chain.stallFacts.awaitedEvidence].compactMap(\.self)
         if let forkchoiceAge, forkchoiceAge >= Self.maxForkchoiceAge {
             reasons.append(
                 "no consensus client has set the head for \(forkchoiceAge.components.seconds) s: "

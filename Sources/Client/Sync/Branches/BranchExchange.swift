@@ -27,7 +27,7 @@ package struct BranchExchange: Capability {
         var expiry: Instant = .distantFuture
         var attempts: Int = 0
         /// The peers that were asked in the current round.
-        var asked: Set<ConnectionID> = []
+        var asked: Set<NodeID> = []
         /// The number of `fetched` events that are owed.
         var replies: Int = 0
 
@@ -35,11 +35,15 @@ package struct BranchExchange: Capability {
         mutating func nextSource(of downloader: BlockDownloader) -> ConnectionID? {
             let peers = downloader.branchSources.map { entry in
                 let record = downloader.responses(of: entry.peer)
-                return (id: entry.peer.connection, cost: (1 - (record?.successRate ?? 1), record?.p95 ?? .zero))
+                // Reconnecting must not gain a peer the first place.
+                return (peer: entry.peer, cost: (1 - (record?.successRate ?? 1), record?.p95 ?? Duration.seconds(1)))
             }
-            if peers.allSatisfy({ asked.contains($0.id) }) { asked = [] }
-            let best = peers.filter { !asked.contains($0.id) }.min { $0.cost < $1.cost }
-            return best.map { asked.insert($0.id).memberAfterInsert }
+            if peers.allSatisfy({ asked.contains($0.peer.id) }) { asked = [] }
+            guard let best = peers.filter({ !asked.contains($0.peer.id) }).min(by: { $0.cost < $1.cost }) else {
+                return nil
+            }
+            asked.insert(best.peer.id)
+            return best.peer.connection
         }
     }
 

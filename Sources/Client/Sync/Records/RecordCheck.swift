@@ -28,7 +28,7 @@ struct RecordCheck {
         var check = RecordCheck(request)
         for block in request.blocks { check.headers.append(try chain.header(number: block.number, hash: block.hash)) }
         switch records {
-        case .bodies(let bodies): check.add(bodies)
+        case .bodies(let bodies): try check.add(bodies, chain)
         case .receipts(let receipts): check.add(receipts)
         case .accessLists(let lists): check.add(lists)
         }
@@ -54,7 +54,7 @@ struct RecordCheck {
     /// A record matches no header. That proves nothing if one of the headers is no longer stored.
     private mutating func mismatch() { result.isValid = headers.contains { $0 == nil } }
 
-    private mutating func add(_ bodies: EncodedList<BlockBody>) {
+    private mutating func add(_ bodies: EncodedList<BlockBody>, _ chain: ChainStore) throws(StorageError) {
         var matcher = ResponseMatcher<BodyRoots>(headers.map { $0.map(BodyRoots.init(of:)) })
         // One by one: decoded transactions take more memory than encoded ones.
         for item in bodies.items() where !item.isPlaceholder {
@@ -63,6 +63,8 @@ struct RecordCheck {
             }
             let block = markStored(index)
             batch.put(body: Array(item), number: block.number, hash: block.hash)
+            // The receipts may come much later, and the transactions must not look unmined until then.
+            if try chain.canonicalHash(block.number) == block.hash { batch.index(body.transactions, of: block.number) }
         }
     }
 

@@ -30,7 +30,7 @@ public actor NodeService {
     private nonisolated let executor: any SerialExecutor
     private nonisolated let loops: EventLoops
     private nonisolated let feed = EventFeed()
-    private let store: any KeyValueStore
+    package nonisolated let store: any KeyValueStore
     private var hosts: [any HostConfiguration]
     /// The names of all capabilities, built-in ones included.
     private(set) var names: Set<CapabilityName>

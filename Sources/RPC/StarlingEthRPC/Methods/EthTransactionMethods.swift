@@ -138,7 +138,14 @@ extension ChainReader {
 
     /// Returns nil if the transaction isn't in the chain.
     fileprivate func receiptText(_ hash: Hash32) throws(RPCError) -> [UInt8]? {
-        guard let mined: MinedTransaction = try minedTransaction(hash) else { return nil }
+        guard let mined: MinedTransaction = try minedTransaction(hash) else {
+            guard hasUnknownFate(hash),
+                try load({ () throws(StorageError) in try ChainHistory(store).gaps()?.ranges.isEmpty == false })
+            else { return nil }
+            throw .failed(
+                "the receipt isn't available yet: the transaction's nonce is used, but the node still lacks older blocks"
+            )
+        }
         let (receipt, sender): (IndexedReceipt, Address?) = (try receipt(of: mined), sender(of: mined))
         return JSONWriter.text { $0.receipt(receipt, at: TransactionPosition(mined), sender: sender, config: config) }
     }

@@ -64,13 +64,14 @@ enum JournalFormat {
         return found
     }
 
-    /// Replaces a file by `start` and some of its lines, and updates their ranges. Returns the new size.
+    /// Replaces a file by `start` and some of its lines, and updates their ranges. Returns the new size and checksum.
     ///
     /// The lines are copied in chunks, so memory doesn't grow with the size of the file.
-    static func rewrite(_ path: String, start: [UInt8], lines: inout [Line]) throws(FileError) -> Int {
+    static func rewrite(_ path: String, start: [UInt8], lines: inout [Line]) throws(FileError) -> JournalChecksum {
         let old: FileHandle? = FileHandle(forReadingAtPath: path)
         if old == nil, FileManager.default.fileExists(atPath: path) { throw FileError(EACCES, path) }
-        var (text, written): ([UInt8], Int) = (start, 0)
+        var text = start
+        var written = JournalChecksum()
         try AtomicFile.write(to: path, mode: 0o600) { (append: AtomicFile.Append) throws(FileError) in
             for index in lines.indices {
                 let (range, offset): (Range<Int>, Int) = (lines[index].range, text.count)
@@ -81,15 +82,16 @@ enum JournalFormat {
                         off_t(range.lowerBound))
                 }
                 guard count == range.count else { throw FileError(count < 0 ? errno : EIO, path) }
-                lines[index].range = written + offset..<written + offset + count
+                lines[index].range = written.size + offset..<written.size + offset + count
                 guard text.count >= 256 << 10 else { continue }
                 try append(text)
-                written += text.count
+                written.add(text)
                 text.removeAll(keepingCapacity: true)
             }
             try append(text)
         }
-        return written + text.count
+        written.add(text)
+        return written
     }
 
     private static func outcome(in line: ArraySlice<UInt8>) -> (hash: Hash32, status: TransactionStatus)? {

@@ -43,6 +43,8 @@ public struct RunningNode: Sendable {
             executor: configuration.executor, isSealing: configuration.producer != nil,
             period: configuration.rules.period)
         profile.databaseFolder = databaseFolder
+        profile.readFailures = (service.store as? any ReadFailureSource)?.readFailures
+        profile.hasUnknownFate = { journal?.outcome(of: $0) == .replaced(by: nil) }
         profile.accounts = KnownAccounts(in: configuration.genesis)
         (profile.producer, profile.history) = (configuration.producer, configuration.history)
         let rules = configuration.rules
@@ -135,7 +137,7 @@ extension RunningNode: NodeAccess {
 
     package func status(of hash: Hash32) async -> TransactionStatus? {
         if let status = try? await service.chain({ PoolView(of: $0).status(of: hash) }) { return status }
-        return await journal?.outcome(of: hash)
+        return journal?.outcome(of: hash)
     }
 
     package func pooledBlobs(_ hashes: Set<Hash32>, version: UInt8) async -> [Hash32: ProvenBlob] {

@@ -5,6 +5,7 @@ package import Gossip
 public import Logging
 import NIOPosix
 package import Primitives
+import Synchronization
 
 /// A file with the local transactions, which clients of JSON-RPC have sent. They are added to the pool again when the
 /// node starts: peers may have dropped them, and the client relies on them.
@@ -25,8 +26,12 @@ public actor TransactionJournal {
     private let logger: Logger
     /// The lines of transactions, so that a rewrite needn't decode them; nil until the file was read.
     private var lines: [JournalFormat.Line]?
-    private var outcomes: OutcomeHistory = OutcomeHistory()
+    private let outcomes: Mutex<OutcomeHistory> = Mutex(OutcomeHistory())
     private var bytes = 0
+    /// Of the whole file; nil until it is rewritten, and after another process has changed it.
+    private var checksum: JournalChecksum?
+    /// Of the part that the running sync covers; nil after a rewrite.
+    private var syncing: JournalChecksum?
     /// The size after the last rewrite.
     private var bytesKept = 0
     /// Whether the last write or sync has failed, so that it is logged only once.
@@ -83,10 +88,19 @@ public actor TransactionJournal {
     }
 
     /// The transactions in the file that were neither replaced nor dropped, in the order in which they were written.
-    package func transactions() -> [PooledTransaction] { read().map(\.transaction) }
+    package func transactions() -> [PooledTransaction] {
+        if let damage = Self.damage(at: path) { logger.warning("\(damage)") }
+        return read().map(\.transaction)
+    }
 
     /// The status of a transaction that was replaced or dropped, even before the last restart.
-    package func outcome(of hash: Hash32) -> TransactionStatus? { outcomes[hash] }
+    package nonisolated func outcome(of hash: Hash32) -> TransactionStatus? { outcomes.withLock { $0[hash] } }
+
+    /// Returns a warning if a journal has lost or altered lines that were synced.
+    package static func damage(at path: String) -> String? {
+        JournalChecksum.matches(path)
+            ? nil : "\(path) is damaged or missing; once the node runs, send its pending transactions again"
+    }
 
     /// Records transactions that were replaced or dropped, so that a restart doesn't revive them.
     package func append(_ report: LocalTransactionReport, pooled: @escaping Pooled) async {
@@ -95,7 +109,7 @@ public actor TransactionJournal {
         let kept: Set<Hash32> = await pooled(report.outcomes.map(\.hash))
         var text: [UInt8] = []
         for outcome in report.outcomes where !kept.contains(outcome.hash) {
-            outcomes[outcome.hash] = outcome.status
+            outcomes.withLock { $0[outcome.hash] = outcome.status }
             text += JournalFormat.line(of: outcome.hash, outcome.status)
         }
         if bytes + text.count <= maxBytes { append(text, lines: []) }
@@ -118,7 +132,7 @@ public actor TransactionJournal {
             text += Hex.encode(transaction.encoded).utf8
             added.append(JournalFormat.Line(hash: transaction.hash, range: start..<bytes + text.count))
             text.append(JournalFormat.lineFeed)
-            if !outcomes.isEmpty { outcomes[transaction.hash] = nil }
+            outcomes.withLock { if !$0.isEmpty { $0[transaction.hash] = nil } }
         }
         append(text, lines: added)
     }
@@ -132,6 +146,7 @@ public actor TransactionJournal {
             let expected = bytes + text.count
             bytes = try file.append(text)
             if bytes == expected { lines?.append(contentsOf: added) } else { lines = nil }
+            if bytes == expected { checksum?.add(text) } else { checksum = nil }
         } catch {
             return fail("\(path) can't be written: \(error.localizedDescription)")
         }
@@ -148,7 +163,9 @@ public actor TransactionJournal {
             // The sync opens the path, which is another file if someone has renamed the journal.
             file.close()
             do {
+                syncing = checksum
                 try await sync(path)
+                syncing?.write(beside: path)
                 hasFailed = false
             } catch {
                 fail("\(error)")
@@ -189,18 +206,23 @@ public actor TransactionJournal {
             let hashes: [Hash32] = before[start...].prefix(4_096).map(\.hash)
             omitted.formUnion(Set(hashes).subtracting(await pooled(hashes)))
         }
+        let outcomes = outcomes.withLock { $0 }
         // Others may have been written while `pooled` ran.
         var kept: [JournalFormat.Line] = JournalFormat.latest(
-            of: currentLines().lazy.filter { [outcomes] in !omitted.contains($0.hash) && outcomes[$0.hash] == nil })
+            of: currentLines().lazy.filter { !omitted.contains($0.hash) && outcomes[$0.hash] == nil })
         let start: [UInt8] = outcomes.all.flatMap { JournalFormat.line(of: $0.hash, $0.status) }
         // The rewrite replaces the file, which the next append would miss if the old one has another hard link.
         file.close()
+        JournalChecksum.remove(beside: path)
+        syncing = nil
         do throws(FileError) {
-            var size: Int = 0
+            var written = JournalChecksum()
             if !start.isEmpty || FileManager.default.fileExists(atPath: path) {
-                size = try JournalFormat.rewrite(path, start: start, lines: &kept)
+                written = try JournalFormat.rewrite(path, start: start, lines: &kept)
+                written.write(beside: path)
             }
-            (lines, bytes) = (kept, size)
+            (lines, bytes) = (kept, written.size)
+            checksum = written
         } catch {
             fail("\(error)")
         }
@@ -221,7 +243,9 @@ public actor TransactionJournal {
 
     /// Reads the transactions of the file, and adds its outcomes to `outcomes`.
     private func read() -> [(line: JournalFormat.Line, transaction: PooledTransaction)] {
-        JournalFormat.decode(content(), outcomes: &outcomes)
+        var all = outcomes.withLock { $0 }
+        defer { outcomes.withLock { [all] in $0 = all } }
+        return JournalFormat.decode(content(), outcomes: &all)
     }
 
     private func fail(_ why: String) {

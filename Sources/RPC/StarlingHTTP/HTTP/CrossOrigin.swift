@@ -4,7 +4,12 @@ package import NIOHTTP1
 package struct CrossOrigin: Sendable {
     private let allowedOrigins: [String]
 
-    package init(allowedOrigins: [String]) { self.allowedOrigins = allowedOrigins }
+    private let allowsTokens: Bool
+
+    package init(allowedOrigins: [String], allowsTokens: Bool = false) {
+        self.allowedOrigins = allowedOrigins
+        self.allowsTokens = allowsTokens
+    }
 
     /// What the response to a request has beside its own headers.
     package func headers(for request: HTTPRequest) -> HTTPHeaders {
@@ -14,7 +19,9 @@ package struct CrossOrigin: Sendable {
             headers.add(name: "Access-Control-Allow-Origin", value: allowed)
             if request.method == .OPTIONS {
                 headers.add(name: "Access-Control-Allow-Methods", value: "POST, GET")
-                headers.add(name: "Access-Control-Allow-Headers", value: "Content-Type")
+                headers.add(
+                    name: "Access-Control-Allow-Headers",
+                    value: allowsTokens ? "Content-Type, Authorization" : "Content-Type")
                 headers.add(name: "Access-Control-Max-Age", value: "600")
             }
         }

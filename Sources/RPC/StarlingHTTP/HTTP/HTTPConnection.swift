@@ -113,7 +113,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
             WebSocketUpgrade.perform(head, context) { channel, watch in
                 if case .handOver(let maxBytes, let owner) = plan {
                     try WebSocketUpgrade.handOver(channel, watch, maxMessageBytes: maxBytes, to: owner)
-                } else if let streams = self.service.streams {
+                } else if case .upgrade(let streams) = plan {
                     try WebSocketUpgrade.serve(channel, watch, for: self.client, streams)
                 }
             }

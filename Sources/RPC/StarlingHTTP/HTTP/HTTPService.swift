@@ -12,8 +12,8 @@ package enum HTTPPlan: Sendable {
     case respond(HTTPResponse)
     /// The task starts on the connection's event loop, which it must not block: see `ServerLoop.leave`.
     case answerOnLoop(Answer)
-    /// The connection becomes a WebSocket for the service's `streams`.
-    case upgrade
+    /// The connection becomes a WebSocket for calls and subscriptions.
+    case upgrade(StreamService)
     /// The connection becomes a `WebSocketByteStream`, and passes to a new owner, which must limit and close it.
     case handOver(maxMessageBytes: Int, to: @Sendable (any Channel) -> Void)
 
@@ -42,14 +42,13 @@ package struct HTTPService: Sendable {
     package let now: @Sendable () -> Instant
     /// Called on an event loop, so it must not take long.
     package let plan: @Sendable (HTTPRequest) -> HTTPPlan
-    /// For connections that become a WebSocket; nil if no plan has them do so.
-    let streams: StreamService?
 
     package init(
-        maxBodyBytes: Int, now: @escaping @Sendable () -> Instant, plan: @escaping @Sendable (HTTPRequest) -> HTTPPlan,
-        streams: StreamService?
+        maxBodyBytes: Int, now: @escaping @Sendable () -> Instant, plan: @escaping @Sendable (HTTPRequest) -> HTTPPlan
     ) {
-        (self.maxBodyBytes, self.now, self.plan, self.streams) = (maxBodyBytes, now, plan, streams)
+        self.maxBodyBytes = maxBodyBytes
+        self.now = now
+        self.plan = plan
     }
 
     /// The system's Unix time.

@@ -29,12 +29,17 @@ final class CallStream: ChannelDuplexHandler {
     private var isLast = false
     private var isOver = false
     private var readerCheck: Scheduled<Void>?
+    private var expiry: Scheduled<Void>?
 
     init(_ service: StreamService, for client: IPAddress, _ load: StreamLoad) {
         (self.service, self.client, self.load) = (service, client, load)
     }
 
-    func handlerAdded(context: ChannelHandlerContext) { self.context = context }
+    func handlerAdded(context: ChannelHandlerContext) {
+        self.context = context
+        guard let lifetime = service.lifetime else { return }
+        expiry = context.eventLoop.assumeIsolated().scheduleTask(in: TimeAmount(lifetime)) { self.end(.tokenExpired) }
+    }
 
     func handlerRemoved(context: ChannelHandlerContext) {
         self.context = nil
@@ -155,6 +160,7 @@ final class CallStream: ChannelDuplexHandler {
 
     private func close() {
         isOver = true
+        expiry.take()?.cancel()
         for task in running.values { task.cancel() }
         (running, waiting) = ([:], [])
         load.askedBytes = 0

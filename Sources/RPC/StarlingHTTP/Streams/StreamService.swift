@@ -11,6 +11,8 @@ package struct StreamService: Sendable {
     /// Maximum size of what waits for a client when it is to be told more, in bytes.
     package let maxBacklogBytes: Int
     package let subscriptions: any SubscriptionSource
+    /// The time until the client's token expires; nil if it needs none.
+    package var lifetime: Duration?
     /// The last message on a Unix socket, which has no close frame; nil for none.
     let closingMessage: @Sendable (StreamEnd) -> [UInt8]?
     /// The response to the calls of a message; nil if there is none. It starts on the connection's event loop.
@@ -57,6 +59,7 @@ package enum StreamEnd: Error, Hashable {
     case messageTooLarge(maxBytes: Int)
     /// The client reads more slowly than the node sends, or not at all.
     case slowReader
+    case tokenExpired
 
     /// A sentence for the client.
     package var text: String {
@@ -64,6 +67,7 @@ package enum StreamEnd: Error, Hashable {
         case .stopping: "the node is stopping"
         case .broken(let why): why
         case .messageTooLarge(let maxBytes): "message too large (more than \(maxBytes) bytes)"
+        case .tokenExpired: "token is expired"
         case .slowReader: "the client reads too slowly"
         }
     }

@@ -145,7 +145,7 @@ extension StreamEnd {
         case .stopping: .goingAway
         case .broken: .protocolError
         case .messageTooLarge: .messageTooLarge
-        case .slowReader: .policyViolation
+        case .slowReader, .tokenExpired: .policyViolation
         }
     }
 }

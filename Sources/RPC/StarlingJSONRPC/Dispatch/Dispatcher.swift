@@ -23,6 +23,14 @@ package final class Dispatcher: Sendable {
         methods = Dictionary(context.methods.map { ($0.name, $0) }) { first, _ in first }
     }
 
+    /// A dispatcher that lacks the control methods.
+    package var readOnly: Dispatcher {
+        var reading = context
+        reading.methods.removeAll(where: \.isControl)
+        let refusals = context.methods.filter(\.isControl).map { ($0.name, RPCError.controlMethod($0.name)) }
+        return Dispatcher(context: reading, unavailable: unavailable.merging(refusals) { $1 })
+    }
+
     /// Returns the response; nil for notifications, which get none, and for a client that has disconnected.
     ///
     /// - Parameter stream: what subscriptions belong to; nil for HTTP.

@@ -35,6 +35,7 @@ package struct RPCContext: Sendable {
         chain = ChainReader(
             store: node.chain, config: node.profile.config, isExecuted: node.profile.executor != nil,
             author: node.profile.author, applications: node.profile.executor as? ApplicationExecutor)
+        chain.hasUnknownFate = node.profile.hasUnknownFate
     }
 
     /// Returns the context for one request.

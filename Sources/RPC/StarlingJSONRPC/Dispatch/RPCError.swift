@@ -41,6 +41,13 @@ public struct RPCError: Error, Hashable, Sendable {
         return error
     }
 
+    /// Error -32601 for a control method and a read-only client.
+    package static func controlMethod(_ name: String) -> RPCError {
+        var error = unknownMethod(name)
+        error.message += ": access is read-only; use IPC, or a full token if the node runs without --rpc.readonly"
+        return error
+    }
+
     /// Error -32602: the parameters aren't what the method expects.
     public static func invalidParameters(_ why: String) -> RPCError { RPCError(code: -32602, message: why) }
 

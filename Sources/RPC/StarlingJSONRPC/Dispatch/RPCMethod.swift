@@ -20,6 +20,8 @@ public struct RPCMethod: Sendable {
     /// Whether a call changes what the node does, beyond adding a transaction. Such a method is only enabled if its
     /// namespace is in ``RPCOptions/namespaces``.
     public let changesNode: Bool
+    /// Whether read-only clients are refused: the method changes the node, or signs with its keys.
+    package private(set) var isControl: Bool
     package let body: Body
 
     /// How a method computes its result.
@@ -96,7 +98,15 @@ public struct RPCMethod: Sendable {
         self.parameters = parameters
         self.summary = summary
         self.changesNode = changesNode
+        isControl = changesNode
         self.body = body
+    }
+
+    /// The same method with `isControl`, which is still enabled by default.
+    package var asControl: RPCMethod {
+        var method = self
+        method.isControl = true
+        return method
     }
 
     /// The part of the name before the underscore.

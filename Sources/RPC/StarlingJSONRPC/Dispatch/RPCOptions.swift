@@ -3,11 +3,13 @@ package import StarlingHTTP
 
 /// What an RPC server enables, and its limits for clients.
 public struct RPCOptions: Sendable {
-    /// The enabled namespaces, each with all of its methods.
+    /// The enabled namespaces, each with all of its methods, and single methods.
     ///
     /// Nil for the default: if the server listens on a loopback address, all methods that don't change the node;
     /// otherwise those of ``RPCMethod/openNamespaces``.
     public var namespaces: [String]?
+    /// Whether the port refuses all control methods, whatever `namespaces` and a token allow.
+    package var isReadOnly: Bool = false
     /// Host names that requests may be addressed to; `*` allows all. Addresses are always allowed.
     ///
     /// This keeps out web pages whose host name resolves to this machine (DNS rebinding).

@@ -8,7 +8,7 @@ extension StreamEnd {
             switch self {
             case .stopping: nil
             case .broken: .parseError
-            case .messageTooLarge: .invalidRequest(text)
+            case .messageTooLarge, .tokenExpired: .invalidRequest(text)
             case .slowReader: RPCError(code: -32005, message: "limit exceeded: \(text)")
             }
         return error.map { Array(buffer: RPCResponse($0).text) }

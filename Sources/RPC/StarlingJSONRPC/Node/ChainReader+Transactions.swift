@@ -62,12 +62,14 @@ extension ChainReader {
 
     /// - Throws: an error if the store doesn't have the block's receipts.
     package func receipt(of mined: MinedTransaction) throws(RPCError) -> IndexedReceipt {
-        if let block: Block = mined.decoded { return try indexedReceipts(of: block)[mined.index] }
+        if let block = mined.decoded, let receipts = try? indexedReceipts(of: block) { return receipts[mined.index] }
         let stored: IndexedReceipt? = try load { () throws(StorageError) in
             try BlockItems(store).receipt(at: mined.index, of: mined.block)
         }
-        guard let stored else { throw try missingReceipts(mined.block.number) }
-        return stored
+        if let stored { return stored }
+        let number = mined.block.number
+        if try load({ () throws(StorageError) in try number < store.historyStart() }) { try checkStored(number) }
+        throw .failed("the receipt isn't available yet: the receipts of block \(number) are not in the database yet")
     }
 
     private func minedTransaction(at index: Int, of id: BlockID) throws(RPCError) -> MinedTransaction? {

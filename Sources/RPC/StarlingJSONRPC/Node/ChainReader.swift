@@ -7,6 +7,8 @@ package import Storage
 
 /// Reads the chain on disk for the methods. Each call may block: see `BlockingCall`.
 package struct ChainReader: Sendable {
+    /// As in `NodeProfile`.
+    package var hasUnknownFate: @Sendable (Hash32) -> Bool = { _ in false }
     package let store: ChainStore
     package let config: ChainConfig
     /// Whether blocks are executed, so that there is a state.

@@ -1,4 +1,4 @@
-/// Why the Engine API refuses a request. The descriptions are go-ethereum's.
+/// Why a token is refused. The descriptions are go-ethereum's.
 package enum JWTRejection: String, Error {
     case missingToken = "missing token"
     case invalidToken = "invalid token"

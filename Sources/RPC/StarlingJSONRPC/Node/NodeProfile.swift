@@ -1,6 +1,7 @@
 package import Chain
 package import EthCrypto
 package import Execution
+package import KeyValue
 package import Primitives
 
 /// What doesn't change while a node runs.
@@ -34,6 +35,10 @@ package struct NodeProfile: Sendable {
     package var isAlone: Bool = false
     /// The folder of the database; nil if the chain is in memory.
     package var databaseFolder: String?
+    /// Nil if the chain is in memory.
+    package var readFailures: ReadFailures?
+    /// Whether a block that the node hasn't seen has used the nonce of this local transaction.
+    package var hasUnknownFate: @Sendable (Hash32) -> Bool = { _ in false }
 
     package init(
         clientID: String, config: ChainConfig, networkID: UInt64, genesisHash: Hash32, executor: (any BlockExecutor)?,

@@ -65,6 +65,8 @@ extension RPCContext {
         var refusal: RPCError?
         do throws(RPCError) {
             try await workers[work].run(for: caller, contract: first.contract) { [chain] isOver in
+                // A trial has already made progress.
+                guard done.all.withLock({ $0.isEmpty }) else { return }
                 let chain: ChainReader = chain.pinningHead()
                 let end: ContinuousClock.Instant = .now + Self.batchTurn
                 var (capacity, last): (Int, ContinuousClock.Instant) = (capacity, start)
@@ -72,7 +74,7 @@ extension RPCContext {
                     let result: TimedResult = TimedResult(
                         Result { () throws(RPCError) in try call.body(chain, isOver) }, since: last)
                     // The state of a new block is on its way, and the calls after this one must not overtake it.
-                    if case .failure(let error) = result.result, error.isPassing { return }
+                    if case .failure(let error) = result.result, error.isPassing || isOver() { return }
                     done.all.withLock { $0.append(result) }
                     capacity -= (try? result.result.get())?.count ?? 0
                     last = result.end

@@ -4,6 +4,7 @@ import Primitives
 ///
 /// Clients take turns, however many calls each of them has sent. The calls of one client to one contract get half of the threads
 /// at most, and all of its calls to contracts leave one to others: a call that never ends holds its thread until its time is over.
+/// A call that these limits hold back may get one short trial on an idle thread.
 struct CallQueue<Job> {
     /// A call, as the queue sees it.
     struct Ticket {
@@ -13,6 +14,10 @@ struct CallQueue<Job> {
         var contract: Address?
         /// The memory that the call holds while it waits, in bytes.
         var bytes: Int
+        /// Whether the call can still get a trial.
+        var mayTry: Bool = false
+        /// Whether the call runs as a trial, which doesn't count against its client's limits.
+        var isTrial: Bool = false
     }
 
     typealias Entry = (ticket: Ticket, job: Job)
@@ -43,7 +48,9 @@ struct CallQueue<Job> {
     mutating func add(_ ticket: Ticket, _ job: Job) {
         let address = ticket.client
         if clients[address]?.waiting.isEmpty ?? true { turns.append(address) }
-        clients[address, default: Client()].waiting.append((ticket, job))
+        // After a trial, a call returns to its place.
+        let index = clients[address]?.waiting.lastIndex { $0.ticket.id <= ticket.id }.map { $0 + 1 } ?? 0
+        clients[address, default: Client()].waiting.insert((ticket, job), at: index)
         clients[address]?.waitingBytes += ticket.bytes
         waitingBytes += ticket.bytes
     }
@@ -63,7 +70,27 @@ struct CallQueue<Job> {
             if let contract = entry.ticket.contract { clients[address]?.contracts[contract, default: 0] += 1 }
             return entry
         }
+        return nextTrial()
+    }
+
+    /// The newest call comes first, so that a backlog of long calls doesn't delay it.
+    private mutating func nextTrial() -> Entry? {
+        for address in turns {
+            guard let index = clients[address]?.waiting.lastIndex(where: \.ticket.mayTry) else { continue }
+            var entry = take(index, of: address)
+            entry.ticket.mayTry = false
+            entry.ticket.isTrial = true
+            runningCount += 1
+            return entry
+        }
         return nil
+    }
+
+    /// Queues a call again that its trial was too short for. Call `finished` first.
+    mutating func retry(_ entry: Entry) {
+        var ticket = entry.ticket
+        ticket.isTrial = false
+        add(ticket, entry.job)
     }
 
     private func mayRun(_ ticket: Ticket, _ client: Client) -> Bool {
@@ -74,6 +101,7 @@ struct CallQueue<Job> {
     /// A call has given its thread back.
     mutating func finished(_ ticket: Ticket) {
         runningCount -= 1
+        guard !ticket.isTrial else { return }
         clients[ticket.client]?.runningCount -= 1
         if let contract = ticket.contract, let count = clients[ticket.client]?.contracts[contract] {
             clients[ticket.client]?.contracts[contract] = count > 1 ? count - 1 : nil

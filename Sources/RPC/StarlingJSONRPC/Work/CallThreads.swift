@@ -15,6 +15,22 @@ package struct Caller: Sendable {
     package init(client: IPAddress = .unspecified, bytes: Int = 0) { (self.client, self.bytes) = (client, bytes) }
 }
 
+/// The time limit of a trial.
+private final class Trial: Sendable {
+    private let end: ContinuousClock.Instant
+    private let hasReportedEnd: Atomic<Bool> = Atomic(false)
+
+    init(end: ContinuousClock.Instant) { self.end = end }
+
+    /// Whether the call was told to stop, so that its result may be incomplete.
+    var wasCut: Bool { hasReportedEnd.load(ordering: .relaxed) }
+
+    func isOver() -> Bool {
+        if .now > end { hasReportedEnd.store(true, ordering: .relaxed) }
+        return wasCut
+    }
+}
+
 /// The threads for one kind of work. A call gets a result within its time, or an error: when too many wait, when its time is over,
 /// and at once when its client has hung up.
 package final class CallThreads: Sendable {
@@ -22,7 +38,8 @@ package final class CallThreads: Sendable {
 
     private struct Job: Sendable {
         let deadline: ContinuousClock.Instant
-        let run: @Sendable () -> Void
+        /// Returns false if the call has outlasted its trial.
+        let run: @Sendable (_ isTrial: Bool) -> Bool
         let refuse: @Sendable (RPCError) -> Void
     }
 
@@ -46,12 +63,14 @@ package final class CallThreads: Sendable {
     }
 
     private let time: Duration
+    private let trialTime: Duration
     /// Whether the threads compute only when nobody else in the node wants to.
     private let isPolite: Bool
     private let state: Mutex<State>
 
     package init(_ share: WorkLimits.Share, maxWaitingBytes: Int, isPolite: Bool = false) {
         (time, self.isPolite) = (share.time, isPolite)
+        trialTime = share.trialTime
         state = Mutex(State(queue: CallQueue(threads: share.threads, maxBytes: maxWaitingBytes)))
     }
 
@@ -64,20 +83,20 @@ package final class CallThreads: Sendable {
     ///   - contract: the contract that is called, if that decides how long it takes.
     ///   - heldBytes: what the call holds in memory beside its request.
     ///   - deadline: the end of its time, if it has begun before.
-    ///   - body: gets a function that says whether nobody waits for the result any more.
+    ///   - body: gets a function that says whether nobody waits for the result any more. After a trial, it runs again.
     package func run<Value: Sendable>(
         for caller: Caller, contract: Address? = nil, holding heldBytes: Int = 0,
         until deadline: ContinuousClock.Instant? = nil,
         _ body: @escaping @Sendable (_ isOver: @escaping @Sendable () -> Bool) throws(RPCError) -> Value
     ) async throws(RPCError) -> Value {
         let result = FirstResult<Value>()
-        let job = Job(deadline: deadline ?? self.deadline) {
-            guard !result.isGiven else { return }
-            do throws(RPCError) {
-                result.give(.success(try body { result.isGiven }))
-            } catch {
-                result.give(.failure(error))
-            }
+        let job = Job(deadline: deadline ?? self.deadline) { [trialTime] isTrial in
+            guard !result.isGiven else { return true }
+            let trial = isTrial ? Trial(end: .now + trialTime) : nil
+            let outcome = Result { () throws(RPCError) in try body { result.isGiven || trial?.isOver() == true } }
+            guard trial?.wasCut != true else { return false }
+            result.give(outcome)
+            return true
         } refuse: {
             result.give(.failure($0))
         }
@@ -86,7 +105,8 @@ package final class CallThreads: Sendable {
             return state.nextID
         }
         let ticket = Ticket(
-            id: id, client: caller.client, contract: contract, bytes: Caller.overhead + caller.bytes + heldBytes)
+            id: id, client: caller.client, contract: contract, bytes: Caller.overhead + caller.bytes + heldBytes,
+            mayTry: trialTime > .zero)
         return try await withTaskCancellationHandler {
             enter(ticket, job)
             // Its client may have hung up before it was in the queue.
@@ -137,17 +157,20 @@ package final class CallThreads: Sendable {
             if isPolite { ThreadPriority.lower() }
             var next = Optional((ticket: ticket, job: job))
             while let current = next {
-                current.job.run()
-                next = self.finished(current.ticket)
+                next = self.finished(current, isDone: current.job.run(current.ticket.isTrial))
             }
         }
     }
 
     /// - Returns: the next call for the thread.
-    private func finished(_ ticket: Ticket) -> (ticket: Ticket, job: Job)? {
+    private func finished(_ call: CallQueue<Job>.Entry, isDone: Bool) -> (ticket: Ticket, job: Job)? {
         state.withLock { state in
-            state.open[ticket.id] = nil
-            state.queue.finished(ticket)
+            state.queue.finished(call.ticket)
+            if isDone {
+                state.open[call.ticket.id] = nil
+            } else if state.open[call.ticket.id] != nil {
+                state.queue.retry(call)
+            }
             return state.isStopped ? nil : state.queue.next()
         }
     }

@@ -24,12 +24,14 @@ package struct WorkLimits: Sendable {
         package var threads: Int
         /// Maximum time of a call, from its arrival to its result.
         package var time: Duration
+        /// How long a call may run beside another one of its client, before it is stopped and queued again.
+        package var trialTime: Duration = .zero
     }
 
     package var lookups = Share(threads: 2, time: .seconds(10))
     package var scans = Share(threads: 2, time: .seconds(30))
     /// These threads compute all the time, so that more of them would only hold up the node.
-    package var contracts = Share(threads: 2, time: .seconds(30))
+    package var contracts = Share(threads: 2, time: .seconds(30), trialTime: .milliseconds(250))
     /// These threads mostly wait for another program.
     package var executions = Share(threads: 6, time: .seconds(30))
     package var monitoring = Share(threads: 1, time: .seconds(10))

@@ -27,7 +27,7 @@ package enum PageFiles {
     /// The page itself.
     ///
     /// - Parameters:
-    ///   - server: `node` or `cluster`, which its scripts read.
+    ///   - server: `node`, `cluster`, or `locked` for a node that needs a token, which its scripts read.
     ///   - title: the title until scripts set another, escaped.
     ///   - html: what browsers without scripts show, and programs such as curl.
     package static func page(servedBy server: String, title: String, withoutScripts html: String) -> HTTPResponse {

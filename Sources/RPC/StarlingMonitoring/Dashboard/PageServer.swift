@@ -47,8 +47,7 @@ package actor PageServer {
         let service = HTTPService(
             maxBodyBytes: options.maxBodyBytes,
             now: HTTPService.systemTime,
-            plan: { [answer] request in hosts.refusal(of: request).map { .respond($0) } ?? Self.plan(request, answer) },
-            streams: nil)
+            plan: { [answer] request in hosts.refusal(of: request).map { .respond($0) } ?? Self.plan(request, answer) })
         do {
             let listener = try await HTTPListener.open(
                 host: "127.0.0.1", port: port, service, options.httpLimits, Logger(label: "starling.page"), onPause: {},

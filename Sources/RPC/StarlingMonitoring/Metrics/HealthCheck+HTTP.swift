@@ -1,5 +1,6 @@
 import Chain
 package import EthNode
+import KeyValue
 package import NodeCore
 import Reach
 package import SansIO
@@ -18,6 +19,7 @@ extension HealthCheck {
     package init(_ node: NodeSnapshot, _ chain: ChainSnapshot, of access: any NodeAccess, now: Instant) {
         self.init(node, chain, now: now)
         forkchoiceAge = access.clients.forkchoiceAge
+        damage = access.profile.readFailures?.damage?.description
         if access.profile.isAlone { thresholds.minPeers = 0 }
     }
 

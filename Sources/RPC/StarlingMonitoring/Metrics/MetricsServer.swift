@@ -31,7 +31,7 @@ package struct MetricsServer: Sendable {
             plan: { request in
                 hosts.refusal(of: request).map(HTTPPlan.respond) ?? routes.plan(for: request)
                     ?? .respond(HTTPResponse(.notFound, text: "not found; try /metrics or /health\n"))
-            }, streams: nil)
+            })
         do {
             let listener = try await HTTPListener.open(
                 host: host, port: port, service, options.httpLimits, logger, onPause: onPause, onFull: {})

@@ -1,6 +1,8 @@
 import EthNode
 import Files
+import KeyValue
 import SansIO
+import StarlingJSONRPC
 import Sync
 
 // Metrics of blocks, of the process and of the disk.
@@ -103,6 +105,9 @@ extension NodeMetrics {
         }
         if let count = process.threads { text.add(.gauge, "process_threads", "Threads.", [.init(count)]) }
         if let disk {
+            text.add(
+                .counter, "starling_database_read_failures_total", "Reads of the database that have failed.",
+                [.init(profile.readFailures?.count ?? 0)])
             text.add(.gauge, "starling_database_size_bytes", "Size of the database on disk.", [.init(disk.bytes)])
             text.add(
                 .gauge, "starling_database_free_bytes", "Free space on the file system of the database.",

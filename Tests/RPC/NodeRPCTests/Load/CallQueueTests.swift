@@ -1,4 +1,6 @@
+import Foundation
 import Primitives
+import Synchronization
 import Testing
 
 @testable import NodeRPC
@@ -105,5 +107,30 @@ struct CallQueueTests {
         try calls.add("b", from: 3)
         #expect(try calls.finish("a") == ["b"])
         #expect(try calls.finish("b") == [])
+    }
+
+    @Test func aShortCallPassesItsClientsLongOnes() async throws {
+        let threads = CallThreads(WorkLimits().contracts, maxWaitingBytes: 1 << 20)
+        let (starts, start) = AsyncStream.makeStream(of: Void.self)
+        let isReleased = Atomic(false)
+        @Sendable func long() async throws -> Bool {
+            try await threads.run(for: Caller(), contract: .zero) { isOver in
+                start.yield()
+                while !isReleased.load(ordering: .relaxed) {
+                    if isOver() { return false }
+                    usleep(1_000)
+                }
+                return true
+            }
+        }
+        async let first = long()
+        async let second = long()
+        for await _ in starts.prefix(2) {}
+        #expect(try await threads.run(for: Caller(), contract: .zero) { _ in 7 } == 7)
+        isReleased.store(true, ordering: .relaxed)
+        // The incomplete result of the trial doesn't count.
+        let results = try await [first, second]
+        #expect(results == [true, true])
+        await threads.stop()
     }
 }

@@ -68,7 +68,8 @@ struct EngineOptions: ParsableArguments {
         }
         let path = secretFile ?? folder + "/jwtsecret"
         let server = RPCServer(
-            engineOf: node, secret: try Self.secret(path), host: address, port: port.map(Int.init) ?? Self.defaultPort,
+            engineOf: node, secret: try EngineSecret.read(path), host: address,
+            port: port.map(Int.init) ?? Self.defaultPort,
             allowedHosts: HTTPOptions.list(virtualHosts), logger: logger, onPause: onPause)
         do throws(RPCServerError) {
             let port = try await server.start()
@@ -81,13 +82,16 @@ struct EngineOptions: ParsableArguments {
         }
     }
 
-    /// Reads the secret from a file, and generates it if the file doesn't exist.
-    private static func secret(_ path: String) throws(SetupError) -> EngineSecret {
+}
+
+extension EngineSecret {
+    /// Reads a secret from a file, and by default generates it if the file doesn't exist.
+    static func read(_ path: String, generates: Bool = true) throws(SetupError) -> EngineSecret {
         let text: String
         do throws(InputError) {
             text = try InputFile.text(path, .secret)
         } catch {
-            guard error.isMissing else { throw SetupError("\(error)") }
+            guard error.isMissing, generates else { throw SetupError("\(error)") }
             let secret = EngineSecret.random()
             do throws(FileError) {
                 try AtomicFile.write(("0x" + secret.hex).utf8, to: path, mode: 0o600, replacing: false)

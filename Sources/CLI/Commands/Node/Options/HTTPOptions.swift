@@ -3,7 +3,7 @@ import Foundation
 import NodeRPC
 
 struct HTTPOptions: ParsableArguments {
-    @Flag("http", hasInverse: true, help: "Serve JSON-RPC over HTTP.")
+    @Flag("http", hasInverse: true, help: "Serve JSON-RPC over HTTP. IPC is always served.")
     var isEnabled = true
 
     @Option("http.addr", value: "host", help: "Address to listen on for JSON-RPC.")
@@ -14,11 +14,23 @@ struct HTTPOptions: ParsableArguments {
 
     @Option(
         "http.api", value: "name,…",
-        help: "Comma-separated namespaces to enable, with all of their methods: "
+        help: "Comma-separated single methods or whole namespaces to enable: "
             + "\(StarlingProgram.namespaces.joined(separator: ",")). Default: the methods that don't reconfigure "
             + "the node, from all namespaces if --http.addr is a loopback address, otherwise from "
             + "\(RPCMethod.openNamespaces.joined(separator: ",")).")
     var api: String?
+
+    @Flag(
+        "rpc.readonly", restricts: true,
+        help: "Refuse the methods that control the node, except over IPC. Signed transactions are still accepted.")
+    var isReadOnly: Bool = false
+
+    @Option(
+        "rpc.jwtsecret", value: "file", restricts: true,
+        help:
+            "Require a bearer token over HTTP and WebSocket; see '\(StarlingProgram.name) token'. The file has the secret "
+            + "that signs the tokens, and is generated if it doesn't exist.", completion: .file())
+    var secretFile: String?
 
     @OptionGroup(section: nil) var cors: CORSOption
 
@@ -52,11 +64,16 @@ struct HTTPOptions: ParsableArguments {
         text.split(separator: ",").map { $0.trimmingCharacters(in: .whitespaces) }
     }
 
-    func validate() throws { try Self.validate(api: api, of: "--http.api") }
+    func validate() throws {
+        try Self.validate(api: api, of: "--http.api")
+        guard secretFile != "" else { throw ValidationError("--rpc.jwtsecret is empty; name a file") }
+    }
 
     /// As in go-ethereum, `engine` is accepted, but served only on the authenticated port.
     static func validate(api: String?, of option: String) throws {
-        if let unknown = api.map(list)?.first(where: { $0 != "engine" && !StarlingProgram.namespaces.contains($0) }) {
+        if let unknown = api.map(list)?.first(where: {
+            $0 != "engine" && !StarlingProgram.namespaces.contains(String($0.prefix { $0 != "_" }))
+        }) {
             throw ValidationError(
                 "\(option): '\(unknown)' is unknown; use \(StarlingProgram.namespaces.joined(separator: ", "))")
         }

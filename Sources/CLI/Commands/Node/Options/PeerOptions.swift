@@ -68,7 +68,7 @@ struct PeerOptions: ParsableArguments {
     var reputationTable: String?
 
     @Option(
-        "min-node-id-work", value: "bits",
+        "min-node-id-work", value: "bits", restricts: true,
         help: "Minimum proof of work for a peer's node ID, in leading zero bits of its hash. For private networks.")
     var minNodeIDWork = 0
 

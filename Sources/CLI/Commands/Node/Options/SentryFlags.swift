@@ -6,7 +6,7 @@ import StarlingRuntime
 /// The options of `starling node` that hide a validator behind sentry nodes (docs/guides/sentries.md).
 struct SentryFlags: ParsableArguments {
     @Option(
-        "sentries", value: "enode,…",
+        "sentries", value: "enode,…", restricts: true,
         help:
             "On a validator: comma-separated enode URLs of its sentries, which become its only peers. Disables discovery "
             + "and NAT traversal, and makes --addr default to 127.0.0.1.")

@@ -1,7 +1,8 @@
 // Shows what the address names, and keeps it up to date.
 
 import { make, say, set } from "./dom.js";
-import { Connection } from "./rpc.js";
+import { Connection, isLocked } from "./rpc.js";
+import { login } from "./login.js";
 import { address, destination } from "./links.js";
 import { find } from "./search.js";
 import { note } from "./parts.js";
@@ -16,6 +17,8 @@ import * as transaction from "./transaction.js";
 const views = { network, node, chain, block, tx: transaction, account };
 
 const [main, trouble, navigation, field] = ["main", "#trouble", "nav", "input"].map((name) => document.querySelector(name));
+
+if (isLocked()) await login(main);
 
 const cluster = await network.cluster((error) => {
   say(trouble, `Waiting for the cluster: ${error.message}`);

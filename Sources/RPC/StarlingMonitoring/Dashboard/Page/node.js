@@ -52,7 +52,7 @@ async function identity(connection, status) {
       ["Genesis", eth && make("span", { class: "hex" }, eth.genesis)],
       ["Block producer", status && (status.sealing ? "yes" : "no")],
       ["P2P address", info?.listenAddr || null],
-      ["JSON-RPC", document.body.dataset.serves === "node" ? location.origin : null],
+      ["JSON-RPC", document.body.dataset.serves !== "cluster" ? location.origin : null],
     ]),
     info && folded("Enode URL and ENR", `${info.enode}\n\n${info.enr}`),
   );

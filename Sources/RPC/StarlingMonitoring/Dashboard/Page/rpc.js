@@ -8,6 +8,9 @@ export const given = (result, otherwise = null) => (result instanceof Refusal ? 
 
 const patience = 15000;
 
+/** Whether the node needs a token, which a browser can't add to a WebSocket's handshake. */
+export const isLocked = () => document.body.dataset.serves === "locked";
+
 export class Connection {
   #path;
   #socket = null;
@@ -18,7 +21,7 @@ export class Connection {
   /** @param {string} path where JSON-RPC is; only at `/` there can be a WebSocket. */
   constructor(path = "/") {
     this.#path = path;
-    if (path === "/") this.#open();
+    if (path === "/" && !isLocked()) this.#open();
   }
 
   /** Makes several calls at once, each `[method, ...parameters]`. A call that is refused has a `Refusal` as its result. */
@@ -45,7 +48,7 @@ export class Connection {
   async #post(requests) {
     const response = await fetch(this.#path, {
       method: "POST",
-      headers: { "Content-Type": "application/json" },
+      headers: { "Content-Type": "application/json", ...(isLocked() && { Authorization: `Bearer ${sessionStorage.getItem("token")}` }) },
       body: JSON.stringify(requests),
       signal: AbortSignal.timeout(patience),
     });

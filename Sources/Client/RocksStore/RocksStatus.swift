@@ -1,0 +1,43 @@
+import KeyValue
+
+/// The error texts of RocksDB.
+enum RocksStatus {
+    /// Translates RocksDB's error text: a status code, then a message of RocksDB or the system.
+    static func error(_ text: String, _ path: String) -> StorageError {
+        let unknown = "Column families not opened: "
+        if let range = text.firstRange(of: unknown) { return .unknownColumn(String(text[range.upperBound...])) }
+        if text.contains("lock file") || text.contains("lock hold by") { return .locked(path: path) }
+        if text.contains("No space left on device") { return .diskFull(reason: sentence(text)) }
+        // RocksDB goes on by itself after a full disk, but not after this.
+        if text.contains("Disk quota exceeded") {
+            return .failed(reason: "the disk quota is exceeded; free some space and restart (\(sentence(text)))")
+        }
+        for reason in ["Permission denied", "Read-only file system"] where text.contains(reason) {
+            return .notWritable(path: path.isEmpty ? file(in: text) ?? "the datadir" : path, reason: reason)
+        }
+        if text.contains("No such file or directory"), let file = file(in: text) {
+            return .damaged(reason: "\(file) is missing")
+        }
+        let isDamage =
+            text.hasPrefix("Corruption") || text.contains("While pread") && text.contains("Input/output error")
+        return isDamage ? .damaged(reason: sentence(text)) : .failed(reason: sentence(text))
+    }
+
+    /// Shortens `IO error: STATUS: While appending to file: PATH: STATUS`.
+    private static func sentence(_ text: String) -> String {
+        let codes = ["No space left on device", "Disk quota exceeded", "IO error", "Corruption", "Space limit reached"]
+        let rest = text.split(separator: ": ").filter { !codes.contains(String($0)) }.joined(separator: " ").split(
+            separator: "\n"
+        ).joined(separator: "; ")
+        return rest.isEmpty ? text : rest.prefix(1).lowercased() + rest.dropFirst()
+    }
+
+    /// The first file of the database that an error text names. For a missing table, RocksDB gives the name of an old
+    /// version, which ends in `.ldb`.
+    private static func file(in text: String) -> String? {
+        let ends = [".sst", ".ldb", ".log"]
+        return text.split(separator: ": ").lazy.map(String.init).first { part in
+            part.contains("/") && (ends.contains(where: part.hasSuffix) || part.contains("/MANIFEST-"))
+        }.map { $0.hasSuffix(".ldb") ? $0.dropLast(4) + ".sst" : $0 }
+    }
+}
