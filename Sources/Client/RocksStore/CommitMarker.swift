@@ -1,3 +1,4 @@
+import CRocksDB
 import KeyValue
 import StarlingLibC
 

@@ -91,10 +91,6 @@ extension RocksStore {
         defer { rocksdb_compactoptions_destroy(compaction) }
         rocksdb_compactoptions_set_bottommost_level_compaction(compaction, Self.rewritesLastLevel)
         rocksdb_compact_range_cf_opt(database, handle(column), compaction, nil, 0, nil, 0)
-        // The batch number alone would keep the old log.
-        if columns.keys.map(table).allSatisfy(\.hasEmptyMemtable) {
-            try noting { () throws(StorageError) in try Self.checked(path, ownTable.flush) }
-        }
         updateMarker()
     }
 

@@ -51,7 +51,7 @@ struct BackupChecksums {
 
     private func damage(_ problem: String) -> SetupError {
         SetupError(
-            "the backup is damaged: \(problem); use another backup, or delete \(path) if you changed the files on purpose"
+            "the backup is damaged: \(problem); use another backup, or delete \(path) if you or an earlier release changed the files"
         )
     }
 }

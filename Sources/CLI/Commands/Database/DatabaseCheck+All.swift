@@ -44,7 +44,9 @@ extension StorageError {
 extension Error {
     /// Adds the command to an error about damage.
     var withRepairHint: any Error {
-        guard case .damaged? = self as? StorageError else { return self }
-        return SetupError("\(self). For a damaged log or index, '\(StarlingProgram.name) db repair' is enough")
+        guard case .damaged(let reason)? = self as? StorageError else { return self }
+        return SetupError(
+            "the database is damaged (\(reason)). Stop the node, and run '\(StarlingProgram.name) db repair' with its --datadir; "
+                + "that repairs an index or the log, and otherwise says to restore a backup")
     }
 }

@@ -34,7 +34,7 @@ struct DatabaseRepair {
         try DamagedDatabase(path: path).truncateLog()
         return [
             "the head is now block \(head), and the damaged files are in \(evidence)",
-            "a validator signs again once it has caught up",
+            "only peers can supply the lost blocks; a validator with peers waits for them before it signs",
         ]
     }
 

@@ -98,6 +98,8 @@ struct NodeRun {
             let server = try await startRPC(service, node, allowlists)
             log.started(
                 setup, try await service.snapshot, rpc: server.url, engine: engine?.text, metrics: metrics?.url)
+            if accessSecret != nil { log.logger.info("JSON-RPC needs a token, except over IPC") }
+            if http.isReadOnly { log.logger.info("JSON-RPC is read-only, except over IPC") }
             if let second { log.logger.info("WebSocket on \(second.url)") }
             transports.log(to: log.logger)
             if let content { log.logger.info("BitTorrent on \(content.portsText)") }
@@ -217,6 +219,10 @@ struct NodeRun {
     private func startEngine(
         _ service: NodeService, _ node: RunningNode
     ) async throws -> (server: RPCServer, text: String)? {
+        if engine.secretFile != nil, setup.chain.trust == nil {
+            log.logger.warning(
+                "--jwt-secret is for the Engine API, which this chain lacks; --rpc.jwtsecret protects JSON-RPC")
+        }
         guard setup.hasEngine else { return nil }
         return try await engine.start(node, secretIn: setup.folder, beside: ports, logger: log.logger) {
             service.lackedDescriptors()

@@ -14,7 +14,7 @@ struct RPCEndpoint: ParsableArguments {
 
     /// The message for a node that doesn't respond.
     var silence: String {
-        "no response from \(rpc); check that the node runs, and pass its URL or data directory with --rpc"
+        "no response from \(rpc); check that the node runs, and that --rpc is its URL, its --ipcpath, or a directory with starling.ipc"
     }
 
     func client() throws -> RPCClient { try RPCClient(url: Self.url(rpc), token: token.read()) }
