@@ -186,6 +186,7 @@ def long_scripts() -> list[Part]:
         "history on realistic networks": "Tools/interop history",
         "sync recovery, 500 seeds": "{starling} simulate sync-recovery --seeds 1..500 --quiet",
         "public network, 300 seeds": "{starling} simulate public-network --seeds 1..300",
+        "damage, 300 cases": "{python} Tests/Interop/damage.py {starling} 300 50",
         "calibration": "Tools/interop calibrate",
         "a day of chaos": "env -C .build {starling} chaos --seeds 2 --nodes 4 --duration 24h --no-shrink",
         "chaos on processes": "env -C .build {starling} chaos --seeds 1..24 --processes --no-shrink",

@@ -8,7 +8,7 @@ enum RocksStatus {
         if let range = text.firstRange(of: unknown) { return .unknownColumn(String(text[range.upperBound...])) }
         if text.contains("lock file") || text.contains("lock hold by") { return .locked(path: path) }
         if text.contains("No space left on device") { return .diskFull(reason: sentence(text)) }
-        // RocksDB goes on by itself after a full disk, but not after this.
+        // RocksDB recovers by itself after a full disk, but not after this.
         if text.contains("Disk quota exceeded") {
             return .failed(reason: "the disk quota is exceeded; free some space and restart (\(sentence(text)))")
         }

@@ -98,8 +98,6 @@ struct NodeRun {
             let server = try await startRPC(service, node, allowlists)
             log.started(
                 setup, try await service.snapshot, rpc: server.url, engine: engine?.text, metrics: metrics?.url)
-            if accessSecret != nil { log.logger.info("JSON-RPC needs a token, except over IPC") }
-            if http.isReadOnly { log.logger.info("JSON-RPC is read-only, except over IPC") }
             if let second { log.logger.info("WebSocket on \(second.url)") }
             transports.log(to: log.logger)
             if let content { log.logger.info("BitTorrent on \(content.portsText)") }
@@ -261,6 +259,8 @@ struct NodeRun {
         } catch {
             log.logger.warning("no IPC: \(error)")
         }
+        if accessSecret != nil { log.logger.info("JSON-RPC needs a token, except over IPC") }
+        if http.isReadOnly { log.logger.info("JSON-RPC is read-only, except over IPC") }
         return (server, port.map(server.url))
     }
 

@@ -22,7 +22,7 @@ private final class Trial: Sendable {
 
     init(end: ContinuousClock.Instant) { self.end = end }
 
-    /// Whether the call was told to stop, so that its result may be incomplete.
+    /// Whether the call has seen the end, so that its result may be incomplete.
     var wasCut: Bool { hasReportedEnd.load(ordering: .relaxed) }
 
     func isOver() -> Bool {

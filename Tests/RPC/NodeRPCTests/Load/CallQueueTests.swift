@@ -1,6 +1,5 @@
 import Foundation
 import Primitives
-import Synchronization
 import Testing
 
 @testable import NodeRPC
@@ -112,25 +111,24 @@ struct CallQueueTests {
     @Test func aShortCallPassesItsClientsLongOnes() async throws {
         let threads = CallThreads(WorkLimits().contracts, maxWaitingBytes: 1 << 20)
         let (starts, start) = AsyncStream.makeStream(of: Void.self)
-        let isReleased = Atomic(false)
-        @Sendable func long() async throws -> Bool {
-            try await threads.run(for: Caller(), contract: .zero) { isOver in
-                start.yield()
-                while !isReleased.load(ordering: .relaxed) {
-                    if isOver() { return false }
-                    usleep(1_000)
+        let release = DispatchGroup()
+        release.enter()
+        let calls = (0..<2).map { _ in
+            Task {
+                try await threads.run(for: Caller(), contract: .zero) { isOver in
+                    start.yield()
+                    while release.wait(timeout: .now() + .milliseconds(1)) == .timedOut {
+                        if isOver() { return false }
+                    }
+                    return true
                 }
-                return true
             }
         }
-        async let first = long()
-        async let second = long()
         for await _ in starts.prefix(2) {}
         #expect(try await threads.run(for: Caller(), contract: .zero) { _ in 7 } == 7)
-        isReleased.store(true, ordering: .relaxed)
+        release.leave()
         // The incomplete result of the trial doesn't count.
-        let results = try await [first, second]
-        #expect(results == [true, true])
+        for call in calls { #expect(try await call.value) }
         await threads.stop()
     }
 }
