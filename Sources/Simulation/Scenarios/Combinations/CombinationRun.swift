@@ -125,7 +125,9 @@ package struct CombinationRun {
         case .load:
             vote(sample)
             if readings.allSatisfy({ $0?.hasMined(backlogNonces) == true }) { continueBacklog(at: highest) }
-            guard advanceFaults(height: highest, at: now), !state.hasBacklog, watch.haveVotesPassed,
+            // A validator that is still catching up can't misbehave yet, and the next stage would stop it.
+            guard state.faulty.allSatisfy({ $0 == network.keylessRelay || sample.injected[$0] ?? 0 > 0 }),
+                advanceFaults(height: highest, at: now), !state.hasBacklog, watch.haveVotesPassed,
                 highest - lowest <= 2,
                 !network.has(.pruning) || lowest >= Self.prunedHeight
             else { return nil }
