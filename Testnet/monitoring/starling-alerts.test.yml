@@ -147,3 +147,13 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: starling, node: node1}
             exp_annotations: {summary: "the credential of node1 has expired or expires within 14 days"}
+  - input_series:
+      - {series: 'starling_database_read_failures_total{job="starling", node="node1"}', values: "0 1"}
+      - {series: 'starling_database_read_failures_total{job="starling", node="node2"}', values: "0 0"}
+    interval: 1m
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: DatabaseReadsFail
+        exp_alerts:
+          - exp_labels: {severity: critical, job: starling, node: node1}
+            exp_annotations: {summary: "node1 can't read parts of its database"}
