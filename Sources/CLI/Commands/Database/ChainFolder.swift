@@ -59,7 +59,7 @@ struct ChainFolder {
     }
 
     /// Whether the chain has to be taken over. Refuses one that has unknown tables.
-    private func isOfFirstFormat() throws -> Bool {
+    func isOfFirstFormat() throws -> Bool {
         let tables = try RocksStore.tables(in: path) ?? []
         if tables.contains(FirstFormat.column.name) { return true }
         let known = Set(columns.map(\.name))

@@ -109,7 +109,9 @@ struct DatabaseCommand: AsyncParsableCommand {
             }
             guard try access == .making || chain.isPresent() else { throw missing }
             // A normal open changes the files.
-            if access == .reading, BackupChecksums(directory: folder).exists { return try chain.openForReading() }
+            if access == .reading, BackupChecksums(directory: folder).exists, try !chain.isOfFirstFormat() {
+                return try chain.openForReading()
+            }
             // Ctrl-C stops a takeover. Each command has its own way with it afterwards.
             var signals: SignalTrap?
             defer { if signals != nil { for number in [SIGINT, SIGTERM] { signal(number, SIG_DFL) } } }
