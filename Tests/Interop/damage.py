@@ -105,8 +105,6 @@ class Laboratory(Network):
             return "restore refused"
         node = self.start("case", *(self.sealing if "signed" in kind else []))
         answers = self.answers(node)
-        if node.process.poll() is None and "read failed" in node.text():
-            assert "damaged" in page(node, "health") and re.search(r"read_failures_total [1-9]", page(node, "metrics"))
         node.stop()
         has_alarm = bool(ALARM.search(said + node.text()))
         assert answers == self.expected or has_alarm, "data is lost silently"
@@ -126,6 +124,24 @@ class Laboratory(Network):
         assert self.answers(node) == self.expected if is_repaired else f"after block {node.height}," in said
         node.stop()
         return "index rebuilt" if is_repaired else "log cut"
+
+    def check_failed_read(self) -> None:
+        """Damages one table file after the other, until a node starts and then reads the damage."""
+        datadir = Path(self.folder, "case")
+        for table in sorted(Path(self.folder, "stopped").glob(TABLES), key=lambda path: -path.stat().st_size):
+            shutil.rmtree(datadir, ignore_errors=True)
+            shutil.copytree(f"{self.folder}/stopped", datadir)
+            content = bytearray(table.read_bytes())
+            content[10] ^= 1
+            (datadir / "chain" / table.name).write_bytes(content)
+            node = self.start("case")
+            if self.answers(node) is None and node.process.poll() is None:
+                wait_for(lambda node=node: "read failed" in node.text(), "the log reports the read")
+                assert table.name in page(node, "health") and re.search(r"read_failures_total [1-9]", page(node, "metrics"))
+                node.stop()
+                return
+            node.stop()
+        raise AssertionError("no read has failed")
 
     def kill(self, count: int) -> None:
         chance, height = random.Random(1), 0
@@ -156,7 +172,8 @@ def damage(paths: list[Path], way: str, chance: random.Random) -> str:
 
 
 def is_synced(journal: Path) -> bool:
-    return journal.with_suffix(".checksum").read_text().startswith(f"{journal.stat().st_size} ")
+    checksum = journal.with_suffix(".checksum")
+    return checksum.exists() and checksum.read_text().startswith(f"{journal.stat().st_size} ")
 
 
 def page(node: Node, name: str) -> str:
@@ -172,6 +189,8 @@ def main(starling: str, cases: str, kills: str) -> None:
         outcomes = collections.Counter(map(laboratory.check, range(int(cases))))
         assert outcomes["log cut"] and outcomes["reported"] and outcomes["restore refused"], outcomes
         laboratory.ok(f"{cases} damaged files: {dict(outcomes)}")
+        laboratory.check_failed_read()
+        laboratory.ok("a failed read reaches the log, /health and the metrics")
         laboratory.kill(int(kills))
         laboratory.ok(f"{kills} kills cause no alarm")
 
