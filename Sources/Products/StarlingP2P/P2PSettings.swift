@@ -78,8 +78,7 @@ public struct P2PSettings: Sendable {
         customize(&configuration)
         let hasSources = !configuration.node.bootnodes.isEmpty || configuration.node.peerSources != PeerSourceOptions()
         configuration.node.dialing = ApplicationDialing(
-            dialsDiscoveredNodes: dialsDiscoveredNodes ?? (hasSources ? true : nil),
-            isPermissioned: configuration.node.admission != nil)
+            dialsDiscoveredNodes: dialsDiscoveredNodes ?? (hasSources ? true : nil))
         try Self.checkCustomized(&configuration)
         return configuration
     }

@@ -63,7 +63,7 @@ public struct RemotePeer: Sendable, CustomStringConvertible {
 
     /// Stops the redialing that `P2PNode.connect` started, and closes the connection, or the newer one that replaced it.
     ///
-    /// Discovery doesn't reconnect the two nodes, except in a permissioned network. A peer that has called `connect` itself does.
+    /// Discovery doesn't reconnect the two nodes. A peer that has called `connect` itself does.
     public func disconnect() async {
         try? await node.service.removeStaticPeer(id)
         _ = try? await node.perform(.disconnect(info))

@@ -10,17 +10,13 @@ package struct ApplicationDialing: Sendable {
     /// The nodes whose last session was ended on request, by either side.
     private var disconnected: RecentSet<NodeID> = RecentSet(capacity: 65_536)
 
-    /// Admission refusals use the same disconnect reason and may be temporary, so remote disconnects are then not remembered.
-    private let isPermissioned: Bool
-
-    package init(dialsDiscoveredNodes: Bool?, isPermissioned: Bool) {
-        setting = dialsDiscoveredNodes
-        self.isPermissioned = isPermissioned
-    }
+    package init(dialsDiscoveredNodes: Bool?) { setting = dialsDiscoveredNodes }
 
     var dialsDiscoveredNodes: Bool { setting == true }
 
     func avoids(_ id: NodeID) -> Bool { setting == false || disconnected.contains(id) }
+
+    mutating func avoid(_ id: NodeID, now: Instant) { disconnected.insert(id, now: now) }
 
     mutating func allow(_ ids: some Sequence<NodeID>) { for id in ids { disconnected.remove(id) } }
 
@@ -33,9 +29,7 @@ package struct ApplicationDialing: Sendable {
 
     mutating func handle(_ event: PeerEvent, now: Instant) {
         switch event {
-        case .disconnected(let id, .remote(.requested)) where !isPermissioned,
-            .disconnected(let id, .local(.requested)):
-            disconnected.insert(id, now: now)
+        case .disconnected(let id, .local(.requested)): avoid(id, now: now)
         case .connected(let id, _): disconnected.remove(id)
         default: break
         }
