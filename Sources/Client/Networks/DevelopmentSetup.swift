@@ -16,7 +16,7 @@ package struct DevelopmentSetup: Sendable {
 
         /// Checks each option by itself.
         package func validate() throws(DevelopmentSetupError) {
-            if let mnemonic { _ = try Mnemonic(mnemonic) }
+            if let mnemonic, (try? Mnemonic(literal: mnemonic)) == nil { _ = try Mnemonic(mnemonic) }
             if let accountCount, !(1...DevelopmentSetup.maxAccounts).contains(accountCount) {
                 throw DevelopmentSetupError("--accounts: choose a number from 1 to \(DevelopmentSetup.maxAccounts)")
             }
@@ -43,7 +43,7 @@ package struct DevelopmentSetup: Sendable {
     ///
     /// - Parameter directory: the data directory, in which the settings are stored; nil for a chain in memory.
     package init(creating options: Options, in directory: String?) throws(DevelopmentSetupError) {
-        mnemonicKeys = try Self.keys(options, defaultCount: DevelopmentSettings.defaultAccountCount)
+        mnemonicKeys = try Self.keys(options)
         hasChosenAccounts = options.mnemonic != nil || options.accountCount != nil
         var settings: DevelopmentSettings = DevelopmentSettings()
         settings.codeSizeLimit = options.codeSizeLimit
@@ -58,7 +58,7 @@ package struct DevelopmentSetup: Sendable {
     package init(opening options: Options, in directory: String) throws(DevelopmentSetupError) {
         settings = try DevelopmentSettings(directory: directory)
         let funded: [Address] = settings.fundedAccounts
-        mnemonicKeys = try Self.keys(options, defaultCount: funded.count)
+        mnemonicKeys = try Self.keys(options, defaultCount: funded.count, storedFirst: funded.first)
         hasChosenAccounts = options.mnemonic != nil || options.accountCount != nil || settings.chosenAccounts != nil
         let created: String = "the chain in \(directory) was created with"
         guard mnemonicKeys.first?.publicKey.address == funded.first else {
@@ -78,8 +78,16 @@ package struct DevelopmentSetup: Sendable {
         }
     }
 
-    private static func keys(_ options: Options, defaultCount: Int) throws(DevelopmentSetupError) -> [PrivateKey] {
+    /// - Parameter storedFirst: the first funded account of an existing chain.
+    static func keys(
+        _ options: Options, defaultCount: Int = DevelopmentSettings.defaultAccountCount, storedFirst: Address? = nil
+    ) throws(DevelopmentSetupError) -> [PrivateKey] {
         try options.validate()
+        if let storedFirst, let phrase = options.mnemonic, let literal = try? Mnemonic(literal: phrase),
+            try literal.keys(count: 1).first?.publicKey.address == storedFirst
+        {
+            return try literal.keys(count: options.accountCount ?? defaultCount)
+        }
         let mnemonic: Mnemonic = if let phrase = options.mnemonic { try Mnemonic(phrase) } else { .standard }
         return try mnemonic.keys(count: options.accountCount ?? defaultCount)
     }

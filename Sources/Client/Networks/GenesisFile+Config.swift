@@ -88,7 +88,7 @@ extension GenesisFile {
     /// Forks that a config may omit although later ones are set (go-ethereum's `CheckConfigForkOrder`).
     static let optionalForks: Set<String> = [
         "daoForkBlock", "muirGlacierBlock", "arrowGlacierBlock", "grayGlacierBlock", "mergeNetsplitBlock", "bpo1Time",
-        "bpo2Time", "bpo3Time", "bpo4Time", "bpo5Time", "bogotaTime", "ubtTime",
+        "bpo2Time", "bpo3Time", "bpo4Time", "bpo5Time", "amsterdamTime", "bogotaTime", "ubtTime",
     ]
 
     /// Checks that no fork comes before those that must precede it.

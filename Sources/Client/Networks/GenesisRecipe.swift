@@ -28,6 +28,11 @@ package struct GenesisRecipe: Sendable {
     /// The keys of a consensus section that hold the block time.
     private static let periodKeys: [String] = ["period", "blockperiodseconds"]
 
+    private static let mainnetBlobForks: [String: BlobParameters] = [
+        "bpo1": BlobParameters(target: 10, max: 15, baseFeeUpdateFraction: 8_346_193),
+        "bpo2": BlobParameters(target: 14, max: 21, baseFeeUpdateFraction: 11_684_671),
+    ]
+
     package init() {}
 
     package static func testAllocation(_ address: Address) -> GenesisAllocation {
@@ -35,8 +40,10 @@ package struct GenesisRecipe: Sendable {
     }
 
     /// Returns the keys of the mnemonic's accounts, by default anvil's ten.
-    package func mnemonicKeys() throws(DevelopmentSetupError) -> [PrivateKey] {
-        try DevelopmentSetup(creating: .init(mnemonic: mnemonic, accountCount: accountCount), in: nil).mnemonicKeys
+    ///
+    /// - Parameter storedFirst: the first funded account of an existing chain.
+    package func mnemonicKeys(storedFirst: Address? = nil) throws(DevelopmentSetupError) -> [PrivateKey] {
+        try DevelopmentSetup.keys(.init(mnemonic: mnemonic, accountCount: accountCount), storedFirst: storedFirst)
     }
 
     /// The default fork of the genesis that `apply` customizes: the one before the first scheduled fork.
@@ -140,9 +147,11 @@ package struct GenesisRecipe: Sendable {
         for fork in ChainConfig.timeForks.reversed() {
             let name = String(fork.key.dropLast("Time".count))
             if let delay = forkDelays[name] {
+                config.blobSchedule[name] = config.blobSchedule[name] ?? Self.mainnetBlobForks[name]
                 guard !name.hasPrefix("bpo") || config.blobSchedule[name] != nil else {
                     throw DevelopmentSetupError(
-                        "--schedule-fork \(name) needs a --genesis file with config.blobSchedule.\(name)")
+                        "--schedule-fork \(name) has no parameters on mainnet, so it needs a --genesis file with config.blobSchedule.\(name)"
+                    )
                 }
                 next = start + delay
             } else if next == nil || config[keyPath: fork.path] != nil || GenesisFile.optionalForks.contains(fork.key) {

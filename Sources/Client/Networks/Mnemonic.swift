@@ -12,8 +12,22 @@ struct Mnemonic {
 
     private init(words: [Substring]) { self.words = words }
 
+    /// Ignores case, punctuation, invisible characters and the numbers of a list, which no BIP-39 word list has.
     init(_ phrase: String) throws(DevelopmentSetupError) {
-        self.init(words: phrase.decomposedStringWithCompatibilityMapping.split(whereSeparator: \.isWhitespace))
+        let visible = phrase.decomposedStringWithCompatibilityMapping.unicodeScalars.filter {
+            $0.properties.generalCategory != .format
+        }
+        let tokens = String(visible).lowercased().split { !$0.isLetter && !$0.isNumber }
+        try self.init(counting: tokens.filter { !$0.allSatisfy(\.isNumber) })
+    }
+
+    /// Takes the words as they are typed, as releases up to 0ddab948 did. Their stored chains fund those accounts.
+    init(literal phrase: String) throws(DevelopmentSetupError) {
+        try self.init(counting: phrase.decomposedStringWithCompatibilityMapping.split(whereSeparator: \.isWhitespace))
+    }
+
+    private init(counting words: [Substring]) throws(DevelopmentSetupError) {
+        self.init(words: words)
         guard [12, 15, 18, 21, 24].contains(words.count) else {
             throw DevelopmentSetupError(
                 "--mnemonic: a BIP-39 phrase has 12, 15, 18, 21 or 24 words, but this one has \(words.count)")

@@ -7,9 +7,11 @@ import Primitives
 
 extension ClusterRecord {
     /// The genesis options that were given, as texts to compare when the cluster resumes. They don't reveal the mnemonic.
-    static func fingerprints(of recipe: GenesisRecipe) throws(ClusterError) -> [String: String] {
+    static func fingerprints(of recipe: GenesisRecipe, storedFirst: Address? = nil) throws(ClusterError) -> [String:
+        String]
+    {
         func list(_ items: [String]) -> String? { items.isEmpty ? nil : items.sorted().joined(separator: ",") }
-        let first = recipe.mnemonic == nil ? nil : try mnemonicAccounts(of: recipe).first
+        let first = recipe.mnemonic == nil ? nil : try mnemonicAccounts(of: recipe, storedFirst: storedFirst).first
         let texts: [String: String?] = [
             "--genesis": recipe.template.map {
                 "(checksum \(Keccak256.hash(GenesisFile.json($0).utf8).hex.suffix(16)))"
@@ -23,8 +25,9 @@ extension ClusterRecord {
         return texts.compactMapValues(\.self)
     }
 
-    static func mnemonicAccounts(of recipe: GenesisRecipe) throws(ClusterError) -> [String] {
-        do { return try recipe.mnemonicKeys().map(\.publicKey.address.checksummed) } catch {
+    static func mnemonicAccounts(of recipe: GenesisRecipe, storedFirst: Address? = nil) throws(ClusterError) -> [String]
+    {
+        do { return try recipe.mnemonicKeys(storedFirst: storedFirst).map(\.publicKey.address.checksummed) } catch {
             throw .options("\(error)")
         }
     }

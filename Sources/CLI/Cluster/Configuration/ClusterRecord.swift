@@ -117,7 +117,8 @@ struct ClusterRecord: Codable, Equatable {
         ]
         var defaults = ["--accounts": "\(accounts?.count ?? 0)"]
         if genesisOptions?["--genesis"] == nil { defaults["--chain-id"] = "\(Genesis.devnetChainID)" }
-        for (option, wanted) in try Self.fingerprints(of: options.recipe).sorted(by: <) {
+        let first = accounts?.first.flatMap { Address(hex: $0) }
+        for (option, wanted) in try Self.fingerprints(of: options.recipe, storedFirst: first).sorted(by: <) {
             asked.append((option, genesisOptions?[option] ?? defaults[option] ?? "unset", wanted))
         }
         for (option, has, wanted) in asked {
