@@ -279,7 +279,7 @@ let rpc = layer(
             "NodeRPC",
             """
             Primitives SansIO Consensus NodeNIO EthService StarlingHTTP StarlingJSONRPC StarlingEthRPC \
-            StarlingTraceRPC StarlingEngineAPI StarlingDevChain StarlingMonitoring Logging NIOHTTP1
+            StarlingTraceRPC StarlingEngineAPI StarlingDevChain StarlingMonitoring Logging NIOCore NIOHTTP1
             """),
     ])
 

@@ -39,7 +39,8 @@ extension RPCMethod {
         let isLoopback = RPCServer.isLoopback(host)
         return methods.filter { method in
             if let names { return names.contains(String(method.namespace)) || names.contains(method.name) }
-            return !method.changesNode && (isLoopback || openNamespaces.contains(String(method.namespace)))
+            return !method.changesNode
+                && (isLoopback || method.servesBlobs || openNamespaces.contains(String(method.namespace)))
         }
     }
 

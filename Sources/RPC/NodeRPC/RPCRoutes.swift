@@ -84,7 +84,9 @@ final class RPCRoutes: Sendable {
             return (refusal ?? WebSocketUpgrade.refusal(of: request)).map(HTTPPlan.respond)
                 ?? .upgrade(dispatcher.streams(lifetime: lifetime))
         case "/": return .view(request, allowed: "GET, HEAD, POST") { await self.page(request) }
-        default: return monitoring.plan(for: request) ?? .respond(HTTPResponse(.notFound))
+        default:
+            return monitoring.plan(for: request) ?? BeaconRoutes(context: dispatcher.context).plan(for: request)
+                ?? .respond(HTTPResponse(.notFound))
         }
     }
 

@@ -74,7 +74,9 @@ public actor RPCServer {
         methods: [RPCMethod] = [], logger: Logger = Logger(label: "starling.rpc"),
         onPause: @escaping @Sendable () -> Void = {}, onFull: @escaping @Sendable () -> Void = {}
     ) {
-        let all = RPCMethod.all + (node.development == nil ? [] : RPCMethod.development.map(\.asControl)) + methods
+        let all =
+            RPCMethod.all + (node.development == nil ? [] : RPCMethod.development.map(\.asControl)) + methods
+            + RPCMethod.blobs.filter { blob in node.profile.servesBlobs && !methods.contains { $0.name == blob.name } }
         precondition(
             Set(all.map(\.name)).count == all.count && methods.allSatisfy { $0.name.contains("_") },
             "a method has a namespace, and a name that no other method has")
@@ -206,7 +208,9 @@ public actor RPCServer {
 
     private func dispatcher(_ context: RPCContext) -> Dispatcher {
         var unavailable: [String: RPCError] = [:]
-        for method in RPCMethod.development { unavailable[method.name] = .developmentMethod(method.name) }
+        for method in RPCMethod.development + RPCMethod.blobs {
+            unavailable[method.name] = .developmentMethod(method.name)
+        }
         for method in methods { unavailable[method.name] = .disabledMethod(method.name) }
         return Dispatcher(context: context, unavailable: unavailable)
     }

@@ -16,6 +16,7 @@ package struct PoolView: Sendable {
 
     package var pool: TransactionPool { transactions.pool }
     package var parked: ParkedTransactions { transactions.local.parked }
+    package var minedWithSidecars: [PooledTransaction] { transactions.local.minedWithSidecars }
 
     /// Whether a transaction is local and must survive a restart.
     package func keeps(_ hash: Hash32) -> Bool { transactions.local.keeps(hash) }

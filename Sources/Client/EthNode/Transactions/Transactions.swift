@@ -109,7 +109,7 @@ struct Transactions: Sendable {
     /// Removes all transactions.
     mutating func clear(_ node: inout ChainContext) {
         pool = TransactionPool(head: poolHead(node), limits: pool.limits)
-        local = LocalTransactions()
+        local.clear()
         node.updateConsensusView(of: pool)
     }
 

@@ -45,7 +45,17 @@ package struct LocalTransactions: Sendable {
 
     package init() {}
 
+    /// Forgets all transactions, except for the sidecars of mined ones.
+    package mutating func clear() {
+        let kept = mined
+        self = LocalTransactions()
+        mined = kept
+        mined.clearLocals()
+    }
+
     // MARK: Queries
+
+    package var minedWithSidecars: [PooledTransaction] { mined.withSidecars }
 
     /// Whether a transaction is local, and neither parked nor at its end.
     package func isActive(_ hash: Hash32) -> Bool { active[hash] != nil }
@@ -248,7 +258,7 @@ package struct LocalTransactions: Sendable {
     package mutating func headChanged(
         accounts: [Address: PoolAccount], finalized: UInt64, isForkFinal: Bool, pool: TransactionPool, now: Instant
     ) {
-        mined.finalize(upTo: finalized)
+        mined.finalize(upTo: finalized, retainsBlobs: pool.limits.retainsBlobs)
         parked.update(accounts: accounts)
         let isExpiryDue: Bool = hasRefused || nextExpiry.map { $0 <= now } ?? true
         for address in parked.addresses.sorted() {

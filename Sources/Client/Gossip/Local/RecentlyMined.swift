@@ -9,7 +9,7 @@ package struct RecentlyMined: Sendable {
     package static let depth: UInt64 = 128
     /// The limits for local transactions, which stay in the journal meanwhile.
     private static let maxLocals: (count: Int, bytes: Int) = (65_536, 64 << 20)
-    private static let maxBlobBytes: Int = 128 << 20
+    package static let maxBlobBytes: Int = 128 << 20
     private static let maxReplacedBytes: Int = 4 << 20
 
     private var locals: Set<Hash32> = []
@@ -39,6 +39,16 @@ package struct RecentlyMined: Sendable {
         return taken
     }
 
+    /// The mined blob transactions that have their sidecars, oldest first.
+    var withSidecars: [PooledTransaction] { blobs.map(\.transaction) }
+
+    /// Forgets everything but the sidecars.
+    mutating func clearLocals() {
+        let kept = blobs
+        self = RecentlyMined()
+        blobs = kept
+    }
+
     func isLocal(_ hash: Hash32) -> Bool { locals.contains(hash) }
 
     mutating func addLocal(_ hash: Hash32, block: UInt64, bytes: Int) {
@@ -48,9 +58,10 @@ package struct RecentlyMined: Sendable {
         while localOrder.count > Self.maxLocals.count || localBytes > Self.maxLocals.bytes { removeOldestLocal() }
     }
 
-    /// Keeps the sidecar of a mined transaction. If there are too many, those from peers give way first.
+    /// Keeps the sidecar of a mined transaction. If there are too many, those of final blocks give way first, and then those from peers.
     mutating func addSidecar(of transaction: PooledTransaction, block: UInt64) {
         guard transaction.sidecar != nil else { return }
+        blobs.removeAll { $0.transaction.hash == transaction.hash }
         blobs.append((transaction, block))
         while blobs.reduce(0, { $0 + $1.transaction.size }) > Self.maxBlobBytes {
             blobs.remove(at: blobs.firstIndex { !isLocal($0.transaction.hash) } ?? 0)
@@ -76,9 +87,9 @@ package struct RecentlyMined: Sendable {
     }
 
     /// Forgets the transactions of the blocks up to a number.
-    mutating func finalize(upTo number: UInt64) {
+    mutating func finalize(upTo number: UInt64, retainsBlobs: Bool) {
         while let first = localOrder.first, first.block <= number { removeOldestLocal() }
-        blobs.removeAll { $0.block <= number }
+        if !retainsBlobs { blobs.removeAll { $0.block <= number } }
     }
 
     private mutating func removeOldestLocal() {

@@ -47,6 +47,9 @@ public struct PoolLimits: Hashable, Sendable {
     /// Whether strangers can reach the pool. If not, the rules for delegated accounts and the wire's size limit don't apply.
     package private(set) var isPublic: Bool = true
 
+    /// Whether the sidecars of final blocks stay in memory for clients, on a chain that has no real consensus client to serve them.
+    package var retainsBlobs: Bool = false
+
     public init() {}
 
     /// The limits of a development chain, which only bound its memory.
@@ -54,6 +57,7 @@ public struct PoolLimits: Hashable, Sendable {
         let count = 1_000_000
         var limits = PoolLimits(accountSlots: count, globalSlots: count, accountQueue: count, globalQueue: count)
         limits.isPublic = false
+        limits.retainsBlobs = true
         limits.maxBytes = 1 << 30
         limits.maxBytesPerSender = limits.maxBytes
         limits.maxBlobBytes = limits.maxBytes

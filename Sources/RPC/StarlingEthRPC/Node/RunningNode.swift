@@ -43,6 +43,7 @@ public struct RunningNode: Sendable {
             executor: configuration.executor, isSealing: configuration.producer != nil,
             period: configuration.rules.period)
         profile.databaseFolder = databaseFolder
+        profile.servesBlobs = configuration.pool.retainsBlobs
         profile.readFailures = (service.store as? any ReadFailureSource)?.readFailures
         profile.hasUnknownFate = { journal?.outcome(of: $0) == .replaced(by: nil) }
         profile.accounts = KnownAccounts(in: configuration.genesis)
@@ -142,6 +143,10 @@ extension RunningNode: NodeAccess {
 
     package func pooledBlobs(_ hashes: Set<Hash32>, version: UInt8) async -> [Hash32: ProvenBlob] {
         (try? await service.chain { $0.transactionPool.blobs(hashes, version: version) }) ?? [:]
+    }
+
+    package func minedWithSidecars() async -> [PooledTransaction] {
+        (try? await service.chain { PoolView(of: $0).minedWithSidecars }) ?? []
     }
 
     package func nextNonce(of address: Address) async -> UInt64? {

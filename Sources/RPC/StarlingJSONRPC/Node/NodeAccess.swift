@@ -46,6 +46,9 @@ package protocol NodeAccess: Sendable {
     /// Blobs of transactions in the pool, by versioned hash. The version is that of their sidecars.
     func pooledBlobs(_ hashes: Set<Hash32>, version: UInt8) async -> [Hash32: ProvenBlob]
 
+    /// The recently mined blob transactions whose sidecars the node has.
+    func minedWithSidecars() async -> [PooledTransaction]
+
     /// The nonce after the account's last executable transaction, pooled or parked; nil if the node has none of the account.
     func nextNonce(of address: Address) async -> UInt64?
 
@@ -92,6 +95,8 @@ package protocol NodeAccess: Sendable {
 // For nodes of tests, whose pool is small, and which have neither peers nor other blocks.
 extension NodeAccess {
     package func candidates() async -> [Transaction] { await pool(limit: .max).pending.flatMap(\.transactions) }
+    package func minedWithSidecars() async -> [PooledTransaction] { [] }
+
     package func badBlocks() async -> [Block] { [] }
     package func status(of hash: Hash32) async -> TransactionStatus? { nil }
     package func setHead(_ hash: Hash32) async throws(RPCError) { throw .failed("this chain can't be rewound") }

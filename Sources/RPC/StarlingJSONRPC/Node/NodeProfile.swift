@@ -33,6 +33,8 @@ package struct NodeProfile: Sendable {
     package var history: UInt64?
     /// Whether the node was started as the only one of its cluster, so that it is healthy without peers.
     package var isAlone: Bool = false
+    /// Whether the node serves the blobs of recent blocks.
+    package var servesBlobs: Bool = false
     /// The folder of the database; nil if the chain is in memory.
     package var databaseFolder: String?
     /// Nil if the chain is in memory.

@@ -1,0 +1,74 @@
+import Chain
+import Gossip
+package import Primitives
+package import StarlingJSONRPC
+
+// The blobs of recent blocks, as anvil serves them. A development chain and the nodes of a cluster have these methods.
+extension RPCMethod {
+    package static let blobs: [RPCMethod] = [
+        RPCMethod(
+            "anvil_getBlobByHash", ["versionedHash"],
+            "Returns a recently mined blob, or null if the node doesn't have it."
+        ) { (context, arguments) async throws(RPCError) in
+            let hash = try arguments.hash(0)
+            for pooled in await context.node.minedWithSidecars() where pooled.transaction.blobHashes.contains(hash) {
+                guard let mined = try await context.minedTransaction(pooled.hash) else { continue }
+                return .optional(try await context.blobs(of: [mined], matching: [hash]).first) { .data($0) }
+            }
+            return .null
+        },
+        RPCMethod(
+            "anvil_getBlobsByTransactionHash", ["hash"],
+            "Returns the blobs of a recently mined transaction, or null if it isn't mined or has none."
+        ) { (context, arguments) async throws(RPCError) in
+            guard let mined = try await context.minedTransaction(try arguments.hash(0)), mined.type == .blob else {
+                return .null
+            }
+            return .array(try await context.blobs(of: [mined], matching: []).map { .data($0) })
+        },
+        RPCMethod("anvil_getGenesisTime", [], "Returns the timestamp of the genesis block, as a number.") {
+            (context, _) async throws(RPCError) in
+            .number("\(try await context.genesisTime())")
+        },
+    ]
+}
+
+extension RPCContext {
+    package func genesisTime() async throws(RPCError) -> UInt64 {
+        try await read { (chain) throws(RPCError) in try chain.header(.number(0)).timestamp }
+    }
+
+    /// Returns a block's blobs with these versioned hashes, or all of them if `hashes` is empty.
+    package func blobs(in selector: BlockSelector, matching hashes: Set<Hash32>) async throws(RPCError) -> [ArraySlice<
+        UInt8
+    >] {
+        let block = try await read { (chain) throws(RPCError) in try chain.block(selector) }
+        guard let block else { throw .failed("Block not found") }
+        return try await blobs(of: block.transactions, matching: hashes)
+    }
+
+    fileprivate func minedTransaction(_ hash: Hash32) async throws(RPCError) -> Transaction? {
+        try await read { (chain) throws(RPCError) in try chain.minedTransaction(hash)?.transaction }
+    }
+
+    /// - Throws: if a blob is missing, because a shorter list would look like a complete one.
+    fileprivate func blobs(of transactions: [Transaction], matching hashes: Set<Hash32>) async throws(RPCError)
+        -> [ArraySlice<UInt8>]
+    {
+        // A block is in the database just before its transactions leave the pool, so the pool is read first.
+        let wanted = transactions.flatMap(\.blobHashes).filter { hashes.isEmpty || hashes.contains($0) }
+        var found: [Hash32: ArraySlice<UInt8>] = [:]
+        for version: UInt8 in [0, 1] {
+            found.merge(await node.pooledBlobs(Set(wanted), version: version).mapValues(\.blob)) { $1 }
+        }
+        for pooled in await node.minedWithSidecars() {
+            found.merge(zip(pooled.transaction.blobHashes, pooled.sidecar?.blobs ?? [])) { $1 }
+        }
+        if let missing = wanted.first(where: { found[$0] == nil }) {
+            throw .failed(
+                "blob \(missing) isn't available: a node keeps the newest \(RecentlyMined.maxBlobBytes >> 20) MiB of blobs "
+                    + "that its pool has had since it started; try the node that accepted the transaction")
+        }
+        return wanted.compactMap { found[$0] }
+    }
+}
