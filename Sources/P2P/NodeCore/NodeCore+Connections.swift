@@ -160,10 +160,7 @@ extension NodeCore {
         upload.remove(id)
         peers.disconnected(id, cause, now: now)
         if let detail = OffenceDetail(id, cause) { drainPeerBook(after: detail) }
-        // Before the peer has admitted this node, the same reason means a refusal, which may be temporary.
-        if cause == .remote(.requested), let peer = connection.peer, hosts.gate?.capability.hasAdmittedUs(id) != false {
-            dialing?.avoid(peer.id, now: time.now)
-        }
+        dialing?.closed(connection.peer, cause, gate: hosts.gate?.capability, now: time.now)
         hosts.gate?.capability.closed(id)
         for index in connection.hello?.shared ?? [] { call(at: index, .left(id, index: index)) }
         guard let peer = connection.peer else { return }

@@ -17,7 +17,7 @@ import Testing
 @Suite("Consensus programs in virtual time", .timeLimit(.minutes(2)))
 struct SimulatedProgramTests {
     /// Four validators, which run the programs in turn.
-    private func network(_ programs: [LockstepPlugin], genesis: Genesis = Committee.genesis(), isLine: Bool = false)
+    func network(_ programs: [LockstepPlugin], genesis: Genesis = Committee.genesis(), isLine: Bool = false)
         throws -> Simulation
     {
         let simulation = Simulation(seed: 1)
@@ -33,7 +33,7 @@ struct SimulatedProgramTests {
             let node = configuration.node
             contacts.append(
                 NodeContact(publicKey: node.key.publicKey, ip: node.advertisedIP, udpPort: 30303, tcpPort: 30303))
-            try simulation.add(configuration)
+            try simulation.add(configuration, store: SimulatedDisk())
         }
         return simulation
     }
@@ -42,7 +42,7 @@ struct SimulatedProgramTests {
         try nodes.map { try ChainStore($0.store).newest(.finalized)?.number ?? 0 }
     }
 
-    private func faults(_ simulation: Simulation) -> [String] {
+    func faults(_ simulation: Simulation) -> [String] {
         simulation.nodes.flatMap(\.events).compactMap {
             if case .capability(_, let fault as ProgramFault) = $0 { fault.description } else { nil }
         }

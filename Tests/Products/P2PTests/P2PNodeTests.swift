@@ -33,6 +33,28 @@ struct P2PNodeTests {
         }
     }
 
+    @Test func aTimeoutWaitsForAServerThatStartsLater() async throws {
+        let key = try PrivateKey(bytes: [UInt8](repeating: 7, count: 32))
+        var settings = Self.local
+        settings.key = key
+        let url = try await P2PNode.run(.tested, settings: settings) { $0.enode }
+        settings.port = url.tcpPort
+        try await P2PNode.run("tested", settings: Self.local) { [settings] client in
+            await #expect(throws: MessageError.self) { try await client.connect(url) }
+            async let peer = client.connect(url, timeout: .seconds(60))
+            try await Task.sleep(for: .seconds(1))
+            let server = Task {
+                try await P2PNode.run(.tested, settings: settings) { _ in
+                    try await Task.sleep(for: .seconds(60))
+                }
+            }
+            let id = try? await peer.id
+            server.cancel()
+            _ = await server.result
+            #expect(id == key.publicKey.nodeID)
+        }
+    }
+
     @Test func aKeyFileIsReadOrItsProblemIsNamed() throws {
         let path = NSTemporaryDirectory() + "key-\(UUID())"
         defer { try? FileManager.default.removeItem(atPath: path) }

@@ -2,6 +2,7 @@ import DevP2P
 import PeerBook
 import Primitives
 import SansIO
+import StarlingAdmission
 
 /// Limits the nodes that an application dials by itself. Its static and trusted peers are exempt.
 package struct ApplicationDialing: Sendable {
@@ -16,7 +17,11 @@ package struct ApplicationDialing: Sendable {
 
     func avoids(_ id: NodeID) -> Bool { setting == false || disconnected.contains(id) }
 
-    mutating func avoid(_ id: NodeID, now: Instant) { disconnected.insert(id, now: now) }
+    mutating func closed(_ peer: Peer?, _ cause: CloseCause, gate: AdmissionGate?, now: Instant) {
+        // Before the peer has admitted this node, the same reason means a refusal, which may be temporary.
+        guard let peer, cause == .remote(.requested), gate?.hasAdmittedUs(peer.connection) != false else { return }
+        disconnected.insert(peer.id, now: now)
+    }
 
     mutating func allow(_ ids: some Sequence<NodeID>) { for id in ids { disconnected.remove(id) } }
 
@@ -29,7 +34,7 @@ package struct ApplicationDialing: Sendable {
 
     mutating func handle(_ event: PeerEvent, now: Instant) {
         switch event {
-        case .disconnected(let id, .local(.requested)): avoid(id, now: now)
+        case .disconnected(let id, .local(.requested)): disconnected.insert(id, now: now)
         case .connected(let id, _): disconnected.remove(id)
         default: break
         }
