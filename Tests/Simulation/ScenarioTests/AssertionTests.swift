@@ -50,6 +50,11 @@ struct AssertionTests {
     @Test func silenceProvesNothing() throws {
         #expect(try Self.verdict("height > 0", Self.survey(silent: [3])).outcome == .fails)
         #expect(try Self.verdict("agree", Survey()).outcome == .fails)
+        #expect(try Self.verdict("agree", Self.survey([0, 9])).outcome == .fails)
+        #expect(try Self.verdict("height > 0 for 2s", Survey(), Survey(), Self.survey()).outcome == .fails)
+        #expect(
+            try Self.verdict("height > 0 for 2s", Self.survey(), Survey(), Self.survey()).found.hasSuffix(
+                "2 of 3 polls"))
     }
 
     @Test(arguments: [

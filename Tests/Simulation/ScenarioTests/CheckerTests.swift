@@ -230,4 +230,39 @@ struct CheckerTests {
         let report = run.report(realSeconds: 1)
         #expect(report.verdicts.contains { $0.name == "every node keeps up" && $0.outcome == .fails })
     }
+
+    /// Returns the checks that don't pass after 1,000 s with these heights.
+    private static func broken(_ heights: (UInt64) -> [UInt64]) throws -> [String] {
+        let scenario = try ScenarioFileTests.parse("{ nodes: 2, seconds: 1000, blocks: { signers: 1, period: 1 } }")
+        var watch = ScenarioWatch(scenario, Roster(nodes: 2, signers: 1))
+        for second in UInt64(0)...1000 {
+            var survey = Survey()
+            for (node, height) in heights(second).enumerated() {
+                survey.readings[node] = .init(height: height, final: nil, peers: 1, pool: 0)
+            }
+            watch.observe(survey, at: Double(second))
+        }
+        return watch.liveness.filter { !$0.holds }.map(\.name)
+    }
+
+    @Test func aStallFailsEvenIfTheFiguresAtTheEndPass() throws {
+        #expect(try Self.broken { [$0, $0] } == [])
+        #expect(try Self.broken { [min($0, 800), min($0, 800)] } == ["blocks are produced"])
+        #expect(try Self.broken { [$0, (300..<500).contains($0) ? 300 : $0] } == ["every node keeps up"])
+        #expect(try Self.broken { _ in [] }.count == 2)
+    }
+
+    @Test func checksWithoutObservationsDoNotPass() throws {
+        let report = try Self.report(
+            "{ nodes: 2, seconds: 3, blocks: { signers: 1 }, limits: { transaction_duplicates: 1 } }")
+        #expect(report.verdicts.first { $0.name == "nodes get few duplicate transactions" }?.outcome == .inconclusive)
+        let scenario = try ScenarioFileTests.parse(
+            "{ nodes: 2, seconds: 60, blocks: { signers: 1 }, transactions: { per_second: 1, from: 1, until: 5 } }")
+        var watch = ScenarioWatch(scenario, Roster(nodes: 2, signers: 1))
+        #expect(
+            watch.inclusion(TransactionAudit()).exitCode == 5
+                && Overtime(scenario)?.verdict(TransactionAudit()).outcome == .fails)
+        watch.judge.agreement.note(.zero, height: 5, of: 0, at: 1)
+        #expect(watch.judge.oneChain(among: [0, 1]).outcome == .inconclusive)
+    }
 }

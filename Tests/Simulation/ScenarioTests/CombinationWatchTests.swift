@@ -9,7 +9,8 @@ import Testing
 struct CombinationWatchTests {
     /// Judges 200 s of a network with one block a second, and returns the violated invariants.
     private func violated(
-        _ features: String = "qbft", faults: [Disruption] = [], warning: (node: Int, text: String)? = nil,
+        _ features: String = "qbft", faults: [Disruption] = [], restoredAt: [Int: UInt64] = [:],
+        warning: (node: Int, text: String)? = nil,
         _ change: (_ node: Int, inout CombinationSample.Reading) -> Void = { _, _ in }
     ) throws -> [CombinationViolation.Invariant] {
         let network = try CombinationNetwork(Combination(seed: 1, features: features, onProcesses: false), start: 0)
@@ -18,6 +19,7 @@ struct CombinationWatchTests {
         var state = CombinationWatch.Circumstances(
             started: network.nodes.count, disruptions: faults, hadFault: !faults.isEmpty, hasVoted: true, submitted: [1]
         )
+        state.restoredAt = restoredAt
         for second in stride(from: 0, through: 200, by: 5) {
             var sample = CombinationSample()
             sample.warnings = warning.map { [$0] } ?? []
@@ -86,5 +88,15 @@ struct CombinationWatchTests {
         #expect(try violated(faults: faults) { $1.offences = [(nil, "wrongFork")] } == [.penalties])
         #expect(try violated("qbft,votes", warning: (0, Standstill.awaitsVote)).contains(.warnings))
         #expect(try !violated("qbft,votes", warning: (4, Standstill.awaitsVote)).contains(.warnings))
+    }
+
+    @Test func onlyARestoredValidatorWithoutALaterBlockMayWait() throws {
+        for (restoredAt, isExcused) in [([1: 10], true), ([1: 9], false), ([2: UInt64(10)], false)] {
+            let violations = try violated("qbft,empty-block-period", restoredAt: restoredAt) {
+                $1.height = 10
+                if $0 == 1 { $1.healthProblems = [Standstill.resumeOption] }
+            }
+            #expect(violations == (isExcused ? [] : [.falseAlarm]))
+        }
     }
 }

@@ -32,8 +32,11 @@ struct ReplayRun {
         }
         while let step = try replay.next() {
             try run(step)
-            if step.number == command.until { return say("\(result) Stopped by --until.") }
+            if step.number == command.until, equalSteps > 0 { return say("\(result) Stopped by --until.") }
             showProgress()
+        }
+        guard equalSteps > 0 else {
+            throw SetupError("the recording has no complete step, so nothing was compared; record the node again")
         }
         switch replay.steps.ending {
         case .stopped: say("\(result) The node shut down cleanly.")

@@ -182,6 +182,7 @@ struct SimulateCommand: ParsableCommand {
     func run() throws {
         do {
             if list { return try printList() }
+            try refuseIgnoredChecks()
             if !quiet { DebugBuild.warnAboutSpeed() }
             if scenario == TwinsOptions.name, let plugin { return try twins.run(plugin, seed: seed, quiet: quiet) }
             if scenario == CrawlOptions.name { return try crawl.run(nodes: nodes, seed: seed, quiet: quiet) }
@@ -192,6 +193,21 @@ struct SimulateCommand: ParsableCommand {
             if code != 0 { throw ExitCode(code) }
         } catch let error as ScenarioError {
             throw CleanExit.failure("simulate: \(error)")
+        }
+    }
+
+    /// Refuses the options that ask for a run, a comparison or a report which the chosen mode would leave out.
+    private func refuseIgnoredChecks() throws {
+        let special = [TwinsOptions.name, CrawlOptions.name].first { $0 == scenario }
+        guard let mode = special ?? (twice ? "--twice" : nil) else { return }
+        let options = [
+            ("--seeds", seeds != nil), ("--compare", compare != nil), ("--junit", verdicts.junit != nil),
+            ("--html", html != nil),
+            ("--json-file", output.jsonFile != nil), ("--twice", twice && special != nil),
+            ("--disk-faults", diskFaults != nil && special != nil),
+        ]
+        if let (option, _) = options.first(where: \.1) {
+            throw ValidationError("\(option) doesn't apply to \(mode); remove it")
         }
     }
 
@@ -323,8 +339,13 @@ extension SimulateCommand {
     }
 
     private func runTwice(_ scenario: Scenario) throws {
-        guard let (left, right) = try Divergence.ofTwoRuns(scenario, seed: seed, crypto: crypto.simulated) else {
-            return print("both runs are identical")
+        var events: UInt64 = 0
+        guard
+            let (left, right) = try Divergence.ofTwoRuns(
+                scenario, seed: seed, crypto: crypto.simulated, counting: &events)
+        else {
+            print("both runs are identical: all \(events) events")
+            throw ExitCode(events > 0 ? 0 : 5)
         }
         print("the first difference:")
         print("  first   " + (left.map(Self.text) ?? "ended"))

@@ -6,6 +6,8 @@ package struct AssertionWatch: Sendable {
     private let roster: Roster
     private let start: Double
     private var base: UInt64?
+    /// The number of surveys, and of those in which all nodes concerned have responded.
+    private var polls: (all: Int, complete: Int) = (0, 0)
     /// Inconclusive until it is decided, with the latest values.
     package private(set) var verdict: Report.Verdict
 
@@ -27,8 +29,14 @@ package struct AssertionWatch: Sendable {
         if !survey.readings.isEmpty { self.base = base }
         let finding = assertion.condition.finding(in: survey, base: base, roster)
         verdict.found = finding.text
+        polls.all += 1
+        if finding.holds != nil { polls.complete += 1 }
         guard finding.holds == !assertion.isLasting || second >= start + assertion.seconds else { return }
         verdict.outcome = finding.holds == true ? .holds : .fails
         if assertion.seconds > 0 { verdict.found += ", after \(Text.short((second - start).rounded())) s" }
+        guard assertion.isLasting, verdict.holds else { return }
+        verdict.found += "; true in \(polls.complete) of \(polls.all) polls"
+        // The condition is unknown while a node is silent.
+        if 2 * polls.complete <= polls.all { verdict.outcome = .fails }
     }
 }

@@ -102,6 +102,7 @@ indirect enum Condition: Hashable, Sendable {
         if let lacking = branches[nil] {
             return Finding(holds: nil, text: "no block \(height) from " + roster.text(Set(lacking)))
         }
+        guard height > 0 else { return Finding(holds: nil, text: "only the genesis block to compare") }
         guard branches.count > 1 else { return Finding(holds: true, text: "the same block \(height)") }
         let sides = branches.values.sorted { $0[0] < $1[0] }.map { roster.text(Set($0)) }
         return Finding(holds: false, text: "different blocks \(height) at " + sides.joined(separator: " | "))

@@ -88,6 +88,11 @@ package struct CombinationRun {
     }
 
     package var violations: [CombinationViolation] { watch.violations }
+    /// How much the run has observed.
+    package var extent: String {
+        "\(heights.count) nodes, \(heights.values.max() ?? 0) blocks, \(load.nonces.reduce(0, +)) transactions"
+    }
+
     package var isOver: Bool { phase == .finished || violations.contains(where: \.invariant.isFatal) }
 
     package mutating func step(_ sample: CombinationSample, at now: Int) -> [Action] {
@@ -144,7 +149,7 @@ package struct CombinationRun {
                 // A proposer can be one block ahead of the others in every sample.
                 for case let hash? in [reading.hash, reading.parentHash] { holders[hash, default: []].insert(node) }
             }
-            if now - phaseStart > 2 * CombinationWatch.patience {
+            if now - phaseStart > 2 * Liveness.patience {
                 watch.fail(.agreement, "the nodes have no common head")
             }
             for node in state.faulty.sorted() where sample.injected[node] ?? 0 == 0 {

@@ -3,8 +3,8 @@ import EthNode
 import Faults
 import Primitives
 
-/// Checks the liveness of a `Combination` and what its operator sees, and passes the rest to a `Judge`. It derives what to expect from
-/// the configuration and the faults, not from the connections that the nodes happen to have.
+/// Tells a `Judge` when the nodes of a `Combination` must make progress, and checks what their operator sees. It derives what to expect
+/// from the configuration and the faults, not from the connections that the nodes happen to have.
 struct CombinationWatch {
     typealias Invariant = CombinationViolation.Invariant
     typealias Reading = CombinationSample.Reading
@@ -29,14 +29,10 @@ struct CombinationWatch {
     }
 
     private enum Timer: Hashable {
-        case chain, vote
-        case sender(Int), silent(Int), behind(Int), syncing(Int), stalled(Int), sameHead(Int), working(Int)
+        case vote
+        case silent(Int), syncing(Int), stalled(Int), sameHead(Int), working(Int)
     }
 
-    /// The seconds without progress that are tolerated: one minute to reconnect, and one for QBFT's longest round.
-    static let patience: Int = 120
-    /// The seconds for a transaction or a newcomer. It exceeds `patience`, so that a halt is reported as one.
-    private static let longPatience: Int = 180
     private static let maxVoteBlocks: Int = 60
     /// The seconds in which `/health` must notice a stall (its own limit is 60), and a recovery.
     private static let alarmSeconds: Int = 80
@@ -44,7 +40,7 @@ struct CombinationWatch {
 
     private let network: CombinationNetwork
     private var evidence: [Invariant: String] = [:]
-    private var timers: [Timer: (value: UInt64, since: Int)] = [:]
+    private var timers: Timers<Timer> = .init()
     private var now: Int = 0
     private var heads: [Int: Hash32] = [:]
     private var judge: Judge
@@ -86,32 +82,26 @@ struct CombinationWatch {
         checkSafety(sample, state)
         for node in state.honest {
             let reading = sample.readings[node]
-            if age(.silent(node), while: reading == nil && running.contains(node)) > Self.patience {
+            if age(.silent(node), while: reading == nil && running.contains(node)) > Liveness.patience {
                 fail(.completion, "\(Roster.name(node)) doesn't respond")
             }
             let isMember = connected.contains(node) && (node <= network.gateway || synced.contains(node))
             let lag = Int(best?.height ?? 0) - Int(reading?.height ?? 0)
-            if age(.behind(node), of: reading?.height, while: isMember && lag > 0) > Self.patience {
-                fail(.following, "\(Roster.name(node)) is stuck at block \(reading?.height ?? 0), \(lag) behind")
-            }
+            judge.liveness.observe(node: node, height: reading?.height, lag: lag, isDue: isMember, at: now)
             let mustWait =
                 reading?.isSuspended == true && state.restoredAt[node].map { best?.height ?? 0 <= $0 } == true
             checkHealth(
                 of: node, reading,
                 isWorking: isMember && !mustWait && lag <= 2 && stalledSeconds < Self.recoverySeconds / 2)
         }
+        evidence[.progress] = judge.liveness.violations[.progress]
+        evidence[.following] = judge.liveness.violations[.following]
+        evidence[.inclusion] = judge.liveness.violations[.inclusion]
     }
 
     /// Returns for how long a condition has held while a value stayed the same: in seconds, or on another clock.
     private mutating func age(_ timer: Timer, of value: UInt64? = 0, while condition: Bool, clock: Int? = nil) -> Int {
-        let time = clock ?? now
-        guard condition, let value else {
-            timers[timer] = nil
-            return 0
-        }
-        if let running = timers[timer], running.value == value { return time - running.since }
-        timers[timer] = (value, time)
-        return 0
+        timers.age(timer, of: value, while: condition, at: clock ?? now)
     }
 
     private func quorumComponent(_ sample: CombinationSample, _ state: Circumstances) -> [Int] {
@@ -131,21 +121,11 @@ struct CombinationWatch {
     private mutating func checkChain(_ best: Reading?, _ state: Circumstances) -> Int {
         let hasUsers = connected.contains(network.gateway)
         let isDue = !network.has(.emptyBlockPeriod) || hasUsers && best?.hasMined(state.submitted) == false
-        let stalled = age(.chain, of: best?.height, while: isDue)
-        if stalled > Self.patience {
-            let names = Roster(nodes: network.nodes.count, signers: 0).text(Set(connected))
-            fail(
-                .progress,
-                "no block has followed block \(best?.height ?? 0) for \(stalled) s, although \(names) can reach each other"
-            )
-        }
         for (sender, count) in state.submitted.enumerated() {
-            let nonce = best?.nonces.dropFirst(sender).first
-            if age(.sender(sender), of: nonce, while: hasUsers && nonce != count) > Self.longPatience {
-                fail(.inclusion, "only \(nonce ?? 0) of the \(count) transactions of sender \(sender) are mined")
-            }
+            judge.liveness.observe(
+                backlog: sender, mined: best?.nonces.dropFirst(sender).first, of: count, isDue: hasUsers, at: now)
         }
-        return stalled
+        return judge.liveness.observeChain(height: best?.height, isDue: isDue, at: now)
     }
 
     private mutating func checkVotes(_ best: Reading?, _ state: Circumstances) {
@@ -179,7 +159,7 @@ struct CombinationWatch {
             let reading = sample.readings[node]
             if let reading, reading.height >= target.height, reading.hasMined(target.nonces) {
                 synced.insert(node)
-            } else if age(.syncing(node), while: connected.contains(node)) > Self.longPatience {
+            } else if age(.syncing(node), while: connected.contains(node)) > Liveness.longPatience {
                 fail(
                     .newcomers,
                     "\(Roster.name(node)) is at block \(reading?.height ?? 0), without the state of block \(target.height)"
@@ -194,7 +174,7 @@ struct CombinationWatch {
         let stalled = age(.stalled(node), of: reading?.height, while: expectsBlock)
         let working = age(.working(node), while: isWorking && reading != nil && stalled < Self.recoverySeconds)
         // A reorganization brings a new block, even if the height stays the same.
-        if exchange(&heads[node], with: reading?.hash) != reading?.hash { timers[.sameHead(node)] = nil }
+        if exchange(&heads[node], with: reading?.hash) != reading?.hash { timers.reset(.sameHead(node)) }
         let waited = age(.sameHead(node), of: reading?.height, while: expectsBlock)
         if let problem = reading?.healthProblems.first {
             if working > Self.recoverySeconds { fail(.falseAlarm, "\(Roster.name(node)) reports: \(problem)") }

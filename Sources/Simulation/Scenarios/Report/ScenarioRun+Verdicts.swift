@@ -12,15 +12,20 @@ extension ScenarioRun {
     typealias Verdict = Report.Verdict
 
     func verdicts(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
-        safety(report, running) + liveness(report, running) + checks.inclusion(audit()) + checks.expectations
+        let audit = audit()
+        return safety(report, running, accepted: audit.accepted) + liveness(report, running) + checks.inclusion(audit)
+            + checks.expectations
     }
 
-    private func safety(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
+    private func safety(_ report: Report, _ running: [SimulatedNode], accepted: Int) -> [Verdict] {
         let limits = scenario.limits
         var verdicts = checks.safety + [tables(running), hearsay()]
         if let beacon { verdicts.append(.noRejection(beacon.firstRejection)) }
         let overfull = running.filter { $0.core.status.peerCount > scenario.maxPeers }.count
-        verdicts.append(.safe("no node exceeds its maximum number of peers", overfull == 0, "\(overfull) do", "0"))
+        verdicts.append(
+            .safe(
+                "no node exceeds its maximum number of peers", overfull == 0, "\(overfull) of \(running.count) do", "0"
+            ).needing(running.count, "running nodes"))
         if let limit = limits.reorganization {
             let depth = report.deepestReorganization
             verdicts.append(
@@ -33,18 +38,25 @@ extension ScenarioRun {
         } else if !scenario.faults.contains(where: { $0.kind == .disk }) {
             verdicts.append(.noFailure(report.failures))
         }
-        func atMost(_ name: String, _ found: Double, _ limit: Double?, _ text: (Double) -> String) {
+        func atMost(
+            _ name: String, _ found: Double, _ limit: Double?, _ text: (Double) -> String,
+            among samples: (count: Int, name: String)
+        ) {
             guard let limit else { return }
-            verdicts.append(.safe(name, found <= limit, text(found), text(limit)))
+            verdicts.append(.safe(name, found <= limit, text(found), text(limit)).needing(samples.count, samples.name))
         }
-        atMost("nodes get few duplicate blocks", report.blockDuplicates, limits.blockDuplicates, Text.copies)
+        atMost(
+            "nodes get few duplicate blocks", report.blockDuplicates, limits.blockDuplicates, Text.copies,
+            among: (Int(clamping: report.height), "blocks"))
         atMost(
             "nodes get few duplicate transactions", report.transactionDuplicates, limits.transactionDuplicates,
-            Text.copies)
-        atMost("no node exceeds the upload limit", report.bytesPerSecond.most, limits.bytesPerSecond, Text.rate)
+            Text.copies, among: (accepted, "transactions"))
+        atMost(
+            "no node exceeds the upload limit", report.bytesPerSecond.most, limits.bytesPerSecond, Text.rate,
+            among: (Int(clamping: report.events), "traffic"))
         atMost(
             "no node exceeds the peak upload limit", report.peakBytesPerSecond, limits.peakBytesPerSecond,
-            Text.rate)
+            Text.rate, among: (Int(clamping: report.events), "traffic"))
         return verdicts
     }
 

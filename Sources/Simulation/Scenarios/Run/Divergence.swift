@@ -8,11 +8,20 @@ public enum Divergence {
     public static func ofTwoRuns(
         _ scenario: Scenario, seed: UInt64, crypto: Simulation.Crypto
     ) throws(ScenarioError) -> (left: Trace.Record?, right: Trace.Record?)? {
+        var events: UInt64 = 0
+        return try ofTwoRuns(scenario, seed: seed, crypto: crypto, counting: &events)
+    }
+
+    /// Also reports the number of events in the first run.
+    package static func ofTwoRuns(
+        _ scenario: Scenario, seed: UInt64, crypto: Simulation.Crypto, counting eventCount: inout UInt64
+    ) throws(ScenarioError) -> (left: Trace.Record?, right: Trace.Record?)? {
         let first = try ScenarioRun(scenario, seed: seed, crypto: crypto)
         try first.run()
         let second = try ScenarioRun(scenario, seed: seed, crypto: crypto)
         try second.run()
         let (left, right) = (first.simulation.trace, second.simulation.trace)
+        eventCount = left.count
         guard left.hash != right.hash else { return nil }
         let last = (left.checkpoints.last?.count ?? 0) + 1
         let events = Trace.firstDifference(left.checkpoints, right.checkpoints) ?? last..<last + 2 * Trace.interval

@@ -1,16 +1,17 @@
 import Faults
 
-/// The safety invariants of every scenario, playbook and chaos profile: honest nodes have one chain, and don't penalize each other.
+/// The invariants of every scenario, playbook and chaos profile: honest nodes have one chain, extend it, and don't penalize each other.
 package struct Judge {
     typealias Verdict = Report.Verdict
 
     package var agreement: Agreement
     package var blame: Blame = .init()
+    var liveness: Liveness = .init()
 
     /// - Parameter depth: the number of descendants that make a block final, if the consensus declares none so.
     init(_ roster: Roster, depth: UInt64) { agreement = Agreement(roster, depth: depth) }
 
-    /// Checks that honest nodes have the same final blocks. It is inconclusive if none of `nodes` was compared.
+    /// Checks that honest nodes have the same final blocks. It is inconclusive unless two of `nodes`, or the only one, were compared.
     ///
     /// - Parameter excuse: the reason to report in that case.
     func oneChain(among nodes: [Int], excuse: String? = nil) -> Verdict {
@@ -18,7 +19,7 @@ package struct Judge {
         if let conflict = agreement.conflict { return .safe(name, false, "\(conflict)", "no conflict") }
         let (count, height) = agreement.count(of: nodes)
         let found = "\(count) of \(nodes.count) nodes compared, up to block \(height)"
-        guard count == 0 else { return .safe(name, true, found, "no conflict") }
+        guard count < (nodes.count > 1 ? 2 : 1) else { return .safe(name, true, found, "no conflict") }
         return Verdict(name: name, kind: .safety, outcome: .inconclusive, found: excuse ?? found, limit: "no conflict")
     }
 
@@ -43,6 +44,12 @@ package struct Judge {
 extension Report.Verdict {
     package static func safe(_ name: String, _ holds: Bool, _ found: String, _ limit: String) -> Self {
         Self(name: name, kind: .safety, outcome: holds ? .holds : .fails, found: found, limit: limit)
+    }
+
+    /// Returns the verdict, which can't pass without observations.
+    func needing(_ count: Int, _ subject: String) -> Self {
+        guard holds, count == 0 else { return self }
+        return Self(name: name, kind: kind, outcome: .inconclusive, found: "no \(subject) to check", limit: limit)
     }
 
     package static func noFailure(_ failures: [String]) -> Self {

@@ -6,11 +6,10 @@ import Storage
 ///
 /// It applies if the file sets no `lost` limit. Then a run needn't reserve time for its backlog, and is still checked.
 package struct Overtime {
-    /// It ends after this many seconds in which the number of unmined transactions hasn't fallen.
-    private static let patience: Double = 180
-
-    private var fewest: Int = .max
-    private var deadline: Double = .infinity
+    private var liveness: Liveness = .init()
+    /// The highest number of mined transactions so far. Reorganizations and resubmissions are no progress.
+    private var mostMined: Int = 0
+    private var firstBacklog: Int?
 
     /// Returns nil if there is nothing to check, or if the scenario doesn't guarantee a path of honest nodes to a
     /// validator: it has adversaries, or a fault that lasts to its end.
@@ -22,14 +21,18 @@ package struct Overtime {
 
     /// Returns whether the run must continue.
     package mutating func continues(after audit: TransactionAudit, at second: Double) -> Bool {
-        if audit.unmined.count < fewest { (fewest, deadline) = (audit.unmined.count, second + Self.patience) }
-        return !audit.unmined.isEmpty && second < deadline
+        let backlog = firstBacklog ?? audit.unmined.count
+        firstBacklog = backlog
+        mostMined = max(mostMined, backlog - audit.unmined.count)
+        liveness.observe(backlog: 0, mined: UInt64(mostMined), of: UInt64(backlog), isDue: true, at: Int(second))
+        return !audit.unmined.isEmpty && liveness.violations.isEmpty
     }
 
     /// The verdict on the last audit.
     package func verdict(_ audit: TransactionAudit) -> Report.Verdict {
         Report.Verdict(
-            name: ScenarioWatch.inclusionName, kind: .liveness, outcome: audit.unmined.isEmpty ? .holds : .fails,
+            name: ScenarioWatch.inclusionName, kind: .liveness,
+            outcome: audit.mined > 0 && audit.unmined.isEmpty ? .holds : .fails,
             found: audit.summary, limit: "0")
     }
 }

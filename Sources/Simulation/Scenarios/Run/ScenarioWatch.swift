@@ -1,6 +1,6 @@
 package import Faults
 
-/// Checks a run against the limits and expectations of its scenario file, in the simulator and on processes.
+/// Tells a `Judge` when the nodes of a scenario must make progress, and checks the limits and expectations of its file.
 package struct ScenarioWatch {
     package typealias Verdict = Report.Verdict
 
@@ -15,6 +15,7 @@ package struct ScenarioWatch {
     private var elapsed: Double = 0
     /// The earliest second at which the run may end.
     private let earliestEnd: Double
+    private let faultTimes: [ClosedRange<Double>]
 
     /// - Parameter roster: with other clients, if any take part.
     package init(_ scenario: Scenario, _ roster: Roster) {
@@ -23,6 +24,9 @@ package struct ScenarioWatch {
         earliestEnd = scenario.endsEarly ? ends.max() ?? 0 : .infinity
         // With proof of stake, any block that isn't finalized can be reorganized.
         judge = Judge(roster, depth: scenario.isProofOfStake ? .max : scenario.finalDepth)
+        // Twenty block times allow for the random intervals of proof of work.
+        judge.liveness.scale = max(scenario.timeoutScale, 1 + 20 * scenario.period / Liveness.patience)
+        faultTimes = scenario.windows.map(\.time)
         watches = scenario.expectations.map { AssertionWatch($0.assertion, roster, from: $0.at, place: $0.place) }
     }
 
@@ -32,6 +36,17 @@ package struct ScenarioWatch {
         elapsed = second
         if heightWhenHealed == nil, second >= scenario.livesFrom, !survey.readings.isEmpty {
             heightWhenHealed = survey.highest
+        }
+        let isDue =
+            second >= scenario.livesFrom && scenario.adversaries.isEmpty && !faultTimes.contains { $0.contains(second) }
+        let highest = survey.highest
+        judge.liveness.observeChain(height: highest, isDue: isDue && scenario.limits.progress != 0, at: Int(second))
+        for node in 0..<scenario.nodes where !scenario.isNewcomer(node) {
+            let height = survey.readings[node]?.height
+            let lag = Int(clamping: highest - (height ?? highest))
+            judge.liveness.observe(
+                node: node, height: height, lag: lag, isDue: isDue && lag > scenario.limits.lag ?? .max, at: Int(second)
+            )
         }
         for index in watches.indices { watches[index].observe(survey, at: second) }
     }
@@ -57,18 +72,23 @@ package struct ScenarioWatch {
         if let limit = scenario.limits.progress {
             let made = Double(last.highest) - Double(heightWhenHealed ?? 0)
             let share = made * Double(scenario.period) / max(1, elapsed - scenario.livesFrom)
+            let stall = judge.liveness.violations[.progress]
             verdicts.append(
                 live(
                     "blocks are produced", least: scenario.leastForProgress,
-                    found: Text.percent(share) + " of the slots", limit: Text.percent(limit)
-                ) { share >= limit })
+                    found: stall ?? Text.percent(share) + " of the slots, \(Int(made)) blocks",
+                    limit: Text.percent(limit)
+                ) { stall == nil && share >= limit })
         }
         if let limit = scenario.limits.lag {
             let lag = last.highest - last.lowest
-            let found = "\(lag) blocks behind" + (last.silent.isEmpty ? "" : ", \(last.silent.count) don't respond")
+            let stall = judge.liveness.violations[.following]
+            let found =
+                "\(lag) blocks behind among \(last.readings.count) nodes"
+                + (last.silent.isEmpty ? "" : ", \(last.silent.count) don't respond")
             verdicts.append(
-                live("every node keeps up", least: scenario.leastForLag, found: found, limit: "\(limit)") {
-                    lag <= limit && last.silent.isEmpty
+                live("every node keeps up", least: scenario.leastForLag, found: stall ?? found, limit: "\(limit)") {
+                    stall == nil && lag <= limit && last.silent.isEmpty && !last.readings.isEmpty
                 })
         }
         return verdicts + finality
@@ -102,13 +122,16 @@ package struct ScenarioWatch {
         }
         let honest: Verdict = .safe(
             "no accepted transaction is dropped without a valid reason", vanished == nil && untrue == nil,
-            vanished ?? untrue ?? "\(audit.dropped) of \(audit.accepted) were dropped", "0")
+            vanished ?? untrue ?? "\(audit.dropped) of \(audit.accepted) were dropped", "0"
+        ).needing(audit.accepted, "accepted transactions")
         guard let limit = scenario.limits.lost else { return [honest] }
-        let found: String? = audit.accepted > 0 ? audit.summary : nil
+
         let least: Double = scenario.leastForInclusion
         return [
             honest,
-            live(Self.inclusionName, least: least, found: found, limit: "\(limit)") { audit.unmined.count <= limit },
+            live(Self.inclusionName, least: least, found: audit.summary, limit: "\(limit)") {
+                audit.mined > 0 && audit.unmined.count <= limit
+            },
         ]
     }
 

@@ -12,6 +12,8 @@ package struct TransactionAudit: Sendable {
 
     /// Replacements count too.
     package internal(set) var accepted: Int = 0
+    /// The number of nonces that the chain has used.
+    var mined: Int = 0
     /// The number that their nodes have reported as dropped.
     package internal(set) var dropped: Int = 0
     /// Those of them whose reason isn't true, each with that reason.
@@ -26,7 +28,9 @@ package struct TransactionAudit: Sendable {
     package init() {}
 
     var summary: String {
-        "\(unmined.count) of \(accepted) transactions aren't in the chain"
+        guard accepted > 0 else { return "the nodes accepted no transaction" }
+        guard mined > 0 || !unmined.isEmpty else { return "none of \(accepted) transactions was mined" }
+        return "\(unmined.count) of \(accepted) transactions aren't in the chain"
             + (firstStatus.map { "; the first is \($0)" } ?? "")
     }
 }
@@ -41,6 +45,7 @@ extension Workload {
     /// - Parameter nonces: those of `senders` at the head of the chain.
     package func audit(nonces: [Address: UInt64]) -> TransactionAudit {
         var audit: TransactionAudit = tally
+        audit.mined = nonces.values.reduce(0) { $0 + Int(clamping: $1) }
         for account in accounts {
             for nonce in stride(from: nonces[account.address] ?? 0, to: account.acceptedEnd, by: 1) {
                 guard let item = account.accepted[nonce] else { continue }
