@@ -89,6 +89,9 @@ def integration_scripts(kills: int) -> list[Part]:
         geth(),
         interop("torrents", run + "bittorrent.py bittorrent --only own,sources,restrict,replay --starling {starling}", WAITS, no_routers),
         interop("faults", run + "laboratory.py laboratory --starling {starling}", WAITS),
+        interop("membership", run + "membership.py {starling} 1 1", WAITS),
+        interop("verdicts", run + "verdicts.py {starling}", WAITS),
+        interop("blobs", run + "blobs.py {starling}", WAITS),
         interop("replay", run + "replay.py {starling} equal 4"),
         interop("engine", run + "engine.py {starling}", WAITS),
         RELEASE.script("dns", "python3 Tests/Interop/dns.py {starling}", WAITS),
@@ -163,6 +166,8 @@ def nightly_scripts() -> list[Part]:
         # This checks that the benchmarks work and that responses are complete. It asserts no time.
         interop("benchmarks", run + "speed.py speed --quick --cache {scratch}/chains --starling {starling}", 1),
         interop("messaging benchmark", "{products}/starling-bench-messaging --quick", 1),
+        interop("membership campaign", run + "membership.py {starling} 1 20 4"),
+        interop("playbooks without transactions", run + "verdicts.py {starling} playbooks"),
         interop("techniques", run + "techniques.py {starling}", WAITS),
         interop("libp2p bridge", "python3 Examples/libp2p-bridge/test_forwarder.py", WAITS),
         conformance("rpc", "--tests", "TEST_STARLING_RPC_TESTS"),

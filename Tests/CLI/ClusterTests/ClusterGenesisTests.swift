@@ -100,7 +100,7 @@ struct ClusterGenesisTests {
     @Test(arguments: [
         ("--schedule-fork osaka=1m", merged, "config.osakaTime would precede config.pragueTime"),
         ("", #""ibft2": {"blockperiodseconds": 2}"#, "config.ibft2"),
-        ("--schedule-fork bpo1=1m", nil, "config.blobSchedule.bpo1"), ("--schedule-fork osaka=0s", nil, "from 1s"),
+        ("--schedule-fork bpo3=1m", nil, "config.blobSchedule.bpo3"), ("--schedule-fork osaka=0s", nil, "from 1s"),
         ("--fork osaka --schedule-fork prague=5s", nil, "already active"),
         ("--fork osaka --genesis g", nil, "--fork can't"),
         ("--consensus pos --fork berlin", nil, "needs London"), ("--fund me", nil, "ADDRESS=ETHER"),

@@ -14,9 +14,10 @@ extension ClusterControlTests {
             $0.consensus = consensus
             $0.nodeOptions = ["--http.api", "eth"]
         }
-        let change = MembershipChange(cluster.client, timeout: nil) { _ in }
+        let change = MembershipChange(cluster.client, timeout: nil, isInterrupted: { false }, report: { _ in })
         await #expect(throws: ClusterError.self) { try await change.remove(["node1"], skipsVote: true) }
         try await change.add(NodeSettings(isValidator: true))
+        await #expect(throws: ClusterError.self) { try await change.remove(["node1"], skipsVote: true) }
         try await change.remove(["node1"], skipsVote: false)
         let roster = try cluster.client.ask(ControlRequest(.status)).names
         #expect(try roster.select("all") == [1] && roster.select("signers") == [1])
@@ -25,9 +26,10 @@ extension ClusterControlTests {
         #expect(NodeBinary.takesFaults(LocalClusterTests.executable) && !NodeBinary.takesFaults("/bin/true"))
         var upgrade = NodeSettings()
         upgrade.executable = "/bin/false"
-        await #expect(throws: ClusterError.self) { try await change.restart(["node2"], with: upgrade) }
+        let error = await #expect(throws: ClusterError.self) { try await change.restart(["node2"], with: upgrade) }
         #expect(try cluster.nodes[1].executable == LocalClusterTests.executable)
-        #expect(try cluster.nodes[1].note == "exit status 1: no message", "not a line of the previous run")
+        #expect(try cluster.nodes[1].state == "up")
+        #expect(error?.description.contains("exit status 1: no message") == true, "not a line of the previous run")
         let link = cluster.folder.path + "/next"
         symlink(LocalClusterTests.executable, link)
         upgrade.executable = link

@@ -86,4 +86,19 @@ struct StatusTableTests {
         #expect(Console.wrapped("a-word-that-is-too-long it is", width: 8) == ["a-word-that-is-too-long", "it is"])
         #expect(Console.wrapped("as long as it may be", width: nil) == ["as long as it may be"])
     }
+
+    @Test func theFirstScreenHasKeysAndFitsEightyColumns() throws {
+        var options = ClusterOptions(executable: "starling")
+        options.baseHTTPPort = 0
+        let layout = try ClusterLayout(options)
+        defer { layout.folder.remove() }
+        let introduction = Introduction(
+            layout: layout, pageURL: "http://127.0.0.1:8544/", enrs: ["enr:1", "", "", ""], options: options)
+        let screen = introduction.lines(Console.Size(width: 80, height: 24))
+        #expect(screen.count <= 14 && screen.allSatisfy { $0.count <= 80 })
+        #expect(screen.contains { $0.hasSuffix("0x64df52fffd788649042aa48dd35a53a84aed953041993bab0be504375b42ba0c") })
+        #expect(
+            introduction.lines(nil).contains("  enr:1")
+                && !introduction.lines(Console.Size(width: 300, height: 90)).contains("  enr:1"))
+    }
 }

@@ -81,4 +81,13 @@ struct ForkMoveTests {
         network.bootnodes = [try #require(try GenesisFolder.network("mainnet").bootnodes.first)]
         #expect(network.bootnodeReferences.map(\.description) == network.bootnodes.map(\.description))
     }
+
+    @Test func bogotaNeedsNoAmsterdam() {
+        var network = NetworkDefinition.devnet()
+        #expect(
+            network.moveForks(
+                ["shanghaiTime", "cancunTime", "pragueTime", "osakaTime", "bogotaTime"].map { ($0, 1_900_000_000) })
+                == nil)
+        #expect(network.genesis.config.amsterdamTime == nil)
+    }
 }

@@ -29,6 +29,9 @@ package struct ProcessCombination {
     /// The directory with the nodes' logs and data. The caller removes it.
     package var directory: String { layout.root }
 
+    /// How much the run has observed.
+    package private(set) var extent: String = ""
+
     /// Runs until the end, or until `stop` returns true for the violations so far. All processes have exited when it returns.
     package mutating func run(stop: ([CombinationViolation]) -> Bool) async -> [CombinationViolation] {
         var run = CombinationRun(layout.network, onProcesses: true)
@@ -43,6 +46,7 @@ package struct ProcessCombination {
             elapsed += min(ContinuousClock.now - now, .seconds(5))
         }
         for node in logOffsets.indices { await kill(node) }
+        extent = run.extent
         return run.violations
     }
 

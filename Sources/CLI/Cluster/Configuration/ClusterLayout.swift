@@ -83,6 +83,8 @@ struct ClusterLayout {
     private(set) var record: ClusterRecord
     /// A removed node stays in the list, so indices are stable.
     private(set) var nodes: [Node]
+    /// The settings that are stored in place of unproven ones, by node. See `ControlRequest.fallback`.
+    private(set) var fallbacks: [Int: NodeSettings] = [:]
     /// Whether the directory had the cluster already.
     let isResumed: Bool
     let network: NetworkDefinition
@@ -129,6 +131,9 @@ struct ClusterLayout {
             let changed = zip(record.ports?.rpc ?? [], ports.rpc).first { $0 != $1 }
             lostPort = (options.baseHTTPPort ?? 0) == 0 ? changed?.0 : nil
             record.ports = ports
+            if !options.runOptions.isEmpty {
+                record.runOptions = (record.runOptions ?? [:]).merging(options.runOptions) { $1 }
+            }
             mnemonicAccounts = record.mnemonicAccounts
             (self.record, sentryPlan) = (record, try record.sentryPlan())
             nodes = try Self.nodes(options, record, ports, folder.path)
@@ -256,7 +261,8 @@ struct ClusterLayout {
     }
 
     /// Returns the layout with other settings for a node, and stores it. The index after the last one adds a node.
-    func changing(_ index: Int, to settings: NodeSettings, _ options: ClusterOptions) throws(ClusterError)
+    func changing(_ index: Int, to settings: NodeSettings, _ options: ClusterOptions, fallback: NodeSettings? = nil)
+        throws(ClusterError)
         -> ClusterLayout
     {
         try ClusterBeacon.check(record, nodeOptions: settings.options)
@@ -271,11 +277,14 @@ struct ClusterLayout {
         var next = self
         next.record.ports = ports
         next.record[node: index] = settings
+        next.fallbacks[index] = fallback
+        var stored = next.record
+        for (node, proven) in next.fallbacks { stored[node: node] = proven }
         next.nodes = try Self.nodes(options, next.record, ports, root)
         next.ids[next.nodes[index].key.publicKey.nodeID.hex] = index
         do {
             try makeFiles(of: Array(next.nodes[nodes.count...]))
-            try next.record.write(to: root)
+            try stored.write(to: root)
         } catch {
             throw .folder("\(root) can't be written: \(error)")
         }

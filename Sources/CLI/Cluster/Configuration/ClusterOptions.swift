@@ -104,6 +104,8 @@ public struct ClusterOptions: Sendable {
     package var transport: ClusterTransport = .tcp
     /// The executable of a go-ethereum that runs beside the nodes.
     package var geth: String?
+    /// The values of the command-line options that a resumed cluster doesn't apply again, by name.
+    var runOptions: [String: String] = [:]
     /// Whether it prints nothing while it runs.
     var isQuiet = false
 

@@ -33,6 +33,8 @@ struct ClusterRecord: Codable, Equatable {
     var genesisOptions: [String: String]?
     /// The settings of the nodes that were added, removed or restarted, by index.
     var members: [Int: NodeSettings]?
+    /// The `ClusterOptions.runOptions` of all runs, so that a later one can name those that it lacks.
+    var runOptions: [String: String]?
 
     static let name = "cluster.json"
 

@@ -10,12 +10,13 @@ package struct ControlClient: Sendable {
         let running = Self.running()
         if let folder {
             let wanted = UserPath(folder).absolute
-            guard let found = running.first(where: { Self.isSame($0.folder, wanted) }) else {
+            guard let found = running.first(where: { $0.folder.map { Self.isSame($0, wanted) } == true }) else {
                 let others =
                     running.isEmpty
                     ? "you run none elsewhere, and can't control another user's"
-                    : "running: " + running.map(\.folder).joined(separator: ", ")
-                throw .control("no cluster is running in \(wanted) (\(others))")
+                    : "running: " + running.map(Self.label).joined(separator: ", ")
+                let verb = running.contains { $0.folder == nil } ? "responding" : "running"
+                throw .control("no cluster is \(verb) in \(wanted) (\(others))")
             }
             path = found.path
             return
@@ -26,7 +27,7 @@ package struct ControlClient: Sendable {
         guard running.count == 1 else {
             throw .control(
                 "\(running.count) clusters are running; choose one with --cluster DIRECTORY: "
-                    + running.map(\.folder).joined(separator: ", "))
+                    + running.map(Self.label).joined(separator: ", "))
         }
         path = first.path
     }
@@ -48,11 +49,17 @@ package struct ControlClient: Sendable {
         return result == 0 && credentials[0] > 0 ? credentials[0] : nil
     }
 
-    private static func running() -> [(path: String, folder: String)] {
+    private static func label(_ cluster: (path: String, folder: String?)) -> String {
+        cluster.folder ?? "process \(UserPath(cluster.path).name.prefix(while: \.isNumber)), which doesn't respond"
+    }
+
+    /// Lists the clusters that listen on their sockets. One that is suspended or busy has no known folder.
+    private static func running() -> [(path: String, folder: String?)] {
         let files = (try? FileManager.default.contentsOfDirectory(atPath: UnixSocket.folder)) ?? []
         return files.filter { $0.hasSuffix(".sock") }.sorted().compactMap { file in
             let path = UnixSocket.folder + "/" + file
-            return ask(ControlRequest(.status), at: path).map { (path, $0.folder) }
+            let folder = ask(ControlRequest(.status), at: path)?.folder
+            return access(path, F_OK) == 0 ? (path, folder) : nil
         }
     }
 
@@ -63,7 +70,7 @@ package struct ControlClient: Sendable {
             return nil
         }
         defer { socket.end() }
-        socket.setTimeout(seconds: 10)
+
         guard let line = try? JSONEncoder().encode(request) else { return nil }
         socket.writeLine(line)
         return socket.readLine(atMost: 64 << 20).flatMap { try? JSONDecoder().decode(ControlReply.self, from: $0) }

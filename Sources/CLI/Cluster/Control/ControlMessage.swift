@@ -15,6 +15,8 @@ package struct ControlRequest: Codable, Sendable {
     var change: FaultChange?
     /// For `add`, and for `configure`, which applies from a node's next start on.
     var settings: NodeSettings?
+    /// The settings to store while `settings` are unproven, so that a cluster that is killed meanwhile resumes without those.
+    var fallback: NodeSettings?
 
     package init(_ command: Command, nodes: [String] = []) {
         self.command = command
@@ -86,12 +88,14 @@ package struct ControlReply: Codable, Sendable {
     var consensus: String?
     var blockTime: UInt64?
     var topology: String?
+    /// The highest head of any node, including the last known head of one that is down.
+    var highestBlock: UInt64?
     /// Those of the cluster's own nodes.
     var settings: [NodeSettings]?
 
     /// - Throws: `control` if there is no reply, or if it is a refusal.
     static func accepted(_ reply: ControlReply?) throws(ClusterError) -> ControlReply {
-        guard let reply else { throw .control("the cluster is not responding; it may be shutting down") }
+        guard let reply else { throw .control("the cluster is not responding; it may be suspended or shutting down") }
         if let refusal = reply.refusal { throw .control(refusal) }
         return reply
     }

@@ -2,82 +2,169 @@ import Consensus
 import Faults
 import Foundation
 import Links
-import NodeRPC
 
-/// Adds, removes and restarts the nodes of a running cluster. It runs in the user's terminal, so the supervisor never waits for
-/// a sync or a vote.
+/// Adds, removes and restarts the nodes of a running cluster. A step that fails is rolled back, and the error says what state remains.
+///
+/// It runs in the user's terminal, so the supervisor never waits for a sync or a vote.
 package struct MembershipChange {
-    private let cluster: ControlClient
-    /// The seconds that each step may take; nil for a default that allows for the block time.
-    private let timeout: Double?
-    private let report: (String) -> Void
+    typealias Node = ControlReply.Node
 
-    package init(_ cluster: ControlClient, timeout: Double?, report: @escaping (String) -> Void) {
-        self.cluster = cluster
-        self.timeout = timeout
-        self.report = report
+    private static let unchanged: String = "Nothing was changed"
+    private let base: MembershipSteps
+
+    /// - Parameter timeout: the seconds that each step may take; nil for a default that allows for the block time.
+    package init(
+        _ cluster: ControlClient, timeout: Double?, isInterrupted: @escaping () -> Bool,
+        report: @escaping (String) -> Void
+    ) {
+        base = MembershipSteps(cluster: cluster, timeout: timeout, isInterrupted: isInterrupted, report: report)
     }
 
-    /// Returns when the new node has caught up, and has been voted in if it is a validator.
+    /// Returns when the new node has caught up, and has proposed a block if it is a validator.
     package func add(_ settings: NodeSettings) async throws(ClusterError) {
-        let before = try status(changingPeers: true)
-        let ballot = settings.isValidator ? try Ballot(before, remedy: "remove --validator") : nil
-        var request = ControlRequest(.add)
-        request.settings = settings
-        let reply = try cluster.ask(request)
-        let node = reply.nodes[reply.names.ownCount - 1]
-        report("\(node.name): added, \(node.rpc)")
-        try await catchUp(node.name, with: before)
-        if let ballot { try await vote(ballot, on: node, adds: true) }
+        try await perform(changingPeers: true) { (steps, before, state) throws(ClusterError) in
+            let ballot = settings.isValidator ? try Ballot(before.status, remedy: "remove --validator") : nil
+            if ballot != nil || settings.isValidator && before.online.isEmpty { try before.checkVote() }
+            var request = ControlRequest(.add)
+            request.settings = settings
+            request.fallback = NodeSettings()
+            request.fallback?.isRemoved = true
+            let reply = try steps.cluster.ask(request)
+            let node = reply.nodes[reply.names.ownCount - 1]
+            steps.report("\(node.name): added, \(node.rpc)")
+            state = "\(node.name) isn't stored, so the cluster resumes without it"
+            var cast: Ballot?
+            do throws(ClusterError) {
+                try await steps.catchUp(node.name, with: before.status)
+                try await steps.checkSigning(node, before)
+                cast = ballot
+                if let ballot {
+                    state =
+                        "\(node.name) remains in the cluster, and may be a validator; 'cluster remove \(node.name)' removes it"
+                    try steps.configure(node.name, settings, fallback: NodeSettings(isValidator: true))
+                    try await steps.vote(ballot, on: node, adds: true)
+                }
+                if settings.isValidator { try await steps.awaitParticipation(of: node) }
+                try steps.configure(node.name, settings, fallback: nil)
+            } catch {
+                if (try? await withdraw(node, after: cast, steps.undoing)) != nil {
+                    state = "\(node.name) was removed again"
+                }
+                throw error
+            }
+        }
     }
 
+    private func withdraw(_ node: Node, after ballot: Ballot?, _ steps: MembershipSteps) async throws(ClusterError) {
+        steps.report("\(node.name): rolling back")
+        if let ballot {
+            // The quorum may need the node by now, and a block on its way may still carry the deciding vote.
+            try await steps.restart(
+                node.name, with: NodeSettings(isValidator: true), fallback: NodeSettings(isValidator: true))
+            try await steps.awaitParticipation(of: node)
+            try await steps.vote(ballot, on: node, adds: false)
+        }
+        _ = try steps.cluster.ask(ControlRequest(.remove, nodes: [node.name]))
+    }
+
+    /// Deletes the nodes' databases last, once the chain is known to continue without them.
+    ///
     /// - Parameter skipsVote: whether to leave the nodes' keys in the validator set.
     package func remove(_ names: [String], skipsVote: Bool) async throws(ClusterError) {
-        let before = try status(changingPeers: true)
-        guard before.nodes.contains(where: { $0.validator != nil && !names.contains($0.name) }) else {
-            throw .control("no validator would remain; add one with 'cluster add --validator', or use 'cluster down'")
-        }
-        for node in before.nodes where names.contains(node.name) {
-            if node.validator != nil, !skipsVote, let ballot = try Ballot(before, remedy: Self.forceRemedy) {
-                try await vote(ballot, on: node, adds: false)
+        try await perform(changingPeers: true) { (steps, first, state) throws(ClusterError) in
+            let before = try await endCandidacies(of: names, steps, first)
+            try before.checkRemoval(of: names, skipsVote: skipsVote)
+            if !skipsVote { try await before.checkHistory(without: names) }
+            let validators = Self.offlineFirst(names, before).filter(before.isValidator)
+            let remedy = "--force removes a validator without a vote, if the chain continues without it"
+            if !validators.isEmpty, !skipsVote, let ballot = try Ballot(before.status, remedy: remedy) {
+                for (index, node) in validators.enumerated() {
+                    state = "No node was removed, but \(Self.list(validators[...index])) may have been voted out"
+                    try await steps.vote(ballot, on: node, adds: false)
+                }
+            } else if before.quorum == nil && !validators.isEmpty || validators.contains(where: before.isOnline),
+                !Ballot.isUnneeded(before.status)
+            {
+                try await rehearseRemoval(of: validators, steps, before, &state)
             }
-            _ = try cluster.ask(ControlRequest(.remove, nodes: [node.name]))
-            report("\(node.name): removed")
+            let highest = try steps.highestBlock
+            try await steps.awaitBlock(
+                highest, without: names, toBe: "dispensable, as no other node has block \(highest),")
+            _ = try steps.cluster.ask(ControlRequest(.remove, nodes: names))
+            for name in names { steps.report("\(name): removed") }
         }
     }
 
-    /// Restarts one node at a time, and stops at the first that doesn't catch up. If that node has died, its settings are restored.
+    /// Withdraws the votes that a killed `add` may have left, which could elect a node after its removal. Returns the census after that.
+    private func endCandidacies(of names: [String], _ steps: MembershipSteps, _ census: ValidatorCensus)
+        async throws(ClusterError) -> ValidatorCensus
+    {
+        let candidates = census.nodes.filter {
+            names.contains($0.name) && $0.validator != nil && !census.isValidator($0)
+        }
+        guard !candidates.isEmpty, let ballot = try Ballot(census.status, remedy: "") else { return census }
+        try census.checkVote()
+        for node in candidates { try await steps.vote(ballot, on: node, adds: false) }
+        try await steps.awaitBlock(steps.highestBlock + 2, without: candidates.map(\.name), toBe: "voted out")
+        return try await steps.census()
+    }
+
+    /// Stops validators that will stay in the set, and starts them again unless the chain continues.
+    private func rehearseRemoval(
+        of validators: [Node], _ steps: MembershipSteps, _ before: ValidatorCensus, _ state: inout String
+    ) async throws(ClusterError) {
+        let running = validators.filter { $0.pid != nil }.map(\.name)
+        state = "No node was removed, but \(Self.list(validators)) may be stopped"
+        do throws(ClusterError) {
+            for name in running { try await steps.stop(name) }
+            steps.report("waiting for blocks without \(Self.list(validators))")
+            let goal =
+                try steps.highestBlock
+                + UInt64(before.nodes.count(where: before.isValidator)) + 1
+            try await steps.awaitBlock(goal, without: validators.map(\.name), toBe: "dispensable")
+        } catch {
+            for name in running { try? await steps.undoing.stop(name) }
+            if (try? steps.cluster.ask(ControlRequest(.start, nodes: running))) != nil { state = Self.unchanged }
+            throw error
+        }
+    }
+
+    /// Restarts one node at a time. The first that doesn't take part again gets its settings back, and ends the change.
     package func restart(_ names: [String], with changes: NodeSettings) async throws(ClusterError) {
-        let before = try status(changingPeers: false)
-        for (name, old) in zip(before.nodes.map(\.name), before.settings ?? []) where names.contains(name) {
-            var new = old
-            new.options += changes.options
-            new.executable = changes.executable ?? old.executable
-            _ = try cluster.ask(ControlRequest(.stop, nodes: [name]))
-            try await wait(on: name, toBe: "stopped") { node, _ in node.state == "stopped" }
-            if new != old { try configure(name, new) }
-            do throws(ClusterError) {
-                try await catchUp(name, with: try cluster.ask(ControlRequest(.start, nodes: [name])))
-            } catch {
-                guard new != old,
-                    try status(changingPeers: false).nodes.contains(where: { $0.name == name && $0.pid == nil })
-                else { throw error }
-                try configure(name, old)
-                throw .control("\(error). 'cluster start \(name)' starts it with its previous settings")
-            }
+        try await perform(changingPeers: false) { (steps, before, state) throws(ClusterError) in
+            try await RollingRestart(steps: steps, before: before, changes: changes).run(
+                Self.offlineFirst(names, before), &state)
         }
     }
 
-    private func configure(_ name: String, _ settings: NodeSettings) throws(ClusterError) {
-        var request = ControlRequest(.configure, nodes: [name])
-        request.settings = settings
-        _ = try cluster.ask(request)
+    /// Runs a change while no other one does, because two that each leave a quorum might not do so together.
+    ///
+    /// - Parameter body: keeps its last argument up to date, a sentence on what a failure leaves behind.
+    private func perform(
+        changingPeers: Bool, _ body: (MembershipSteps, ValidatorCensus, inout String) async throws(ClusterError) -> Void
+    ) async throws(ClusterError) {
+        var state = Self.unchanged
+        do throws(ClusterError) {
+            let lock = open(try status(changingPeers: changingPeers).folder, O_RDONLY | O_CLOEXEC)
+            defer { close(lock) }
+            var isFirstAttempt = true
+            while flock(lock, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK {
+                if exchange(&isFirstAttempt, with: false) { base.report("waiting for another add, remove or restart") }
+                guard !base.isInterrupted(), (try? await Task.sleep(for: .milliseconds(250))) != nil else {
+                    throw .control("interrupted")
+                }
+            }
+            let census = try await base.census()
+            var steps = base
+            steps.emptyBlockPeriod = census.emptyBlockPeriod
+            try await body(steps, census, &state)
+        } catch {
+            throw .control("\(error). \(state).")
+        }
     }
-
-    private static let forceRemedy: String = "'cluster remove --force' removes a node without a vote"
 
     private func status(changingPeers: Bool) throws(ClusterError) -> ControlReply {
-        let status = try cluster.ask(ControlRequest(.status))
+        let status = try base.cluster.ask(ControlRequest(.status))
         guard let topology = status.topology else {
             throw .control("an earlier release runs this cluster; stop it, and resume it with this binary")
         }
@@ -87,80 +174,12 @@ package struct MembershipChange {
         return status
     }
 
-    private func catchUp(_ name: String, with status: ControlReply) async throws(ClusterError) {
-        let others = status.nodes.filter { $0.name != name }.compactMap(\.height)
-        let node = try await wait(on: name, toBe: "in sync") { node, _ in
-            node.state == "up" && node.height ?? 0 >= others.max() ?? 0 && (others.isEmpty || node.peers != 0)
-        }
-        report("\(name): up at block \(node.height ?? 0)")
+    /// Offline nodes come first, because changing them can only add to the quorum.
+    private static func offlineFirst(_ names: [String], _ census: ValidatorCensus) -> [Node] {
+        let online = Set(census.online.map(\.name))
+        let nodes = census.nodes.filter { names.contains($0.name) }
+        return nodes.filter { !online.contains($0.name) } + nodes.filter { online.contains($0.name) }
     }
 
-    /// Has all running validators vote until each of them has the new set, and then discards their votes.
-    private func vote(_ ballot: Ballot, on node: ControlReply.Node, adds: Bool) async throws(ClusterError) {
-        let address = node.validator?.lowercased() ?? ""
-        let goal = adds ? "voted in" : "voted out"
-        report("\(node.name): waiting to be \(goal)")
-        var voters: [String: RPCClient] = [:]
-        var failure: ClusterError?
-        do throws(ClusterError) {
-            try await wait(on: node.name, toBe: goal, mayBeDead: !adds) { _, status in
-                var outcomes: [Bool] = []
-                for voter in status.nodes where voter.validator != nil && voter.height != nil {
-                    guard let client = voters[voter.name] ?? voter.client else { continue }
-                    voters[voter.name] = client
-                    _ = try? await client.call(ballot.propose, [address], flag: adds)
-                    guard voter.condition == nil else { continue }
-                    let quorum = await ValidatorQuorum.request(ballot.consensus, from: client)
-                    outcomes.append(quorum?.validators.contains(address) == adds)
-                }
-                return Set(outcomes) == [true]
-            }
-        } catch {
-            failure = adds ? error : .control("\(error). \(Self.forceRemedy)")
-        }
-        for client in voters.values { _ = try? await client.call(ballot.discard, [address]) }
-        if let failure { throw failure }
-        report("\(node.name): \(goal)")
-    }
-
-    @discardableResult
-    private func wait(
-        on name: String, toBe goal: String, mayBeDead: Bool = false,
-        until isDone: (ControlReply.Node, ControlReply) async -> Bool
-    ) async throws(ClusterError) -> ControlReply.Node {
-        let start = Date()
-        while true {
-            let status = try cluster.ask(ControlRequest(.status))
-            guard let node = status.nodes.first(where: { $0.name == name }), !node.isRemoved else {
-                throw .control("\(name) was removed")
-            }
-            if await isDone(node, status) { return node }
-            if let note = node.note, !mayBeDead { throw .control("\(name) died: \(note); see 'cluster logs \(name)'") }
-            // Each validator casts its vote in a block of its own.
-            let limit = timeout ?? max(120, 4 * Double(status.nodes.count) * Double(status.blockTime ?? 0))
-            guard -start.timeIntervalSinceNow < limit, (try? await Task.sleep(for: .milliseconds(250))) != nil else {
-                let state = status.stall.map { "\($0)" } ?? "state: \(node.condition ?? node.state)"
-                throw .control(
-                    "\(name) isn't \(goal) after \(Int(-start.timeIntervalSinceNow)) s (\(state)); see 'cluster status', or set a longer --timeout"
-                )
-            }
-        }
-    }
-
-    /// The JSON-RPC methods with which validators vote.
-    private struct Ballot {
-        let consensus: ConsensusName
-        var propose: String { consensus == .clique ? "clique_propose" : "qbft_proposeValidatorVote" }
-        var discard: String { consensus == .clique ? "clique_discard" : "qbft_discardValidatorVote" }
-
-        /// Nil if the consensus needs no vote. Throws if the cluster can't change its validators.
-        init?(_ status: ControlReply, remedy: String) throws(ClusterError) {
-            let title = status.consensus ?? ""
-            if [NewGenesis.proofOfStake, ProofOfWork.title].contains(title) { return nil }
-            consensus = ConsensusName(title: title)
-            guard [.clique, .qbft].contains(consensus) else {
-                throw .control("the cluster can't change the validators of the consensus \(title); \(remedy)")
-            }
-        }
-    }
+    static func list(_ nodes: some Sequence<Node>) -> String { nodes.map(\.name).joined(separator: ", ") }
 }

@@ -40,6 +40,8 @@ struct UnixSocket {
     /// Connects to a socket. If this fails, returns nil and sets `errno`.
     static func connect(to path: String) -> UnixSocket? {
         guard let socket = open() else { return nil }
+        // Without a timeout, the full backlog of a suspended listener would block for ever.
+        socket.setTimeout(seconds: 10)
         guard socket.withAddress(path, { Foundation.connect(socket.descriptor, $0, $1) }) == 0 else {
             let reason = errno
             socket.end()

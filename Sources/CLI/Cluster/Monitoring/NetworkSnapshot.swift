@@ -66,13 +66,16 @@ struct NetworkSnapshot: Encodable {
     let forks: [Fork]
     /// Missing while all responding nodes are on one chain.
     var forkTree: ForkTree?
+    /// Missing unless a proof-of-stake chain has stopped finalizing.
+    var finalityStall: String?
     var faultHistory: [FaultHistory.Span] = []
     var faults: [ControlReply.Fault] = []
     private(set) var stall: ChainStall?
     private(set) var consensus: String?
     private(set) var blockTime: UInt64?
 
-    private static let maxBlocks = 6
+    /// Bounds the size of a snapshot: a large cluster describes fewer blocks.
+    private static let maxArrivals: Int = 6_400
 
     /// - Parameters:
     ///   - rows: one for each element of `latest`, followed by those of other clients.
@@ -136,7 +139,8 @@ struct NetworkSnapshot: Encodable {
     private static func blocks(_ arrivals: [[String: PolledStatus.Arrival]], _ ids: [String: Int]) -> [Block] {
         let propagation: Propagation = Propagation(arrivals)
         let newest: [(key: String, value: Propagation.Origin)] =
-            propagation.origins.sorted { ($0.value.number, $0.key) < ($1.value.number, $1.key) }.suffix(maxBlocks)
+            propagation.origins.sorted { ($0.value.number, $0.key) < ($1.value.number, $1.key) }.suffix(
+                maxArrivals / max(100, arrivals.count))
         return newest.map { hash, origin in
             let found: [Arrival] = arrivals.indices.compactMap { node in
                 propagation.delay(of: hash, at: node).map { delay in

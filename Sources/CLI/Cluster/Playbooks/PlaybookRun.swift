@@ -1,5 +1,6 @@
 import Chain
 import Faults
+import Files
 import Foundation
 import Networks
 import SansIO
@@ -36,6 +37,10 @@ package final class PlaybookRun: Sendable {
     ) throws(ClusterError) {
         var options = options
         try options.adopt(scenario)
+        // Its nonces, heights and fork times count from the genesis block, and its faults delete databases.
+        if let datadir = options.datadir, try ClusterRecord(folder: UserPath(datadir).absolute) != nil {
+            throw .folder("\(datadir) already holds a chain, but a playbook needs a new one; use an empty --datadir")
+        }
         (self.scenario, self.options, self.tell) = (scenario, options, tell)
     }
 

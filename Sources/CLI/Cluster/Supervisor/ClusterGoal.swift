@@ -4,7 +4,17 @@ import Foundation
 struct ClusterGoal {
     let untilBlock: UInt64?
     let untilPeered: Int?
+    var hasGeth: Bool = false
     private(set) var hasPeered: Bool = false
+    /// The highest head when the nodes had started.
+    private(set) var firstHeight: UInt64?
+
+    /// The condition as command-line options; nil if there is none.
+    var options: String? {
+        let words = [untilBlock.map { "--until-block \($0)" }, untilPeered.map { "--until-peered \($0)" }].compactMap(
+            \.self)
+        return words.isEmpty ? nil : words.joined(separator: " ")
+    }
 
     /// Whether the condition of the options is met. Throws at the timeout, for instance if the nodes have different
     /// blocks.
@@ -28,9 +38,19 @@ struct ClusterGoal {
                 throw .untilPeered(wanted, seconds: timeout, why: why("peer counts are", peers, members))
             }
         }
+        firstHeight = firstHeight ?? heights.max()
         if let block = untilBlock {
             guard isComplete, heights.allSatisfy({ $0 >= block }) else {
                 if isOver { throw .untilBlock(block, seconds: timeout, why: why("heights are", heights, members)) }
+                return false
+            }
+            // A stored block says nothing about this run.
+            guard !layout.isResumed || block == 0 || heights.max() ?? 0 > firstHeight ?? 0 else {
+                if isOver {
+                    throw .control(
+                        "the stored chain has block \(block), but it hasn't grown in \(Int(timeout)) s; see the nodes' logs"
+                    )
+                }
                 return false
             }
             guard untilPeered == nil || hasPeered else { return false }
@@ -38,7 +58,12 @@ struct ClusterGoal {
             guard let hash = try Self.common(hashes, of: block, isOver: isOver) else { return false }
             view.say("Every node has block \(block), \(hash).")
         }
-        return untilBlock != nil || hasPeered
+        guard untilBlock != nil || hasPeered else { return false }
+        let unchecked =
+            zip(members, layout.nodes).filter { !$0.counts && !$1.isRemoved }.map(\.1.name)
+            + (hasGeth ? [GethNode.name] : [])
+        if !unchecked.isEmpty { view.say("Not checked: \(unchecked.joined(separator: ", ")).") }
+        return true
     }
 
     /// The hash that all nodes have for a block; nil if they differ, or if a node didn't respond. A difference is an

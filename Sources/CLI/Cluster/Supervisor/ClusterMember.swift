@@ -49,7 +49,11 @@ struct ClusterMember {
         (state, startedAt, retryAt) = (.starting, now, nil)
     }
 
-    mutating func answered() {
+    /// The node's last reported head, which outlasts its restarts.
+    private(set) var lastHeight: UInt64?
+
+    mutating func answered(height: UInt64? = nil) {
+        if counts { lastHeight = height }
         guard state == .starting else { return }
         state = .running
         hasUntestedSettings = false
@@ -78,6 +82,7 @@ struct ClusterMember {
         process?.kill()
         while isAlive { try? await Task.sleep(for: .milliseconds(5)) }
         (state, retryAt) = (.stopped, nil)
+        if wanted == .wiped { lastHeight = nil }
         let paths = [datadir + "/chain", datadir + "/transactions"] + DataDirectory.signedHeights(in: datadir)
         for path in paths where wanted == .wiped && access(path, F_OK) == 0 {
             do { try FileManager.default.removeItem(atPath: path) } catch {

@@ -13,11 +13,11 @@ extension LocalCluster {
             case .status: break
             case .info: reply.manifest = manifest.text
             case .stop, .start, .pause, .resume: try carryOut(request, now)
-            case .add: try await add(request.settings ?? NodeSettings())
+            case .add: try await add(request.settings ?? NodeSettings(), fallback: request.fallback)
             case .remove, .configure:
                 for index in try indices(request) {
-                    try await change(index, to: request.settings)
-                    members[index].hasUntestedSettings = true
+                    try await change(index, to: request.settings, fallback: request.fallback)
+                    members[index].hasUntestedSettings = !members[index].isAlive
                 }
             case .disrupt: if let change = request.change { try laboratory.apply(change, at: now) }
             case .join:
@@ -34,17 +34,18 @@ extension LocalCluster {
         reply.finalityStall = await laboratory.beacon?.driver.finalityStall
         reply.consensus = layout.record.consensusName
         reply.settings = layout.nodes.map(\.settings)
+        reply.highestBlock = members.compactMap(\.lastHeight).max()
         reply.blockTime = layout.record.blockTime
         reply.topology = layout.record.wiring.description
         return reply
     }
 
-    private mutating func add(_ settings: NodeSettings) async throws(ClusterError) {
+    private mutating func add(_ settings: NodeSettings, fallback: NodeSettings?) async throws(ClusterError) {
         guard layout.nodes.count < ClusterOptions.maxNodes, Machine.lack(nodes: 1) == nil else {
             throw .control(
                 "a node needs 32 MB of free memory, and a cluster has at most \(ClusterOptions.maxNodes) nodes")
         }
-        try adopt(layout.changing(layout.nodes.count, to: settings, options))
+        try adopt(layout.changing(layout.nodes.count, to: settings, options, fallback: fallback))
         members.append(ClusterMember())
         if let client = layout.nodes.last?.client { await observations.add(client) }
         (latest, enrs) = await observations.all()
@@ -53,11 +54,12 @@ extension LocalCluster {
     }
 
     /// Replaces a node's settings, or removes the node and its database if `new` is nil.
-    mutating func change(_ index: Int, to new: NodeSettings?) async throws(ClusterError) {
+    mutating func change(_ index: Int, to new: NodeSettings?, fallback: NodeSettings? = nil) async throws(ClusterError)
+    {
         let node = layout.nodes[index]
         var settings = new ?? NodeSettings()
         settings.isRemoved = new == nil
-        try adopt(layout.changing(index, to: settings, options))
+        try adopt(layout.changing(index, to: settings, options, fallback: fallback))
         guard settings.isRemoved else { return }
         try await members[index].suffer(.wiped, datadir: node.datadir)
         await observations.remove(index)

@@ -17,6 +17,8 @@ public struct LocalCluster {
     var health: ClusterHealth
     private var isIntroduced = false
     private var goal: ClusterGoal
+    /// The options whose condition wasn't observed before the cluster stopped; nil if there are none.
+    package private(set) var unmetGoal: String?
     /// The address of the dashboard; nil if no port was free.
     private(set) var pageURL: String?
     /// The values in the last manifest. It is written again only after a change.
@@ -34,7 +36,8 @@ public struct LocalCluster {
             layout.folder.remove()
             throw .options(lack)
         }
-        goal = ClusterGoal(untilBlock: options.untilBlock, untilPeered: options.untilPeered)
+        goal = ClusterGoal(
+            untilBlock: options.untilBlock, untilPeered: options.untilPeered, hasGeth: options.geth != nil)
         observations = Observations(layout.nodes.compactMap(\.client))
         members = layout.nodes.map { ClusterMember(isRemoved: $0.isRemoved) }
         latest = Array(repeating: nil, count: count)
@@ -42,6 +45,7 @@ public struct LocalCluster {
         health = ClusterHealth(layout, hasGeth: options.geth != nil, pollInterval: observations.interval)
         laboratory = Laboratory(layout, options)
         view.isQuiet = options.isQuiet
+        view.showsPropagation = !layout.record.isProofOfStake
     }
 
     /// Runs the cluster until the condition of the options is met, `stop` returns true, or an error occurs. All nodes
@@ -100,7 +104,9 @@ public struct LocalCluster {
             for pending in control?.take() ?? [] { pending.answer(await reply(to: pending.request, at: now)) }
             try await advance(now)
             (latest, enrs) = await observations.all()
-            for index in members.indices where latest[index] != nil { members[index].answered() }
+            for index in members.indices where latest[index] != nil {
+                members[index].answered(height: latest[index]?.snapshot.number)
+            }
             try introduce(began, now)
             if now.timeIntervalSince(shown) >= 0.5 {
                 shown = now
@@ -110,7 +116,9 @@ public struct LocalCluster {
                 let assessment: ClusterHealth.Assessment = assess(at: now)
                 laboratory.leadGeth(assessment.rows)
                 view.show(
-                    withPropagation(assessment.rows).filter { $0.state != "removed" }, stall: assessment.stall,
+                    assessment.rows.withPropagation(latest, wrongClocks: laboratory.wrongClocks).filter {
+                        $0.state != "removed"
+                    }, stall: assessment.stall,
                     command: options.command)
                 await show(assessment, on: page)
             }
@@ -118,6 +126,7 @@ public struct LocalCluster {
             if isIntroduced, isAwaited || shown == now, try await isDone(after: now.timeIntervalSince(began)) { return }
             try? await Task.sleep(for: .milliseconds(isAwaited ? 15 : 100))
         }
+        unmetGoal = goal.options
         view.end("Stopping.")
     }
 
@@ -132,6 +141,7 @@ public struct LocalCluster {
             assessment.rows, latest, ids: ids, wrongClocks: laboratory.wrongClocks,
             tracked: observations.forks.recentBlocks(upTo: assessment.rows.compactMap(\.height).max() ?? 0))
         snapshot.forkTree = assessment.fork
+        snapshot.finalityStall = await laboratory.beacon?.driver.finalityStall
         snapshot.describe(
             health, stall: assessment.stall, regions: options.links?.regions(ofNodes: layout.nodes.count) ?? [])
         snapshot.markFaults(laboratory.reachability, components: assessment.components)
@@ -151,7 +161,7 @@ public struct LocalCluster {
         }
         for line in try await laboratory.enforce(on: &members, at: now) { view.say("Fault " + line) }
         for line in try await laboratory.updateBeacon(members) { view.say(line) }
-        if let first = members.indices.first(where: { members[$0].isDead }),
+        if layout.fallbacks.isEmpty, let first = members.indices.first(where: { members[$0].isDead }),
             zip(members, layout.nodes).allSatisfy({
                 $1.isRemoved || $0.isDead && !$0.isComingBack && !$0.hasUntestedSettings
             })
@@ -194,8 +204,7 @@ public struct LocalCluster {
             return
         }
         isIntroduced = true
-        let introduction = introduction
-        view.introduce { introduction.lines($0) }
+        view.introduce(introduction.lines)
         try writeManifest()
         if options.isDetached { try Background.leaveTerminal(folder: layout.root, command: options.command) }
     }
@@ -233,17 +242,6 @@ public struct LocalCluster {
         assessment.fork = observations.forks.fork(
             between: assessment.rows, settled: now - 1 - 2 * observations.interval)
         return assessment
-    }
-
-    private func withPropagation(_ rows: [StatusTable.Row]) -> [StatusTable.Row] {
-        let wrongClocks: Set<Int> = laboratory.wrongClocks
-        let propagation: Propagation = Propagation(
-            latest.enumerated().map { wrongClocks.contains($0) ? [:] : $1?.snapshot.arrivals ?? [:] })
-        var rows: [StatusTable.Row] = rows
-        for index in latest.indices where rows[index].height != nil {
-            rows[index].arrival = propagation.figures(of: index)
-        }
-        return rows
     }
 
     /// Whether the condition of the options is met. Throws at the timeout, or if it is met while a node is dead.

@@ -21,6 +21,11 @@ struct Introduction {
         var lines = [
             "\(layout.isResumed ? "Resuming" : "Starting") \(nodes.count) node\(nodes.count == 1 ? "" : "s") in \(layout.root)"
         ]
+        let missing = (layout.record.runOptions ?? [:]).filter { options.runOptions[$0.key] == nil }.sorted(by: >)
+        if !missing.isEmpty {
+            let texts = missing.map { $1.isEmpty ? $0 : "\($0) \($1)" }.joined(separator: ", ")
+            lines.append("An earlier run had options that this one lacks: \(texts). To apply them, pass them again.")
+        }
         if let port = layout.lostPort { lines.append("Port \(port) is in use, so JSON-RPC uses different ports.") }
         if options.recipe.template != nil, !layout.isResumed {
             lines.append(
@@ -45,41 +50,56 @@ struct Introduction {
         return lines
     }
 
-    /// - Parameter size: the size of the terminal; nil for all lines. Lines that don't fit are left out, because a
-    ///   truncated enode URL is useless, and `starling cluster info` prints all of them.
+    private static let accountsTitle: String =
+        "Funded TEST accounts (publicly known keys: never send real funds to them)"
+
+    /// - Parameter size: the size of the terminal; nil for the complete text, which scripts read.
     func lines(_ size: Console.Size?) -> [String] {
-        let full = nodeLines
-        let fits =
-            size.map { size in full.allSatisfy { $0.count <= size.width } && full.count + 20 < size.height } ?? true
-        var lines = fits ? full + [""] : []
-        lines.append("Funded TEST accounts (publicly known keys: never send real funds to them)")
-        let accounts = DevAccounts.funded.map { key in
-            ("  \(key.publicKey.address.checksummed)", "  0x\(Hex.encode(key.bytes))")
-        }
-        let keys = size.map { size in accounts.allSatisfy { $0.0.count + $0.1.count <= size.width } } ?? true
-        lines += accounts.map { keys ? $0.0 + $0.1 : $0.0 }
-        var notes = layout.record.isProofOfStake ? [] : ["web3.py needs ExtraDataToPOAMiddleware"]
+        if let size { return screen(size) }
+        var lines = nodeLines + ["", Self.accountsTitle] + DevAccounts.funded.map { Self.cells(of: $0).joined() }
+        var notes = [middlewareNote].compactMap(\.self)
         if let first = layout.mnemonicAccounts.first {
             notes.insert(
                 "and \(layout.mnemonicAccounts.count) of \(first.key == nil ? "your" : "anvil's") mnemonic", at: 0)
         }
-        lines.append("  " + notes.joined(separator: "; "))
-        // Four nodes and all of these lines must fit into 24 rows.
-        if fits { lines.append("") }
-        for node in fits ? layout.presentNodes : [] {
+        lines += ["  " + notes.joined(separator: "; "), ""]
+        for node in layout.presentNodes {
             for sidecar in node.sidecars { lines.append("\(node.name) \(sidecar.capability): \(sidecar.socket)") }
         }
-        if options.metrics {
-            let line = "Prometheus: \(prometheus.command)"
-            let fits = size.map { line.count <= $0.width } ?? true
-            lines.append(fits ? line : "Prometheus: see line 1 of prometheus.yml in the data directory")
+        return lines + services + [chain, ""]
+    }
+
+    /// One screen, with as many accounts as fit above the status table.
+    private func screen(_ size: Console.Size) -> [String] {
+        let rpc = "JSON-RPC:  " + (layout.presentNodes.first?.rpcURL ?? "") + (middlewareNote.map { " (\($0))" } ?? "")
+        let head = [chain, rpc] + services + ["", Self.accountsTitle]
+        let tail = [
+            "", "Send transactions:     \(options.command) load",
+            "All keys, URLs, ENRs:  \(options.command) cluster info", "",
+        ]
+        // The table has three more lines, and the typed command and the cursor have one each.
+        let used =
+            (opening + head + tail).flatMap { Console.wrapped($0, width: size.width) }.count + layout.presentNodes.count
+            + 5
+        let accounts = DevAccounts.funded.map(Self.cells).map {
+            $0.joined().count <= size.width ? [$0.joined()] : [$0[0], "    key" + $0[1]]
         }
-        if !fits || !keys {
-            let hasSockets = layout.nodes.contains { !$0.sidecars.isEmpty }
-            let left = (fits ? [] : ["enodes", "ENRs"] + (hasSockets ? ["sockets"] : [])) + (keys ? [] : ["keys"])
-            lines.append("More (\(left.joined(separator: ", "))): \(options.command) cluster info")
-        }
-        if let pageURL { lines.append("Dashboard: \(pageURL)") }
+        return head + accounts.prefix(max(1, (size.height - used) / accounts[0].count)).joined() + tail
+    }
+
+    private static func cells(of key: PrivateKey) -> [String] {
+        ["  \(key.publicKey.address.checksummed)", "  0x\(Hex.encode(key.bytes))"]
+    }
+
+    private var middlewareNote: String? {
+        layout.record.isProofOfStake ? nil : "web3.py needs ExtraDataToPOAMiddleware"
+    }
+
+    private var services: [String] {
+        (options.metrics ? ["Prometheus: \(prometheus.command)"] : []) + (pageURL.map { ["Dashboard: \($0)"] } ?? [])
+    }
+
+    private var chain: String {
         let signers = layout.nodes.count { $0.signerKey != nil }
         let consensus: ConsensusName = ConsensusName(title: layout.record.consensusName)
         let who =
@@ -91,11 +111,10 @@ struct Introduction {
             case .random: ", topology \(layout.record.wiring) with seed \(layout.record.seed ?? 1)"
             default: ", topology \(layout.record.wiring)"
             }
-        lines.append(
+        return
             "Chain ID \(layout.network.genesis.config.chainID), \(consensus), a block every \(layout.record.blockTime) s\(who)\(topology), "
-                + "\(options.transport.title), \(layout.network.genesis.forkSummary(at: now))"
-        )
-        return lines + [""]
+            + "\(options.transport.title), \(layout.network.genesis.forkSummary(at: now))"
+
     }
 
     var prometheus: PrometheusFiles {

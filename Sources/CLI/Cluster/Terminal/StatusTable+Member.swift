@@ -26,3 +26,16 @@ extension StatusTable.Row {
         }
     }
 }
+
+extension [StatusTable.Row] {
+    /// - Parameter wrongClocks: the nodes whose arrival times are meaningless.
+    func withPropagation(_ latest: [Observations.Observation?], wrongClocks: Set<Int>) -> Self {
+        let propagation = Propagation(
+            latest.enumerated().map { wrongClocks.contains($0) ? [:] : $1?.snapshot.arrivals ?? [:] })
+        var rows = self
+        for index in latest.indices where rows[index].height != nil {
+            rows[index].arrival = propagation.figures(of: index)
+        }
+        return rows
+    }
+}

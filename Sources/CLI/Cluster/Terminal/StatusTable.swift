@@ -41,6 +41,8 @@ struct StatusTable {
     /// How another terminal starts `starling`.
     var command = "starling"
     var stall: ChainStall?
+    /// False if blocks arrive over the Engine API, so that there are no times to show.
+    var showsPropagation: Bool = true
 
     private struct Column {
         let title: String
@@ -144,7 +146,7 @@ struct StatusTable {
             Column(title: "head", width: 14) { String($0.hash.prefix(12)) },
         ]
         var used = columns.reduce(0) { $0 + $1.width }
-        for column in optional {
+        for column in optional where showsPropagation || !["latency", "median"].contains(column.title) {
             guard used + column.width <= size.width else { break }
             used += column.width
             columns.append(column)

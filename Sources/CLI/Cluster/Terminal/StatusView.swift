@@ -4,6 +4,7 @@ import Foundation
 struct StatusView {
     /// Whether it shows nothing.
     var isQuiet = false
+    var showsPropagation: Bool = true
     private var linesDrawn = 0
     private var sizeDrawn: Console.Size?
     private var lastLine = Date.distantPast
@@ -17,7 +18,9 @@ struct StatusView {
     mutating func show(_ rows: [StatusTable.Row], stall: ChainStall?, command: String, now: Date = Date()) {
         guard !isQuiet else { return }
         guard let size = Console.size else { return log(rows, stall, now) }
-        let lines = StatusTable(rows: rows, size: size, command: command, stall: stall).lines
+        let lines = StatusTable(
+            rows: rows, size: size, command: command, stall: stall, showsPropagation: showsPropagation
+        ).lines
         var text = ""
         if let sizeDrawn, sizeDrawn != size {
             // The terminal has wrapped the lines of the old width in an unknown way, so everything is drawn again.

@@ -2,12 +2,13 @@ import ArgumentParser
 import Cluster
 import Faults
 import Files
+import Foundation
 
 // Subcommands that change the nodes of a running cluster. The parent parses --executable, --timeout and the options after --.
 extension ClusterCommand {
     private static let inheritedHelp: String = """
         --executable FILE runs a node on another binary, and options after -- are passed to it. The cluster stores both. \
-        --timeout SECONDS limits each wait, by default to 120 s, or four blocks per node if that is more.
+        --timeout SECONDS limits each wait, by default to 120 s, or four blocks per node if that is more. A node that fails is rolled back.
         """
 
     struct Add: AsyncParsableCommand {
@@ -56,7 +57,8 @@ extension ClusterCommand {
         static let configuration: CommandConfiguration = .init(
             abstract: "Remove nodes from a running cluster, and delete their databases.",
             discussion:
-                "With Clique and QBFT, a validator is voted out first. --timeout SECONDS limits the wait for the vote.")
+                "With Clique and QBFT, a validator is voted out first. A removal that would halt the chain, "
+                + "or delete its only copy, is refused. --timeout SECONDS limits each wait.")
 
         @Flag(help: "Skip the vote. The validator stays in the set, and counts as offline.")
         var force: Bool = false
@@ -72,7 +74,7 @@ extension ClusterCommand {
 
     struct Restart: AsyncParsableCommand {
         static let configuration: CommandConfiguration = .init(
-            abstract: "Restart nodes one at a time, each after the previous one has caught up.",
+            abstract: "Restart nodes one at a time, each after the previous one takes part again.",
             discussion: inheritedHelp)
 
         @OptionGroup var nodes: Nodes
@@ -87,17 +89,24 @@ extension ClusterCommand {
 
     private func nodeSettings() throws -> NodeSettings {
         var settings = NodeSettings()
-        settings.options = nodeOptions
+        settings.options = PassedNodeOptions(arguments: nodeOptions).withAbsolutePaths()
         settings.executable = try executable.map { try NodeBinary.checked($0, option: "--executable") }
         return settings
     }
 
     private func change(_ target: Target, _ body: (MembershipChange) async throws -> Void) async throws {
+        let signals = SignalTrap(alsoAtHangUp: true)
+        // A closed output must not end the change halfway.
+        signal(SIGPIPE, SIG_IGN)
         do {
             let client = try ControlClient(folder: target.cluster ?? datadir)
-            try await body(MembershipChange(client, timeout: timeout) { OutputDescriptor.standardOutput.writeLine($0) })
+            try await body(
+                MembershipChange(
+                    client, timeout: timeout, isInterrupted: { signals.wasCaught },
+                    report: { OutputDescriptor.standardOutput.writeLine($0) }))
         } catch {
-            throw CleanExit.failure("cluster: \(error)")
+            let status = CleanExit.failure("cluster: \(error)")
+            throw signals.wasCaught ? ExitCode.interrupted : status
         }
     }
 }

@@ -20,10 +20,10 @@ struct ClusterCommand: AsyncParsableCommand {
             Each node is a separate process. By default, it listens on loopback, \
             uses a few earlier nodes as bootnodes and finds the rest through discovery.
 
-            The command prints each node's enode URL, ENR and JSON-RPC URL, and ten funded test accounts, and then \
+            The command prints the JSON-RPC and dashboard URLs and funded test accounts, and then \
             shows a live status. Ctrl-C stops the cluster. The subcommands control it from another terminal.
 
-            A cluster that is resumed with --datadir keeps its parameters and ports. The defaults below apply to a \
+            A cluster that is resumed with --datadir keeps its chain, nodes and ports. The defaults below apply to a \
             new cluster. Options after -- are passed to all nodes; see '\(StarlingProgram.name) node --help'.
             """,
         subcommands: [
@@ -38,7 +38,8 @@ struct ClusterCommand: AsyncParsableCommand {
     var nodes: Int?
 
     @Option(
-        "block-time", value: "seconds", help: "Time between blocks, in whole seconds. Default: that of --genesis, or 2."
+        "block-time", value: "seconds",
+        help: "Time between blocks, in whole seconds, such as 2 or 2s. Default: that of --genesis, or 2."
     )
     var blockTime: String?
 
@@ -176,6 +177,8 @@ struct ClusterCommand: AsyncParsableCommand {
     @Option(name: .customLong(TrailingOptions.name), help: .private)
     var nodeOptions: [String] = []
 
+    var passed: PassedNodeOptions { PassedNodeOptions(arguments: namedNodeOptions + nodeOptions) }
+
     func validate() throws {
         try chain.validate(fork: fork)
         if let nodes, !(1...ClusterOptions.maxNodes).contains(nodes) {
@@ -204,24 +207,7 @@ struct ClusterCommand: AsyncParsableCommand {
         for (option, port) in [("--port", port), ("--http.port", httpPort)] {
             if let port, !(0...65535).contains(port) { throw ValidationError("\(option) must be 0 to 65535") }
         }
-        try validateNodeOptions()
-    }
-
-    /// Checks the options for nodes, so that a mistake is reported before any node starts.
-    private func validateNodeOptions() throws {
-        let nodeOptions = namedNodeOptions + nodeOptions
-        guard !nodeOptions.isEmpty else { return }
-        let names = nodeOptions.filter { $0.hasPrefix("--") }.map { String($0.prefix { $0 != "=" }) }
-        if let own = names.first(where: ClusterOptions.ownOptions.contains) {
-            let remedy =
-                OptionTable(Self.self).entry(longName: String(own.dropFirst(2))) == nil ? "" : "; put it before the --"
-            throw ValidationError("\(own) can't be used after --, because the cluster sets it for each node\(remedy)")
-        }
-        do {
-            _ = try NodeCommand.parse(nodeOptions)
-        } catch {
-            throw ValidationError("invalid options after --: \(NodeCommand.message(for: error))")
-        }
+        try passed.validate()
     }
 
     /// The nodes of `--bootnodes`.
@@ -240,7 +226,8 @@ struct ClusterCommand: AsyncParsableCommand {
     private var period: UInt64? {
         get throws {
             guard let blockTime else { return nil }
-            guard let seconds = UInt64(blockTime), (1...86_400).contains(seconds) else {
+            guard let seconds: UInt64 = try? DurationArgument.wholeSeconds(blockTime), (1...86_400).contains(seconds)
+            else {
                 throw ValidationError(
                     "--block-time \(blockTime): use 1 to 86400 whole seconds; block timestamps have a resolution of 1 s"
                 )
@@ -268,16 +255,7 @@ struct ClusterCommand: AsyncParsableCommand {
         options.maxPeers = maxpeers
         options.metrics = metrics
         options.sidecars = sidecar
-        options.nodeOptions = namedNodeOptions + nodeOptions
-        let node: NodeCommand = try NodeCommand.parse(options.nodeOptions)
-        options.applications = node.network.applications.names
-        options.baseTorrentPort = node.usesTorrents ? Int(node.torrent.port ?? 0) : nil
-        options.dhtBootstrap = HTTPOptions.list(node.torrent.bootstrap ?? "")
-        let ports = [
-            "--browser.port": node.transports.browserPort, "--metrics.port": node.metrics.ownPort?.port,
-            "--ws.port": node.webSocket.chosenPort,
-        ]
-        options.countedPorts = ports.compactMapValues { $0 == 0 ? nil : $0.map(Int.init) }
+        try passed.apply(to: &options)
         options.untilBlock = untilBlock
         options.untilPeered = untilPeered
         options.timeout = timeout
@@ -291,34 +269,29 @@ struct ClusterCommand: AsyncParsableCommand {
         options.takesFaults = executable.map(NodeBinary.takesFaults) ?? true
         try laboratory.apply(to: &options)
         options.isDetached = background.detached
+        options.describeRun(executable: executable, regions: laboratory.regions)
         return options
     }
 
-    /// Refuses a path that all nodes would write to.
-    func checkSharedPaths() throws {
-        guard nodes != 1, !(namedNodeOptions + nodeOptions).isEmpty else { return }
-        let node = try NodeCommand.parse(namedNodeOptions + nodeOptions)
-        let shared =
-            node.http.ipcpath.contains("/") ? "--ipcpath" : node.recording.file?.first == "/" ? "--record" : nil
-        guard let shared else { return }
-        throw ValidationError(
-            "\(shared): all nodes would share this path; use a file name, which is in each node's directory")
-    }
-
     func run() async throws {
-        try checkSharedPaths()
+        try passed.checkSharedPaths(nodes: nodes)
         let options = try clusterOptions()
         let stored = datadir.flatMap { StoredCluster(in: $0) }
         try requirePlugin(of: consensus ?? stored?.consensus)
         if executable == nil, let count = nodes ?? stored?.nodes { DebugBuild.warnAboutSpeed(ofClusterWith: count) }
         let signals = SignalTrap(alsoAtHangUp: true)
         if background.isWanted { throw try background.start(options, signals) }
+        var cluster: LocalCluster
         do {
-            var cluster = try LocalCluster(options)
+            cluster = try LocalCluster(options)
             try await cluster.run { signals.wasCaught }
         } catch {
             throw CleanExit.failure("cluster: \(error)")
         }
+        guard let goal = cluster.unmetGoal else { return }
+        let status = CleanExit.failure(
+            "cluster: \(signals.wasCaught ? "interrupted" : "the output was closed") before \(goal) was met")
+        throw signals.wasCaught ? ExitCode.interrupted : status
     }
 
     private var program: String {

@@ -29,7 +29,9 @@ struct DevCommand: AsyncParsableCommand {
 
     @Option(
         "block-time", "b", value: "seconds",
-        help: "Time between blocks, in whole seconds. With 0, a block is mined for each transaction (automine).")
+        help:
+            "Time between blocks, in whole seconds. With 0, a block is mined for each transaction (automine). Default: 0.",
+        transform: { try DurationArgument.wholeSeconds($0) })
     var blockTime: UInt32 = 0
 
     @Flag("no-mining", help: "Mine blocks only on request, such as with evm_mine.")

@@ -42,7 +42,7 @@ extension GenesisCommand {
                 "Time between blocks. With 0, which only Clique allows, blocks are sealed only when there are transactions. "
                     + "Default: that of --genesis, or 5.",
                 valueName: "seconds"
-            ))
+            ), transform: { try DurationArgument.wholeSeconds($0) as UInt64 })
         var blockTime: UInt64?
 
         @Option(

@@ -115,7 +115,7 @@ struct GenesisOptions: ParsableArguments {
                 )
             }
             let time = String(parts[1].drop { $0 == "+" })
-            guard let seconds = UInt64(time) ?? Duration(goText: time).flatMap({ UInt64(exactly: $0.inSeconds) }),
+            guard let seconds = try? DurationArgument.wholeSeconds(time) as UInt64,
                 (1...365 * 86_400).contains(seconds)
             else {
                 throw ValidationError("--schedule-fork \(text): use whole seconds from 1s to 8760h, such as 90s or 5m")

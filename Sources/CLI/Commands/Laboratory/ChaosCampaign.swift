@@ -14,6 +14,7 @@ final class ChaosCampaign: Sendable {
         var failing = 0
         /// The time that all runs together have covered.
         var seconds = 0
+        var checks: Int = 0
     }
 
     /// Nil for the simulator.
@@ -44,6 +45,7 @@ final class ChaosCampaign: Sendable {
         }
         let (holding, failing) = tally.withLock { ($0.holding, $0.failing) }
         say("\(holding) of \(holding + failing) playbooks pass \(cluster == nil ? "in the simulator" : "on processes")")
+        say(tally.withLock { "    \($0.checks) checks in \($0.seconds) s of scenario time" })
         return ExitCode(failing > 0 ? 1 : isStopped ? 130 : 0)
     }
 
@@ -86,7 +88,9 @@ final class ChaosCampaign: Sendable {
             var scenario = try playbook.scenario()
             try scenario.chooseConsensus()
             scenario.contender = external.contender(scenario.consensus)
-            return try await verdicts(of: scenario, seed: playbook.seed)?.filter { !$0.holds }
+            let verdicts = try await verdicts(of: scenario, seed: playbook.seed)
+            tally.withLock { $0.checks += verdicts?.count ?? 0 }
+            return verdicts?.filter { !$0.holds }
         } catch {
             return isStopped ? nil : [.safe("the run completes", false, "\(error)", "")]
         }

@@ -9,7 +9,7 @@ struct CombinationCampaign: Sendable {
     private struct Outcome {
         let combination: Combination
         var violations: [CombinationViolation] = []
-        /// Further lines for the report of a failure.
+        /// Further lines for the report.
         var notes: [String] = []
     }
 
@@ -76,11 +76,14 @@ struct CombinationCampaign: Sendable {
         var outcome = Outcome(combination: combination)
         do {
             guard let executable else {
-                outcome.violations = try SimulatedCombination(combination, printsLogs: printsLogs && keepsLogs).run()
+                let simulated = try SimulatedCombination(combination, printsLogs: printsLogs && keepsLogs)
+                outcome.violations = try simulated.run()
+                outcome.notes = [simulated.extent]
                 return outcome
             }
             var processes = try ProcessCombination(combination, executable: executable)
             outcome.violations = await processes.run { _ in isStopped }
+            outcome.notes = [processes.extent]
             if keepsLogs, !outcome.violations.isEmpty, !isStopped {
                 outcome.notes.append("the logs are in \(processes.directory)")
             } else {

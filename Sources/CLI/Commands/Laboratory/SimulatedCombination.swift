@@ -63,6 +63,9 @@ final class SimulatedCombination {
         simulation.lifeObserver = { [unowned self] node in monitors[node.index] = nil }
     }
 
+    /// How much the run has observed.
+    private(set) var extent: String = ""
+
     func run() throws -> [CombinationViolation] {
         try SharedHashes.current.withValue(SharedHashes()) { try runToEnd() }
     }
@@ -76,6 +79,7 @@ final class SimulatedCombination {
             simulation.run(for: .seconds(1) + .milliseconds(second == 0 ? network.combination.seed % 50 * 10 : 0))
             second += 1
         }
+        extent = run.extent
         return run.violations
     }
 

@@ -88,8 +88,7 @@ struct NodeSetup {
         chain.stateHistory = command.history.states.length ?? chain.stateHistory
         chain.newestEth = peers.ethVersion
         hasEngine = try command.engine.isWanted(chain.trust)
-        (chain.pool, chain.hasPrivateTransactions) = (command.pool.limits, command.reach.hasPrivateTransactions)
-        chain.pool.retainsBlobs = command.clusterMember != nil
+        (chain.pool, chain.hasPrivateTransactions) = (command.poolLimits, command.reach.hasPrivateTransactions)
         if let path = command.pool.blobVerifier { chain.blobVerifier = try Self.blobVerifier(path) }
         command.sealing.apply(to: &chain)
         accounts = try command.admission.accounts()

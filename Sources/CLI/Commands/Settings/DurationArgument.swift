@@ -1,11 +1,18 @@
 import ArgumentParser
 import SansIO
 
-/// The value of `--duration`, which is a number of seconds or has units, such as `90s` or `1h30m`.
+/// A time such as `--duration`, which is a number of seconds or has units, such as `90s` or `1h30m`.
 enum DurationArgument {
     static func seconds(_ text: String) throws -> Double {
         guard let seconds = Double(text) ?? Duration(goText: text)?.inSeconds, abs(seconds) <= Double(Int.max) else {
             throw ValidationError("use a number of seconds, or a duration such as 90s, 5m or 1h, up to 24h")
+        }
+        return seconds
+    }
+
+    static func wholeSeconds<Seconds: FixedWidthInteger>(_ text: String) throws -> Seconds {
+        guard let seconds = Seconds(text) ?? Duration(goText: text).flatMap({ Seconds(exactly: $0.inSeconds) }) else {
+            throw ValidationError("use whole seconds, such as 2, 2s or 1m")
         }
         return seconds
     }

@@ -107,6 +107,14 @@ extension RootCommand {
             throw CleanExit.message(NodeCommand.shortHelp)
         }
         if arguments.first == ClusterCommand.configuration.commandName {
+            let others = ClusterCommand.configuration.subcommands.filter { $0 != ClusterCommand.Up.self }.map {
+                $0._commandName
+            }
+            if arguments.prefix(while: { $0 != "--" }).contains("-h"), Set(arguments).isDisjoint(with: others),
+                UnknownCommand(in: arguments) == nil
+            {
+                throw CleanExit.message(ClusterCommand.shortHelp)
+            }
             arguments = try InheritedOptions.check(arguments)
         }
         let needsSettings =

@@ -141,4 +141,19 @@ struct DevelopmentSetupTests {
         for (name, fork) in names { #expect(Fork(developmentName: name) == fork) }
         #expect(Fork(developmentName: "homestead") == nil)
     }
+
+    @Test func aTypedMnemonicFundsItsAccountsAndAStoredChainKeepsItsOwn() throws {
+        let words = [String](repeating: "test", count: 11) + ["junk"]
+        let plain = words.joined(separator: " ")
+        let numbered = words.enumerated().map { "\($0 + 1). \($1)" }.joined(separator: "\n")
+        var recipe = GenesisRecipe()
+        for phrase in [words.joined(separator: ","), "\u{feff}" + plain, "“\(plain).”", numbered, plain.capitalized] {
+            recipe.mnemonic = phrase
+            #expect("\(try recipe.mnemonicKeys()[0].publicKey.address)" == Self.anvil)
+        }
+        let path = [ExtendedKey.hardened + 44, ExtendedKey.hardened + 60, ExtendedKey.hardened, 0, 0]
+        let stored = try ExtendedKey(seed: ExtendedKey.seed(mnemonic: plain.capitalized)).descendant(at: path).key
+            .publicKey.address
+        #expect(try recipe.mnemonicKeys(storedFirst: stored)[0].publicKey.address == stored)
+    }
 }

@@ -55,3 +55,11 @@ struct PoolOptions: ParsableArguments {
         return limits
     }
 }
+
+extension NodeCommand {
+    var poolLimits: PoolLimits {
+        var limits = pool.limits
+        limits.retainsBlobs = clusterMember != nil
+        return limits
+    }
+}

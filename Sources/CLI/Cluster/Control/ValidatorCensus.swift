@@ -1,0 +1,105 @@
+import Faults
+import Foundation
+import NodeRPC
+
+/// A cluster's nodes together with its current validator set, to decide whether a change leaves a quorum.
+struct ValidatorCensus {
+    typealias Node = ControlReply.Node
+
+    let status: ControlReply
+    /// Nil unless the consensus is Clique or QBFT and a node responds.
+    var quorum: ValidatorQuorum?
+    /// The seconds between empty blocks; nil if the chain doesn't skip them.
+    var emptyBlockPeriod: UInt64?
+
+    var consensus: ConsensusName { ConsensusName(title: status.consensus ?? "") }
+    var nodes: [Node] { status.nodes.prefix(status.names.ownCount).filter { !$0.isRemoved } }
+
+    /// The nodes that respond, without those that are cut off from the others.
+    var online: [Node] {
+        let hasLinks = nodes.contains { $0.peers ?? 0 > 0 }
+        return nodes.filter {
+            $0.height != nil && $0.condition != ClusterHealth.Condition.cutOff.rawValue && !(hasLinks && $0.peers == 0)
+        }
+    }
+
+    var hasQuorum: Bool { online.count(where: isValidator) >= quorum?.needed ?? 1 }
+    var isHalted: Bool { !hasQuorum || status.stall != nil && emptyBlockPeriod == nil }
+
+    static func take(_ status: ControlReply) async throws(ClusterError) -> ValidatorCensus {
+        var census = ValidatorCensus(status: status)
+        guard let node = census.online.max(by: { $0.height ?? 0 < $1.height ?? 0 }), let client = node.client else {
+            return census
+        }
+        census.quorum = await .request(census.consensus, from: client)
+        guard census.quorum != nil || ![.clique, .qbft].contains(census.consensus) else {
+            throw .control("\(node.name) doesn't report the validator set; try again")
+        }
+        census.emptyBlockPeriod = quantity(
+            (try? await client.call("starling_status"))?.json["emptyBlockPeriod"]?.string)
+        return census
+    }
+
+    func isValidator(_ node: Node) -> Bool {
+        node.validator.map { quorum?.validators.contains($0.lowercased()) ?? true } ?? false
+    }
+
+    func isOnline(_ node: Node) -> Bool { online.contains { $0.name == node.name } }
+
+    /// Throws unless the validators can produce the blocks that carry a vote.
+    func checkVote() throws(ClusterError) {
+        guard hasQuorum else {
+            throw .control("too few validators are online to produce blocks; \(remedy(among: nodes))")
+        }
+    }
+
+    /// Throws if the chain couldn't continue without these nodes.
+    func checkRemoval(of names: [String], skipsVote: Bool) throws(ClusterError) {
+        let staying = nodes.filter { !names.contains($0.name) }
+        let leaving = nodes.filter { names.contains($0.name) && isValidator($0) }
+        guard staying.contains(where: isValidator) else {
+            throw .control("no validator would remain; add one with 'cluster add --validator', or use 'cluster down'")
+        }
+        guard staying.contains(where: isOnline) else {
+            throw .control(
+                "no other node is online, so this may be the only copy of the chain; \(remedy(among: staying))")
+        }
+        guard !leaving.isEmpty else { return }
+        if quorum != nil, !skipsVote { try checkVote() }
+        let after = quorum.map {
+            ValidatorQuorum(consensus, validators: $0.validators.dropLast(skipsVote ? 0 : leaving.count))
+        }
+        // Removing only offline validators halts nothing, as long as the others can return.
+        let left = (leaving.contains(where: isOnline) ? staying.filter(isOnline) : staying).count(where: isValidator)
+        guard status.consensus != NewGenesis.proofOfStake || 3 * left >= 2 * staying.count(where: isValidator) else {
+            throw .control(
+                "finality would stall, because it needs two thirds of the validators; \(remedy(among: staying))")
+        }
+        guard left < after?.needed ?? 1 else { return }
+        let need = after.map { "\($0.needed ?? 1) of \($0.validators.count) validators" } ?? "a validator"
+        throw .control(
+            "the chain would halt: \(consensus) would need \(need), with \(left) available; \(remedy(among: staying))")
+    }
+
+    /// Throws if only these nodes have the old blocks, because the others prune them.
+    func checkHistory(without names: [String]) async throws(ClusterError) {
+        var holders: [String] = []
+        for node in online where node.height ?? 0 > 0 {
+            guard (try? await node.client?.call("eth_getBlockByNumber", ["0x1"], flag: false)) != nil else { continue }
+            guard names.contains(node.name) else { return }
+            holders.append(node.name)
+        }
+        guard let holder = holders.first, online.contains(where: { !names.contains($0.name) && $0.height ?? 0 > 0 })
+        else { return }
+        throw .control(
+            "no other online node has the old blocks of \(holder); first add a node that doesn't prune, or use --force to lose them"
+        )
+    }
+
+    private func remedy(among nodes: [Node]) -> String {
+        let offline = nodes.filter { isValidator($0) && !isOnline($0) }.map(\.name)
+        return offline.isEmpty
+            ? "first add one with 'cluster add --validator'"
+            : "first bring back \(offline.joined(separator: ", ")) (see 'cluster status')"
+    }
+}

@@ -1,0 +1,75 @@
+#!/usr/bin/env python3
+"""Reads blobs back from a development chain and from a proof-of-stake cluster, as a rollup does from anvil.
+
+blobs.py PROGRAM
+"""
+
+import subprocess
+import sys
+from urllib.request import Request, urlopen
+
+from laboratory import Cluster, http, temporary_network
+from nodes import wait_for
+
+
+def call(url, method, *parameters):
+    response = http("POST", url, {"jsonrpc": "2.0", "id": 1, "method": method, "params": parameters})[2]
+    return response["result"] if "result" in response else response["error"]["message"]
+
+
+def send_blob(starling, url):
+    """Returns the mined transaction."""
+    first = int(call(url, "eth_blockNumber"), 16) + 1
+    subprocess.run([starling, "load", "--rpc", url, "--mix", "blob", "--tps", "1", "--duration", "1s"], check=True)
+    blocks = [call(url, "eth_getBlockByNumber", hex(number), True) for number in range(first, int(call(url, "eth_blockNumber"), 16) + 1)]
+    return next(item for block in blocks for item in block["transactions"])
+
+
+def read_back(url, item):
+    (name,) = item["blobVersionedHashes"]
+    blob = call(url, "anvil_getBlobByHash", name)
+    assert len(blob) == 2 + (2 << 17) and int(blob, 16), blob
+    assert call(url, "anvil_getBlobsByTransactionHash", item["hash"]) == [blob]
+    assert call(url, "anvil_getBlobByHash", item["hash"]) is None
+    route = f"{url}/eth/v1/beacon/blobs/"
+    for block in [str(int(item["blockNumber"], 16)), item["blockHash"], f"{item['blockNumber']}?versioned_hashes={item['hash']},{name}"]:
+        assert http("GET", route + block)[2]["data"] == [blob]
+    assert http("GET", f"{route}{item['blockHash']}?versioned_hashes={item['hash']}")[2]["data"] == []
+    assert [http("GET", route + block)[0] for block in ["999999", "soon", "1?versioned_hashes=0x12"]] == [404, 400, 400]
+    with urlopen(Request(route + item["blockHash"], headers={"Accept": "application/octet-stream, application/json;q=0.9"})) as ssz:
+        assert ssz.read().hex() == blob[2:]
+    start = int(call(url, "eth_getBlockByNumber", "0x0", False)["timestamp"], 16)
+    assert http("GET", f"{url}/eth/v1/beacon/genesis")[2]["data"]["genesis_time"] == str(start) == str(call(url, "anvil_getGenesisTime"))
+
+
+def development(network):
+    node = network.new_node("dev")
+    node.launch([network.starling, "dev", "--port", str(node.http)])
+    url = f"http://127.0.0.1:{node.http}"
+    kept = send_blob(network.starling, url)
+    snapshot = call(url, "evm_snapshot")
+    reverted = send_blob(network.starling, url)
+    call(url, "evm_revert", snapshot)
+    call(url, "anvil_mine", "0x100")
+    read_back(url, kept)
+    assert call(url, "anvil_getBlobsByTransactionHash", reverted["hash"]) is None
+    network.ok("dev serves a blob after a revert and 256 more blocks")
+
+
+def proof_of_stake(network):
+    cluster = Cluster(network, "--consensus", "pos", "--nodes", "1", "--http.addr", "0.0.0.0", "--schedule-fork", "bpo1=1s")
+    url = cluster.info["nodes"][0]["rpc"]
+    wait_for(lambda: call(url, "eth_blockNumber") != "0x0", "the first block")
+    item = send_blob(network.starling, url)
+    cluster.soon(f"final > {int(item['blockNumber'], 16)}")
+    read_back(url, item)
+    cluster.run("restart", "1")
+    assert "128 MiB" in call(url, "anvil_getBlobsByTransactionHash", item["hash"])
+    assert http("GET", f"{url}/eth/v1/beacon/blobs/{item['blockHash']}")[0] == 404
+    network.ok("a cluster serves a final blob, and reports one that a restart has lost")
+
+
+if __name__ == "__main__":
+    with temporary_network(sys.argv[1]) as running:
+        development(running)
+        proof_of_stake(running)

@@ -1,0 +1,132 @@
+#!/usr/bin/env python3
+"""Seeded sequences of changes to a cluster. After each step the chain advances, and a command that failed has said what it left.
+
+membership.py PROGRAM FIRST-SEED LAST-SEED [JOBS]
+"""
+
+import json
+import os
+import random
+import re
+import signal
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from laboratory import Cluster, temporary_network
+from nodes import wait_for
+
+# Stand-ins for other releases: shell commands that run before a node starts.
+RELEASES = {
+    "good": ":",
+    "crashing": "exit 3",
+    # It follows the chain and signs, but with a key that isn't a validator's. Under proof of stake, it refuses its consensus client.
+    "idle": '''case "$*" in *--jwt-secret*) set -- "$@" --jwt-secret "$0.key";;
+                             *--miner.key*) set -- "$@" --miner.key "$0.key";; esac''',
+}
+STATE = re.compile("Nothing was changed|was removed again|remains in the cluster|isn't stored|previous settings|No node was removed")
+
+
+def release(network, name, fragment):
+    path = Path(network.folder) / name
+    path.write_text(f'#!/bin/sh\nif [ "$1" = node ]; then\n{fragment}\nfi\nexec "{os.path.abspath(network.starling)}" "$@"\n')
+    path.chmod(0o755)
+    path.with_suffix(".key").write_text("11" * 32)
+    return str(path)
+
+
+class Sequence:
+    def __init__(self, network, seed):
+        self.network, self.seed, self.random = network, seed, random.Random(seed)
+        self.consensus = ["clique", "qbft", "pos"][seed % 3]
+        self.releases = {name: release(network, name, fragment) for name, fragment in RELEASES.items()}
+        self.cluster = Cluster(network, "--consensus", self.consensus, "--nodes", str(self.random.randint(1, 4)))
+
+    def nodes(self):
+        return json.loads(self.cluster.run("status", "--json"))["nodes"]
+
+    def settings(self):
+        return {node["name"]: node["executable"] for node in self.nodes()}
+
+    def validator(self):
+        return self.random.choice([node["name"] for node in self.nodes() if "validator" in node])
+
+    def change(self, *words, status=None, disturb=None):
+        """Runs a command. `disturb` gets its process once it has begun."""
+        before = self.settings()
+        command = [self.network.starling, "cluster", *words, "--cluster", self.cluster.folder]
+        with subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True) as process:
+            said = process.stdout.readline()
+            if disturb and words[0] == "add":
+                # Sometimes wait until the vote has begun.
+                said += "".join(process.stdout.readline() for _ in range(self.random.choice([0, 2])))
+            if disturb:
+                disturb(process)
+            said += process.stdout.read()
+        print(f"seed {self.seed} {self.consensus}: {' '.join(words)}: exit {process.returncode}: {said.splitlines()[-1]}", flush=True)
+        assert status in (None, process.returncode), said
+        if process.returncode:
+            assert STATE.search(said), said
+            assert disturb == self.kill or self.settings() == before, said
+        return said
+
+    def kill(self, _=None):
+        pids = [node["pid"] for node in self.nodes() if "pid" in node]
+        supervisor = self.network.programs.pop()
+        supervisor.kill()
+        supervisor.wait()
+        wait_for(lambda: not any(list(Path(f"/proc/{pid}/task").glob("*/fd/0")) for pid in pids), "the nodes have exited")
+
+    def add(self):
+        self.change("add", *self.random.choice([[], ["--validator"], ["--validator"]]), status=0)
+
+    def remove(self):
+        self.change("remove", self.validator(), *self.random.choice([[], ["--force"]]))
+
+    def restart(self):
+        self.change("restart", self.random.choice(["all", self.validator()]), "--executable", self.releases["good"], status=0)
+
+    def bad_binary(self):
+        words = self.random.choice([["add", "--validator"], ["restart", "validators"]])
+        self.change(*words, "--executable", self.releases[self.random.choice(["crashing", "idle"])], "--timeout", "15", status=1)
+
+    def interrupt(self):
+        self.change("add", "--validator", status=130, disturb=lambda process: process.send_signal(signal.SIGINT))
+
+    def kill_and_resume(self):
+        words = self.random.choice([None, ["restart", "validators", "--executable", self.releases["idle"]], ["add", "--validator"]])
+        before, said = self.settings(), ""
+        if words:
+            said = self.change(*words, status=1, disturb=self.kill)
+        else:
+            self.kill()
+        (self.cluster.folder / "manifest.json").unlink()
+        self.cluster = Cluster(self.network)
+        if self.settings() != before:
+            # The vote had begun.
+            assert "remains in the cluster" in said, said
+            self.cluster.soon("blocks >= 2 && agree")
+            self.change("remove", self.nodes()[-1]["name"], status=0)
+
+    def run(self):
+        steps = [self.add, self.remove, self.remove, self.restart, self.bad_binary, self.interrupt, self.kill_and_resume]
+        self.random.shuffle(steps)
+        self.cluster.soon("blocks >= 2 && agree")
+        for step in steps:
+            step()
+            self.cluster.soon(f"up == {len(self.nodes())} && blocks >= 3 && agree")
+        if self.consensus != "clique":
+            self.cluster.soon(f"final > {max(node['height'] for node in self.nodes())}")
+
+
+def run(seed):
+    with temporary_network(sys.argv[1]) as network:
+        Sequence(network, seed).run()
+        network.ok(f"seed {seed}")
+
+
+if __name__ == "__main__":
+    first, last, jobs = map(int, [*sys.argv[2:], 1][:3])
+    with ThreadPoolExecutor(jobs) as pool:
+        assert list(pool.map(run, range(first, last + 1))), "no seed has run"
