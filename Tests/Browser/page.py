@@ -18,6 +18,7 @@ from pathlib import Path
 from eth_account import Account
 
 import views
+from blobs import send_blob
 from browser import Browser
 from nodes import wait_for
 from transfers import connect
@@ -109,8 +110,10 @@ def check(cluster, browser):
     for base in [page, cluster["nodes"][1]["rpc"] + "/"]:
         found = browser.look(f"{base}#/tx/{call}", "Failed in block", REASON)
         assert "img" not in found.elements, "the text of a contract stays text"
-    browser.look(f"{page}#/account/{contract}", "Contract", "144 bytes")
-    browser.look(f"{page}#/block/1", "Block 1", "previous", "Proposer node")
+    browser.look(f"{page}#/account/{contract}", f"Contract {contract[:8].lower()}", "Balance 0 ETH", "144 bytes")
+    browser.look(f"{page}#/block/1", "Block 1", "previous", "Proposer node", "Not final")
+    head = connect(cluster["nodes"][0]["rpc"]).eth.block_number - 1
+    browser.look(f"{page}#/block/{head}", f"Block {head} propagation", "Reached 4 of 4 nodes", "Received from")
     node = browser.look(cluster["nodes"][0]["rpc"], "Block", "starling/node2", "Upload since startup", "Chain ID 13370")
     assert "#/chain" in node.links
     check_pagination(cluster, browser, page)
@@ -153,6 +156,8 @@ def check_fork(cluster, browser):
     assert [len({side.get_block(number)["hash"] for side in sides}) for number in (ancestor, ancestor + 1)] == [1, 2]
     members = "[...document.querySelectorAll('.leaf .members')].map((list) => list.textContent)"
     wait_for(lambda: browser.evaluate(members) == ["node1node2", "node3node4"], "each branch lists its nodes")
+    wait_for(lambda: browser.evaluate("document.querySelector('h1').textContent").startswith("Finality stalled"), "the headline")
+    assert browser.evaluate("[...document.querySelectorAll('th.delay, th.round')].map((cell) => cell.offsetWidth)") == [0, 0]
     control("disrupt", "clear")
     browser.see("4 nodes agree on block", "latest at", "the others lasted")
 
@@ -161,6 +166,14 @@ def check_fork(cluster, browser):
     control("remove", "node1")
     browser.see("4 nodes agree on block", "node5 is up")
     browser.look(cluster["page"].split("#")[0] + "#/node/node5", "starling/node5")
+    assert browser.evaluate("document.querySelector('h1').textContent") == "node5"
+
+
+def check_blob(cluster, browser):
+    page, url = cluster["page"].split("#")[0], cluster["nodes"][1]["rpc"]
+    item = send_blob(sys.argv[1], url)
+    browser.look(f"{page}#/tx/{item['hash']}?at=node2", "Transaction with 1 blob", item["blobVersionedHashes"][0], "Blob fee 131,072 wei")
+    browser.look(f"{page}#/block/{int(item['blockNumber'], 16)}?at=node2", "Blobs 1", "next Final")
 
 
 @contextmanager
@@ -185,6 +198,7 @@ def main():
             check(cluster, browser)
         with running_cluster("--consensus", "pos") as cluster:
             check_fork(cluster, browser)
+            check_blob(cluster, browser)
     print("browser: passed")
 
 

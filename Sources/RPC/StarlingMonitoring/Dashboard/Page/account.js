@@ -1,7 +1,7 @@
 // One account: its balance and transactions, and a contract's code and logs.
 
 import { keep, make, say } from "./dom.js";
-import { count, ether, number, size } from "./format.js";
+import { brief, count, ether, number, size } from "./format.js";
 import { AccountHistory } from "./history.js";
 import { account as accountLink, block, transaction } from "./links.js";
 import { pager } from "./pager.js";
@@ -52,22 +52,23 @@ export async function open({ connection, name: typed }) {
   const fromBlock = `0x${Math.max(0, Number(await connection.call("eth_blockNumber")) - searchedForLogs).toString(16)}`;
   const [code, found] = (await connection.batch([["eth_getCode", name, "latest"], ["eth_getLogs", { address: name, fromBlock, toBlock: "latest" }]])).map((answer) => given(answer));
   const isContract = code !== null && code !== "0x";
-  const [balance, lead, history] = [make("h1"), make("p", { class: "lead" }), transactions(connection, name)];
+  const title = `${isContract ? "Contract" : "Account"} ${brief(name)}`;
+  const [lead, history] = [make("p", { class: "lead" }), transactions(connection, name)];
   let seen = -1;
   const refresh = async () => {
     const answers = await connection.batch([["eth_blockNumber"], ["eth_getBalance", name, "latest"], ["eth_getTransactionCount", name, "latest"]]);
     const [height, amount, nonce] = answers.map((answer) => given(answer));
     if (Number(height) === seen) return;
     seen = Number(height);
-    say(balance, amount === null ? "–" : ether(amount));
-    say(lead, nonce === null ? "This node has no account state." : isContract ? "Contract" : `Externally owned account · ${count(Number(nonce), "transaction")} sent`);
+    const sent = isContract ? "" : ` · ${count(Number(nonce), "transaction")} sent`;
+    say(lead, amount === null ? "This node has no account state." : `Balance ${ether(amount)}${sent}`);
     await history.follow(seen);
   };
   await refresh();
-  document.title = `Account ${name.slice(0, 8)}…`;
+  document.title = title;
   const element = make(
     "article", {},
-    balance, lead, make("p", { class: "hex" }, name), history,
+    make("h1", {}, title), lead, make("p", { class: "hex" }, name), history,
     found?.length ? section(`Logs in the last ${number(searchedForLogs)} blocks`, logs(found.toReversed(), true)) : null,
     isContract ? section("Bytecode", folded(`${number(size(code))} bytes`, code)) : null,
   );

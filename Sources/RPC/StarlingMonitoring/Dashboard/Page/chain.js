@@ -15,7 +15,7 @@ export async function open({ connection, cluster }) {
     const [polled, snapshot] = await Promise.all([watch.next(), cluster?.next()]);
     const state = { ...polled, forkTree: snapshot?.forkTree };
     const sum = state.blocks.reduce((sum, block) => sum + block.transactions.length, 0);
-    say(title, `Block ${number(state.height)}`);
+    say(title, `Chain at block ${number(state.height)}`);
     say(lead, `${count(sum, "transaction")} in the last ${count(state.blocks.length, "block")}`);
     bars.update(state.blocks);
     for (const part of [figures, list]) part.refresh(state);

@@ -23,7 +23,7 @@ export async function cluster(wait) {
   return found;
 }
 
-const columns = [["Node"], ["State"], ["Region", "wide region"], ["Block", "number"], ["Peers", "number"], ["Propagation", "number wide"], ["Pool", "number wide"], ["", "actions"]];
+const columns = [["Node"], ["State"], ["Region", "wide region"], ["Block", "number"], ["Peers", "number"], ["Propagation", "number wide delay"], ["Pool", "number wide"], ["", "actions"]];
 
 /** What can be asked of a node in each state. */
 const commands = { up: ["pause", "stop"], syncing: ["pause", "stop"], "no answer": ["stop"], starting: ["stop"], paused: ["resume", "stop"], stopped: ["start"], dead: ["start"] };
@@ -62,9 +62,10 @@ function shownHead({ nodes, top, branch }, speaker) {
 }
 
 /** The sentence below the headline of a fork. */
-function forkCause({ forkTree, faults }) {
+function forkCause({ forkTree, faults, finalityStall }) {
   const active = faults.length > 2 ? count(faults.length, "active fault") : faults.map(({ text }) => text).join("; ");
-  return `The nodes follow ${leaves(forkTree).length} branches${active && ` (${active})`}.`;
+  const origin = finalityStall ? `${headline({}, { forkTree })}. ` : "";
+  return `${origin}The nodes follow ${leaves(forkTree).length} branches${active && ` (${active})`}.`;
 }
 
 /** The consensus, its block time, and the regions with their node counts. */
@@ -105,7 +106,7 @@ export async function open({ cluster, connectionTo }) {
   for (const part of chainParts) part.hidden = true;
   const refresh = async () => {
     const snapshot = await cluster.next();
-    const { nodes, blocks, stall, forkTree: fork, faultHistory } = snapshot;
+    const { nodes, blocks, stall, finalityStall, forkTree: fork, faultHistory } = snapshot;
     const judged = judge(nodes);
     const { speaker: name } = cluster;
     const speaker = nodes.find((node) => node.name === name);
@@ -123,9 +124,9 @@ export async function open({ cluster, connectionTo }) {
     const block = blocks.find(({ hash }) => hash === head.hash) ?? blocks.findLast(({ number }) => number <= head.number) ?? blocks[0] ?? null;
     const delays = new Map((block?.arrivals ?? []).map((arrival) => [arrival.node, arrival.delayMs]));
     say(title, headline(judged, snapshot));
-    set(title, "class", stall ? "bad" : fork ? "forked" : null);
-    say(cause, stall ? `${stall.cause}.` : fork ? forkCause(snapshot) : "");
-    set(cause, "class", stall ? "cause bad" : "cause forked");
+    set(title, "class", stall || finalityStall ? "bad" : fork ? "forked" : null);
+    say(cause, stall ? `${stall.cause}.` : [finalityStall?.replace(/^.*?: it/, "Finality"), fork && forkCause(snapshot)].filter(Boolean).join(" "));
+    set(cause, "class", stall || finalityStall ? "cause bad" : "cause forked");
     say(lead, setup(snapshot));
     keep(odd, exceptions(judged.nodes), ({ words }) => words, ({ standing }) => {
       const element = make("li", { class: standing });
@@ -135,9 +136,10 @@ export async function open({ cluster, connectionTo }) {
     laboratory.update(snapshot.faults);
     graph.update(judged.nodes, stall ? null : block);
     curve.refresh(block, nodes);
-    set(list, "class", nodes.some((node) => node.region) ? null : "no-regions");
+    list.classList.toggle("no-regions", !nodes.some((node) => node.region));
+    list.classList.toggle("no-delays", !block);
     keep(body, judged.nodes.map((node, index) => ({ ...node, delay: delays.get(index) ?? null })), (node) => node.name, line(cluster, refused));
-    document.title = `${stall ? "Stalled" : fork ? "Forked" : `${judged.well}/${nodes.length}`} · ${number(judged.top)} · Starling`;
+    document.title = `${stall ? "Stalled" : finalityStall ? "Finality stalled" : fork ? "Forked" : `${judged.well}/${nodes.length}`} · ${number(judged.top)} · Starling`;
   };
   await refresh();
   const network = make("div", { class: "network" }, graph.element, curve);

@@ -32,9 +32,9 @@ function resources() {
   return element;
 }
 
-/** The line below the height. */
-const summary = (name, { status }) =>
-  [name || status?.network, status && `uptime ${duration(status.uptime)}`].filter(Boolean).join(" · ");
+/** The line below the title. */
+const summary = ({ status, height }) =>
+  [`Block ${number(height)}`, status && `uptime ${duration(status.uptime)}`].filter(Boolean).join(" · ");
 
 /** Formats a node's message as a sentence. */
 const sentence = (words) => (words ? `${words[0].toUpperCase()}${words.slice(1)}.` : "");
@@ -66,12 +66,12 @@ export async function open({ connection, name, cluster }) {
   const refresh = async () => {
     const [polled, snapshot] = await Promise.all([watch.next(), cluster?.next()]);
     const state = { ...polled, faultHistory: snapshot?.faultHistory, forkTree: snapshot?.forkTree, nodes: snapshot?.nodes };
-    say(title, `Block ${number(state.height)}`);
-    say(lead, summary(name, state));
+    say(title, name || (state.status?.network ? `Node on ${state.status.network}` : "Node"));
+    say(lead, summary(state));
     say(place, sentence(state.status?.reach?.text));
     say(trouble, sentence((state.status?.problems ?? []).join("; ")));
     for (const part of parts) part.refresh(state);
-    document.title = `${number(state.height)} · ${name || "Starling"}`;
+    document.title = `${title.textContent} · ${number(state.height)}`;
   };
   await refresh();
   element.append(await identity(connection, watch.state.status));

@@ -36,11 +36,12 @@ function standing(node) {
   return { standing: "well", words: "is up" };
 }
 
-export function headline({ nodes, well, top }, { stall, forkTree }) {
+export function headline({ nodes, well, top }, { stall, forkTree, finalityStall }) {
   if (stall) return `Chain stalled at block ${number(stall.height)} for ${duration(stall.seconds)}`;
+  if (finalityStall) return finalityStall.split(":")[0];
   if (forkTree) return `Chain forked ${forkTree.hash ? "after" : "at or before"} block ${number(forkTree.number)}`;
   if (well === 0) return "No node is in sync";
-  if (nodes.length === 1) return `Block ${number(top)}`;
+  if (nodes.length === 1) return `1 node at block ${number(top)}`;
   if (well === 1) return `1 of ${number(nodes.length)} nodes is in sync at block ${number(top)}`;
   if (well === nodes.length) return `${number(well)} nodes agree on block ${number(top)}`;
   return `${number(well)} of ${number(nodes.length)} nodes agree on block ${number(top)}`;

@@ -6,7 +6,7 @@ import { block, proposer } from "./links.js";
 import { row, section, table } from "./parts.js";
 import { missedBefore } from "./vitals.js";
 
-const columns = [["Block"], ["Age"], ["Proposer"], ["Round"], ["Txs", "number"], ["Gas used", "number wide"], ["Size", "number wide"]];
+const columns = [["Block"], ["Age"], ["Proposer"], ["Round", "round"], ["Txs", "number"], ["Gas used", "number wide"], ["Size", "number wide"]];
 
 /** The round of a BFT block, or the turn of a Clique block. */
 const turn = ({ round, isInTurn }) => (round !== null ? number(round) : isInTurn === null ? "–" : isInTurn ? "in turn" : "out of turn");
@@ -36,6 +36,7 @@ export function recentBlocks(limit, cluster) {
       rivals: contested?.find(({ number }) => number === item.height)?.hashes.filter((hash) => hash !== item.hash).length,
     }));
     say(list.querySelector("th:nth-child(4)"), blocks.some((item) => item.isInTurn !== null) ? "Turn" : "Round");
+    list.classList.toggle("no-rounds", items.every((item) => turn(item) === "–"));
     keep(body, items, (item) => item.hash, line(cluster));
   };
   return element;

@@ -1,7 +1,7 @@
 // One transaction: what it did, its logs and calls.
 
 import { make } from "./dom.js";
-import { ago, brief, ether, number, size } from "./format.js";
+import { ago, brief, count, ether, number, size } from "./format.js";
 import { account, block } from "./links.js";
 import { calls } from "./calls.js";
 import { logs } from "./logs.js";
@@ -21,7 +21,8 @@ function summary(item, receipt, time) {
 function title(item) {
   if (!item.to) return "Contract creation";
   const name = functionName(item.input);
-  return !name ? ether(item.value) : name.startsWith("0x") ? `Call ${name}` : name;
+  if (item.blobVersionedHashes?.length) return `Transaction with ${count(item.blobVersionedHashes.length, "blob")}`;
+  return !name ? `Transfer of ${ether(item.value)}` : name.startsWith("0x") ? `Call ${name}` : name;
 }
 
 /** In one sentence: who, what, to whom. */
@@ -42,11 +43,15 @@ export async function open({ connection, name }) {
     ? (await connection.batch([["debug_traceTransaction", name, { tracer: "callTracer" }], ["eth_getBlockByHash", receipt.blockHash, false]])).map((answer) => given(answer))
     : [null, null];
   const price = receipt?.effectiveGasPrice ?? item.gasPrice;
+  const gasFee = receipt && BigInt(receipt.gasUsed) * BigInt(price);
+  const blobFee = receipt?.blobGasUsed ? BigInt(receipt.blobGasUsed) * BigInt(receipt.blobGasPrice) : null;
+  const blobs = (item.blobVersionedHashes ?? []).map((hash, index) => [`Blob ${index + 1}`, make("span", { class: "hex" }, hash)]);
   const element = make(
     "article", {},
     make("h1", {}, title(item)),
     make("p", { class: "lead" }, summary(item, receipt, head && Number(head.timestamp))),
     make("p", { class: "deed" }, deed(item, receipt)),
+    blobs.length ? section("Blobs, by versioned hash", facts(blobs)) : null,
     trace ? section("Call trace", calls(trace)) : null,
     receipt?.logs.length ? section("Logs", logs(receipt.logs)) : null,
     section(
@@ -57,7 +62,9 @@ export async function open({ connection, name }) {
         ["To", item.to ? account(item.to, true) : null],
         ["Contract created", receipt?.contractAddress ? account(receipt.contractAddress, true) : null],
         ["Value", ether(item.value)],
-        ["Fee", receipt ? ether(BigInt(receipt.gasUsed) * BigInt(price)) : null],
+        ["Fee", receipt ? ether(gasFee + (blobFee ?? 0n)) : null],
+        ["Execution fee", blobFee === null ? null : ether(gasFee)],
+        ["Blob fee", blobFee === null ? null : `${ether(blobFee)} (${number(Number(receipt.blobGasUsed))} blob gas at ${ether(receipt.blobGasPrice)})`],
         ["Gas", receipt ? `${number(Number(receipt.gasUsed))} of ${number(Number(item.gas))}` : number(Number(item.gas))],
         ["Gas price", ether(price)],
         ["Nonce", number(Number(item.nonce))],
