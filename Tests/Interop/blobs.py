@@ -4,6 +4,7 @@
 blobs.py PROGRAM
 """
 
+import json
 import subprocess
 import sys
 from urllib.request import Request, urlopen
@@ -63,10 +64,11 @@ def proof_of_stake(network):
     item = send_blob(network.starling, url)
     cluster.soon(f"final > {int(item['blockNumber'], 16)}")
     read_back(url, item)
-    cluster.run("restart", "1")
+    cluster.run("add")
+    url = json.loads(cluster.run("info"))["nodes"][1]["rpc"]
     assert "128 MiB" in call(url, "anvil_getBlobsByTransactionHash", item["hash"])
     assert http("GET", f"{url}/eth/v1/beacon/blobs/{item['blockHash']}")[0] == 404
-    network.ok("a cluster serves a final blob, and reports one that a restart has lost")
+    network.ok("a cluster serves a final blob, and a later node reports that it lacks it")
 
 
 if __name__ == "__main__":

@@ -11,7 +11,7 @@ import re
 import signal
 import subprocess
 import sys
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ProcessPoolExecutor
 from pathlib import Path
 
 from laboratory import Cluster, temporary_network
@@ -128,5 +128,5 @@ def run(seed):
 
 if __name__ == "__main__":
     first, last, jobs = map(int, [*sys.argv[2:], 1][:3])
-    with ThreadPoolExecutor(jobs) as pool:
+    with ProcessPoolExecutor(jobs) as pool:
         assert list(pool.map(run, range(first, last + 1))), "no seed has run"

@@ -7,7 +7,8 @@ verdicts.py PROGRAM [playbooks]      With `playbooks`, every shipped playbook ru
 import signal
 import subprocess
 import sys
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ProcessPoolExecutor
+from functools import partial
 from pathlib import Path
 
 from laboratory import Cluster, temporary_network
@@ -53,15 +54,10 @@ def halted(network):
     finally:
         supervisor.send_signal(signal.SIGCONT)
     cluster.run("down")
-    # The shortest prefix of the recording that passes must have a step.
+    # What a crash just after the first entry, the header, leaves of a recording.
     recording, cut = (cluster.folder / "node1/steps").read_bytes(), cluster.folder / "node1/cut"
-    low, high = 0, len(recording)
-    while high - low > 1:
-        middle = (low + high) // 2
-        cut.write_bytes(recording[:middle])
-        passes = subprocess.run([network.starling, "replay", cut], capture_output=True, check=False).returncode == 0
-        low, high = (low, middle) if passes else (middle, high)
-    cut.write_bytes(recording[:low])
+    end = 26 + int.from_bytes(recording[18:22], "little")
+    cut.write_bytes(recording[:17] + b"\0" + recording[18:end] + bytes(8))
     fails(["replay", cut], "nothing was compared", 1)
     network.ok("assert, load and replay fail with nothing to check, and a suspended cluster still counts")
 
@@ -69,10 +65,10 @@ def halted(network):
 def main():
     if sys.argv[2:] == ["playbooks"]:
         names = sorted(path.stem for path in (Path(__file__).parents[2] / "Testnet/playbooks").glob("*.json5"))
-        with ThreadPoolExecutor(4) as pool, temporary_network(sys.argv[1]) as network:
+        with ProcessPoolExecutor(4) as pool, temporary_network(sys.argv[1]) as network:
             assert list(pool.map(playbook, names))
             idle = ["--executable", release(network, "idle", RELEASES["idle"])]
-            assert list(pool.map(lambda name: playbook(name, idle, "transactions aren't in the chain"), names))
+            assert list(pool.map(partial(playbook, options=idle, text="transactions aren't in the chain"), names))
         return
     with temporary_network(sys.argv[1]) as network:
         playbook(network.write("load.json5", LOAD))
