@@ -94,6 +94,15 @@ class Sequence:
     def interrupt(self):
         self.change("add", "--validator", status=130, disturb=lambda process: process.send_signal(signal.SIGINT))
 
+    def abandon(self):
+        """The cluster rolls back the upgrade of a command that was killed."""
+        before = self.settings()
+        words = ["restart", "validators", "--executable", self.releases["idle"], "--cluster", self.cluster.folder]
+        with subprocess.Popen([self.network.starling, "cluster", *words], stdout=subprocess.DEVNULL) as process:
+            wait_for(lambda: self.settings() != before, "the restart has begun")
+            process.kill()
+        wait_for(lambda: self.settings() == before, "the change is rolled back")
+
     def kill_and_resume(self):
         words = self.random.choice([None, ["restart", "validators", "--executable", self.releases["idle"]], ["add", "--validator"]])
         before, said = self.settings(), ""
@@ -110,7 +119,7 @@ class Sequence:
             self.change("remove", self.nodes()[-1]["name"], status=0)
 
     def run(self):
-        steps = [self.add, self.remove, self.remove, self.restart, self.bad_binary, self.interrupt, self.kill_and_resume]
+        steps = [self.add, self.remove, self.remove, self.restart, self.bad_binary, self.interrupt, self.abandon, self.kill_and_resume]
         self.random.shuffle(steps)
         self.cluster.soon("blocks >= 2 && agree")
         for step in steps:

@@ -1,5 +1,6 @@
 import Chain
 import Consensus
+import EthCrypto
 import EthService
 import Simulator
 import Testing

@@ -41,6 +41,13 @@ final class ClusterFolder {
         if isTemporary { try? FileManager.default.removeItem(atPath: path) }
     }
 
+    /// Whether a `MembershipChange` is under way. It locks the directory itself.
+    var isChanging: Bool {
+        let directory = open(path, O_RDONLY | O_CLOEXEC)
+        defer { close(directory) }
+        return flock(directory, LOCK_EX | LOCK_NB) != 0
+    }
+
     /// Whether the folder has no files except the lock.
     var isEmpty: Bool {
         let files = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []

@@ -131,9 +131,7 @@ struct ClusterLayout {
             let changed = zip(record.ports?.rpc ?? [], ports.rpc).first { $0 != $1 }
             lostPort = (options.baseHTTPPort ?? 0) == 0 ? changed?.0 : nil
             record.ports = ports
-            if !options.runOptions.isEmpty {
-                record.runOptions = (record.runOptions ?? [:]).merging(options.runOptions) { $1 }
-            }
+            record.runOptions = (record.runOptions ?? [:]).merging(options.runOptions) { $1 }
             mnemonicAccounts = record.mnemonicAccounts
             (self.record, sentryPlan) = (record, try record.sentryPlan())
             nodes = try Self.nodes(options, record, ports, folder.path)

@@ -105,6 +105,14 @@ struct ClusterRecord: Codable, Equatable {
 
     /// Throws if an option differs from the cluster's parameters.
     func check(_ options: ClusterOptions, folder: String) throws(ClusterError) {
+        let binaries = (0..<slotCount).map { self[node: $0] }.filter { !$0.isRemoved }.map(\.executable)
+        if let earlier = runOptions, let path = options.runOptions["--executable"], path != earlier["--executable"],
+            binaries.allSatisfy({ $0 != path && access($0 ?? "", X_OK) == 0 })
+        {
+            throw .options(
+                "--executable: each node in \(folder) has a binary of its own; resume without it, and use 'cluster restart all --executable'"
+            )
+        }
         var asked: [(option: String, has: String, wanted: String?)] = [
             ("--nodes", "\(nodes)", options.nodes.map { "\($0)" }),
             ("--block-time", "\(blockTime)", options.blockTime.map { "\($0)" }),

@@ -78,7 +78,7 @@ struct ClusterGoal {
     {
         let dead = members.count { !$0.counts }
         return "\(words) \(numbers.map { "\($0)" }.joined(separator: ", "))"
-            + (dead > 0 ? "; \(dead) are not running" : "")
+            + (dead > 0 ? "; \(dead) \(dead == 1 ? "is" : "are") not running" : "")
     }
 
     private func hashes(of block: UInt64, _ nodes: [ClusterLayout.Node]) async -> [String?] {

@@ -44,6 +44,12 @@ struct ClusterMember {
     }
     var isDead: Bool { if case .dead = state { true } else { false } }
 
+    /// Describes how the node died; nil if it isn't dead.
+    func obituary(_ node: ClusterLayout.Node) -> String? {
+        guard case .dead(let termination, let lastLine) = state else { return nil }
+        return "\(node.name) died: \(termination): \(lastLine) (log: \(node.log))"
+    }
+
     mutating func started(_ process: NodeProcess, at now: Date) {
         self.process = process
         (state, startedAt, retryAt) = (.starting, now, nil)
@@ -79,8 +85,7 @@ struct ClusterMember {
             if life.isDown { return wait() }
             return (wanted == .paused ? process?.suspend() : process?.resume()) ?? ()
         }
-        process?.kill()
-        while isAlive { try? await Task.sleep(for: .milliseconds(5)) }
+        await kill()
         (state, retryAt) = (.stopped, nil)
         if wanted == .wiped { lastHeight = nil }
         let paths = [datadir + "/chain", datadir + "/transactions"] + DataDirectory.signedHeights(in: datadir)
@@ -89,6 +94,16 @@ struct ClusterMember {
                 throw .folder("\(path) can't be removed: \(error.localizedDescription)")
             }
         }
+    }
+
+    private func kill() async {
+        process?.kill()
+        while isAlive { try? await Task.sleep(for: .milliseconds(5)) }
+    }
+
+    mutating func killAndRestart() async {
+        await kill()
+        if !life.isDown { wait() }
     }
 
     /// Schedules another start.

@@ -67,6 +67,14 @@ extension LocalCluster {
         try writeFiles()
     }
 
+    /// Rolls back what a killed `add` or `restart` has left unproven.
+    mutating func revertAbandonedChange() async throws(ClusterError) {
+        guard let (index, fallback) = layout.fallbacks.first, !layout.folder.isChanging else { return }
+        view.say("A change of \(Roster.name(index)) was abandoned, and is rolled back.")
+        if !fallback.isRemoved, fallback != layout.nodes[index].settings { await members[index].killAndRestart() }
+        try await change(index, to: fallback.isRemoved ? nil : fallback)
+    }
+
     private mutating func adopt(_ changed: ClusterLayout) {
         layout = changed
         laboratory.adopt(changed)

@@ -102,6 +102,7 @@ public struct LocalCluster {
         while !stop(), !Console.isGone {
             let now = Date()
             for pending in control?.take() ?? [] { pending.answer(await reply(to: pending.request, at: now)) }
+            try await revertAbandonedChange()
             try await advance(now)
             (latest, enrs) = await observations.all()
             for index in members.indices where latest[index] != nil {
@@ -166,7 +167,7 @@ public struct LocalCluster {
                 $1.isRemoved || $0.isDead && !$0.isComingBack && !$0.hasUntestedSettings
             })
         {
-            throw .allEnded(obituary(of: first))
+            throw .allEnded(members[first].obituary(layout.nodes[first]) ?? "")
         }
         var starting = members.count { $0.state == .starting }
         for (index, node) in layout.nodes.enumerated() where members[index].state == .waiting {
@@ -186,11 +187,6 @@ public struct LocalCluster {
                 at: now)
         }
         if isIntroduced { try writeManifest() }
-    }
-
-    private func obituary(of index: Int) -> String {
-        guard case .dead(let termination, let lastLine) = members[index].state else { return "" }
-        return "\(layout.nodes[index].name) died: \(termination): \(lastLine) (log: \(layout.nodes[index].log))"
     }
 
     /// Prints the introduction as soon as every node has started or died.
@@ -249,7 +245,7 @@ public struct LocalCluster {
         guard try await goal.isMet(layout, members, latest, after: seconds, timeout: timeout, &view) else {
             return false
         }
-        let dead = members.indices.filter { members[$0].isDead }.map(obituary)
+        let dead = zip(members, layout.nodes).compactMap { $0.obituary($1) }
         guard dead.isEmpty else { throw .died(dead) }
         return true
     }

@@ -113,7 +113,7 @@ struct ClusterCommand: AsyncParsableCommand {
     @Option(
         "timeout", value: "seconds",
         help: "Time limit for the start of all nodes, and for --until-block and --until-peered. Default: 120, or 4 per "
-            + "node if that is more.")
+            + "node if that is more.", transform: { try Double($0) ?? DurationArgument.seconds($0) })
     var timeout: Double?
 
     @Option(

@@ -38,7 +38,7 @@ struct GenesisOptions: ParsableArguments {
     @Option(
         "schedule-fork", value: "name=time",
         help:
-            "Activate a fork, from shanghai to amsterdam, this long after the chain is created, such as osaka=90s. By default, "
+            "Activate a fork, from shanghai to amsterdam or bpo1 to bpo5, this long after the chain is created, such as osaka=90s. By default, "
             + "the chain begins with the preceding fork. Can be repeated.")
     var forks: [String] = []
 
