@@ -34,10 +34,10 @@ struct P2PNodeTests {
     }
 
     @Test func aTimeoutWaitsForAServerThatStartsLater() async throws {
-        let key = try PrivateKey(bytes: [UInt8](repeating: 7, count: 32))
+        let key = try PrivateKey([UInt8](repeating: 7, count: 32))
         var settings = Self.local
         settings.key = key
-        let url = try await P2PNode.run(.tested, settings: settings) { $0.enode }
+        let url = try await P2PNode.run(.tested, settings: settings) { try await $0.enode }
         settings.port = url.tcpPort
         try await P2PNode.run("tested", settings: Self.local) { [settings] client in
             await #expect(throws: MessageError.self) { try await client.connect(url) }

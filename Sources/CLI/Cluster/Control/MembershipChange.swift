@@ -47,8 +47,11 @@ package struct MembershipChange {
                 if settings.isValidator { try await steps.awaitParticipation(of: node) }
                 try steps.configure(node.name, settings, fallback: nil)
             } catch {
-                if (try? await withdraw(node, after: cast, steps.undoing)) != nil {
+                do throws(ClusterError) {
+                    try await withdraw(node, after: cast, steps.undoing)
                     state = "\(node.name) was removed again"
+                } catch {
+                    steps.report("the rollback failed: \(error)")
                 }
                 throw error
             }

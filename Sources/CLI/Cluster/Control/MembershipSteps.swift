@@ -20,10 +20,14 @@ struct MembershipSteps {
     }
 
     func census() async throws(ClusterError) -> ValidatorCensus {
-        // A node may be busy, or may have exited since its last poll.
+        // A node may be busy, or may have exited since its last poll. Polls of different ages can make all nodes seem cut off.
         for _ in 0..<10 {
             let status = try cluster.ask(ControlRequest(.status))
-            if let census = try? await ValidatorCensus.take(status) { return census }
+            if let census = try? await ValidatorCensus.take(status),
+                !census.online.isEmpty || census.nodes.allSatisfy({ $0.height == nil })
+            {
+                return census
+            }
             try? await Task.sleep(for: .seconds(1))
         }
         return try await .take(cluster.ask(ControlRequest(.status)))

@@ -17,7 +17,7 @@ struct Participation {
         consensus = census.consensus
         isValidator = census.isValidator(node)
         // The node's previous process may have proposed the very next block.
-        next = (census.online.compactMap(\.height).max() ?? 0) + 2
+        next = (census.nodes.compactMap(\.height).max() ?? 0) + 2
     }
 
     private var mustPropose: Bool {

@@ -28,7 +28,8 @@ struct ValidatorCensus {
 
     static func take(_ status: ControlReply) async throws(ClusterError) -> ValidatorCensus {
         var census = ValidatorCensus(status: status)
-        guard let node = census.online.max(by: { $0.height ?? 0 < $1.height ?? 0 }), let client = node.client else {
+        let responding = census.online.isEmpty ? census.nodes.filter { $0.height != nil } : census.online
+        guard let node = responding.max(by: { $0.height ?? 0 < $1.height ?? 0 }), let client = node.client else {
             return census
         }
         census.quorum = await .request(census.consensus, from: client)
