@@ -55,6 +55,7 @@ extension RecordedChain: Field {
             throw .unrecordable("the executor \(type(of: executor))")
         }
         guard chain.pool.isPublic else { throw .unrecordable("the pool of a development chain") }
+        guard !chain.pool.retainsBlobs else { throw .unrecordable("a pool that retains final blobs") }
         if let verifier = chain.blobVerifier, !(verifier is KZGVerifier) {
             throw .unrecordable("the blob verifier \(type(of: verifier))")
         }

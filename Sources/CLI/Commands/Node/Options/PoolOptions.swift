@@ -59,7 +59,8 @@ struct PoolOptions: ParsableArguments {
 extension NodeCommand {
     var poolLimits: PoolLimits {
         var limits = pool.limits
-        limits.retainsBlobs = clusterMember != nil
+        // A recording has no field for this setting.
+        limits.retainsBlobs = clusterMember != nil && recording.file == nil
         return limits
     }
 }
