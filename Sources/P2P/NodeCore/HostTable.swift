@@ -41,10 +41,7 @@ struct HostTable: Sendable {
         topics2 = CapabilityHost(Topics2Capability(timeoutScale: configuration.timeoutScale))
         pieces = CapabilityHost(PiecesCapability(timeoutScale: configuration.timeoutScale))
         if configuration.reach != nil { reach = CapabilityHost(ReachCapability()) }
-        gate = configuration.admission.map {
-            // Applications don't redial a peer that has ended an established session on request.
-            CapabilityHost(AdmissionGate($0, withdrawalCode: configuration.dialing == nil ? .requested : .tooManyPeers))
-        }
+        gate = configuration.admission.map { CapabilityHost(AdmissionGate($0)) }
         assignIndices()
     }
 

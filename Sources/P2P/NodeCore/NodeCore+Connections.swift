@@ -160,7 +160,6 @@ extension NodeCore {
         upload.remove(id)
         peers.disconnected(id, cause, now: now)
         if let detail = OffenceDetail(id, cause) { drainPeerBook(after: detail) }
-        dialing?.closed(connection.peer, cause, gate: hosts.gate?.capability, now: time.now)
         hosts.gate?.capability.closed(id)
         for index in connection.hello?.shared ?? [] { call(at: index, .left(id, index: index)) }
         guard let peer = connection.peer else { return }

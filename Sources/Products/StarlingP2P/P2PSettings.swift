@@ -78,7 +78,8 @@ public struct P2PSettings: Sendable {
         customize(&configuration)
         let hasSources = !configuration.node.bootnodes.isEmpty || configuration.node.peerSources != PeerSourceOptions()
         configuration.node.dialing = ApplicationDialing(
-            dialsDiscoveredNodes: dialsDiscoveredNodes ?? (hasSources ? true : nil))
+            dialsDiscoveredNodes: dialsDiscoveredNodes ?? (hasSources ? true : nil),
+            isPermissioned: configuration.node.admission != nil)
         try Self.checkCustomized(&configuration)
         return configuration
     }

@@ -18,7 +18,7 @@ public struct RemotePeer: Sendable, CustomStringConvertible {
 
     /// Sends a request, and returns the response of the peer's handler.
     ///
-    /// Up to 16 requests per peer are in flight; others wait their turn. `timeout` includes that wait. A timeout or
+    /// By default, up to 16 requests per peer are in flight; others wait their turn. `timeout` includes that wait. A timeout or
     /// the cancellation of this task cancels the peer's handler.
     public func request<Request: P2PRequest>(
         _ request: Request, timeout: Duration = .seconds(10)
@@ -63,7 +63,7 @@ public struct RemotePeer: Sendable, CustomStringConvertible {
 
     /// Stops the redialing that `P2PNode.connect` started, and closes the connection, or the newer one that replaced it.
     ///
-    /// Discovery doesn't reconnect the two nodes. A peer that has called `connect` itself does.
+    /// Discovery doesn't reconnect the two nodes, except in a permissioned network. A peer that has called `connect` itself does.
     public func disconnect() async {
         try? await node.service.removeStaticPeer(id)
         _ = try? await node.perform(.disconnect(info))

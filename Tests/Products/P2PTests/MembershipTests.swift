@@ -7,20 +7,9 @@ import Testing
 struct MembershipTests {
     private let simulation = Simulation(seed: 1, crypto: .plain)
 
-    /// Admits all nodes, except during some seconds.
-    private struct Curfew: AdmissionPolicy {
-        var seconds: Range<UInt64> = 0..<0
-
-        func decide(_ request: AdmissionRequest) -> AdmissionDecision {
-            seconds.contains(request.unixTime) ? .refuse("curfew") : .admit(nil)
-        }
-    }
-
-    private func add(isPermissioned: Bool = false) throws -> SimulatedNode {
+    private func add() throws -> SimulatedNode {
         var random = NodeRandom(seed: UInt64(simulation.nodes.count))
-        var settings = P2PSettings(host: "127.0.0.1")
-        if isPermissioned { settings.customize = { $0.node.admission = AdmissionOptions(policy: Curfew()) } }
-        var node = try settings.configuration(key: .generate(using: &random), clientID: "").node
+        var node = try P2PSettings(host: "127.0.0.1").configuration(key: .generate(using: &random), clientID: "").node
         node.advertisedIP = .v4(0x2200_0001 + UInt32(simulation.nodes.count) << 16)
         (node.udpPort, node.tcpPort) = (30303, 30303)
         return try simulation.add(node, hosts: [CapabilityConfiguration(MessageProtocol.tested)])
@@ -37,8 +26,8 @@ struct MembershipTests {
 
     private var peerCounts: [Int] { simulation.nodes.map { $0.core.snapshot(now: simulation.now).peers.count } }
 
-    @Test(arguments: [false, true]) func clientsMeetOnlyForATopicAndADisconnectLasts(isPermissioned: Bool) throws {
-        let nodes = try (0..<4).map { _ in try add(isPermissioned: isPermissioned) }
+    @Test func clientsMeetOnlyForATopicAndADisconnectLasts() throws {
+        let nodes = try (0..<4).map { _ in try add() }
         #expect(nodes.dropFirst().allSatisfy(join))
         simulation.run(for: .seconds(60))
         #expect(peerCounts == [3, 1, 1, 1])
@@ -47,14 +36,6 @@ struct MembershipTests {
         #expect(peerCounts == [3, 3, 3, 3])
         simulation.handle(.removePeer(nodes[0].configuration.key.publicKey.nodeID), at: nodes[1])
         simulation.run(for: .seconds(120))
-        #expect(peerCounts == [2, 2, 3, 3])
-        guard isPermissioned else { return }
-        // A withdrawn admission isn't a disconnect.
-        let now = simulation.now.unixSeconds
-        simulation.handle(.setAdmissionPolicy(Curfew(seconds: now..<now + 60)), at: nodes[3])
-        simulation.run(for: .seconds(50))
-        #expect(peerCounts == [1, 1, 2, 0])
-        simulation.run(for: .seconds(600))
         #expect(peerCounts == [2, 2, 3, 3])
     }
 

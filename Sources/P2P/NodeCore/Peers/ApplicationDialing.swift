@@ -2,7 +2,6 @@ import DevP2P
 import PeerBook
 import Primitives
 import SansIO
-import StarlingAdmission
 
 /// Limits the nodes that an application dials by itself. Its static and trusted peers are exempt.
 package struct ApplicationDialing: Sendable {
@@ -11,17 +10,17 @@ package struct ApplicationDialing: Sendable {
     /// The nodes whose last session was ended on request, by either side.
     private var disconnected: RecentSet<NodeID> = RecentSet(capacity: 65_536)
 
-    package init(dialsDiscoveredNodes: Bool?) { setting = dialsDiscoveredNodes }
+    /// Admission refusals use the same disconnect reason and may be temporary, so remote disconnects are then not remembered.
+    private let isPermissioned: Bool
+
+    package init(dialsDiscoveredNodes: Bool?, isPermissioned: Bool) {
+        setting = dialsDiscoveredNodes
+        self.isPermissioned = isPermissioned
+    }
 
     var dialsDiscoveredNodes: Bool { setting == true }
 
     func avoids(_ id: NodeID) -> Bool { setting == false || disconnected.contains(id) }
-
-    mutating func closed(_ peer: Peer?, _ cause: CloseCause, gate: AdmissionGate?, now: Instant) {
-        // Before the peer has admitted this node, the same reason means a refusal, which may be temporary.
-        guard let peer, cause == .remote(.requested), gate?.hasAdmittedUs(peer.connection) != false else { return }
-        disconnected.insert(peer.id, now: now)
-    }
 
     mutating func allow(_ ids: some Sequence<NodeID>) { for id in ids { disconnected.remove(id) } }
 
@@ -34,7 +33,9 @@ package struct ApplicationDialing: Sendable {
 
     mutating func handle(_ event: PeerEvent, now: Instant) {
         switch event {
-        case .disconnected(let id, .local(.requested)): disconnected.insert(id, now: now)
+        case .disconnected(let id, .remote(.requested)) where !isPermissioned,
+            .disconnected(let id, .local(.requested)):
+            disconnected.insert(id, now: now)
         case .connected(let id, _): disconnected.remove(id)
         default: break
         }

@@ -58,13 +58,7 @@ package struct AdmissionGate: Capability {
     private var stakes: [Address: UInt256?] = [:]
     private var isReadingStakes: Bool = false
 
-    /// The disconnect reason for an admitted peer that the policy no longer admits.
-    private let withdrawalCode: DisconnectReason
-
-    package init(_ options: AdmissionOptions, withdrawalCode: DisconnectReason = .requested) {
-        self.options = options
-        self.withdrawalCode = withdrawalCode
-    }
+    package init(_ options: AdmissionOptions) { self.options = options }
 
     package var namedMetrics: [NamedMetric] {
         [.gauge("admission_revocations", "Revocations that the node has accepted.", Double(revocations.list.count))]
@@ -109,10 +103,6 @@ package struct AdmissionGate: Capability {
         if peer.traits.isInitiator { presentCredential(to: peer, &node) }
         if case .admitted(let sponsor) = decision { admit(applicants.count - 1, sponsor, &node) }
         node.deadline = node.deadline ?? node.now + Self.reviewInterval
-    }
-
-    package func hasAdmittedUs(_ connection: ConnectionID) -> Bool {
-        applicants.contains { $0.peer.connection == connection && $0.hasAdmittedUs }
     }
 
     package mutating func closed(_ connection: ConnectionID) {
@@ -241,7 +231,7 @@ package struct AdmissionGate: Capability {
         refusals.add(applicant.peer.id, at: applicant.address, reason, unixTime: node.unixTime)
         if applicant.isAdmitted { node.emit(.notice("peer \(applicant.peer) is no longer admitted: \(reason)")) }
         node.refuseSession(with: applicant.peer, label: Self.refusalLabel, reason: reason)
-        node.disconnect(applicant.peer, applicant.isAdmitted && code == .requested ? withdrawalCode : code)
+        node.disconnect(applicant.peer, code)
     }
 
     private func presentCredential(to peer: Peer, _ node: inout CapabilityContext<Self>) {
