@@ -64,6 +64,7 @@ def proof_of_stake(network):
     item = send_blob(network.starling, url)
     cluster.soon(f"final > {int(item['blockNumber'], 16)}")
     read_back(url, item)
+    assert [http("GET", f"{url}/eth/v1/beacon/blobs/{tag}")[2]["finalized"] for tag in (item["blockHash"], "head")] == [True, False]
     cluster.run("add")
     url = json.loads(cluster.run("info"))["nodes"][1]["rpc"]
     assert "128 MiB" in call(url, "anvil_getBlobsByTransactionHash", item["hash"])

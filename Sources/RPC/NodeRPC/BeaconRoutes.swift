@@ -45,11 +45,13 @@ struct BeaconRoutes: Sendable {
         let selector = try BlockSelector(UInt64(id).map { .quantity($0) } ?? .string(id == "head" ? "latest" : id))
         let hashes: [Hash32] = try request.parameters.filter { $0.name == "versioned_hashes" }
             .flatMap { $0.value.split(separator: ",") }.map { try JSON.string(String($0)).fixedBytes("common.Hash") }
-        let blobs = try await context.blobs(in: selector, matching: Set(hashes))
+        let (blobs, isFinal) = try await context.blobs(in: selector, matching: Set(hashes))
         if Self.quality(of: Self.sszType, in: request) > Self.quality(of: "application/json", in: request) {
             return HTTPResponse(.ok, ["Content-Type": Self.sszType], body: ByteBuffer(bytes: Array(blobs.joined())))
         }
-        let body: JSON = ["execution_optimistic": false, "finalized": false, "data": .array(blobs.map { .data($0) })]
+        let body: JSON = [
+            "execution_optimistic": false, "finalized": .bool(isFinal), "data": .array(blobs.map { .data($0) }),
+        ]
         return HTTPResponse(json: body.encoded)
     }
 

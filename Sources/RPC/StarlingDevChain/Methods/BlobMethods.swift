@@ -39,12 +39,15 @@ extension RPCContext {
     }
 
     /// Returns a block's blobs with these versioned hashes, or all of them if `hashes` is empty.
-    package func blobs(in selector: BlockSelector, matching hashes: Set<Hash32>) async throws(RPCError) -> [ArraySlice<
-        UInt8
-    >] {
-        let block = try await read { (chain) throws(RPCError) in try chain.block(selector) }
-        guard let block else { throw .failed("Block not found") }
-        return try await blobs(of: block.transactions, matching: hashes)
+    package func blobs(in selector: BlockSelector, matching hashes: Set<Hash32>) async throws(RPCError) -> (
+        blobs: [ArraySlice<UInt8>], isFinal: Bool
+    ) {
+        let (block, isFinal): (Block, Bool) = try await read { (chain) throws(RPCError) in
+            guard let block = try chain.block(selector) else { throw .failed("Block not found") }
+            let isCanonical = try chain.hash(.number(block.number)) == block.hash
+            return (block, isCanonical && block.number <= (try? chain.header(.finalized))?.number ?? 0)
+        }
+        return (try await blobs(of: block.transactions, matching: hashes), isFinal)
     }
 
     fileprivate func minedTransaction(_ hash: Hash32) async throws(RPCError) -> Transaction? {
