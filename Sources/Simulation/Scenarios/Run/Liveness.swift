@@ -43,11 +43,16 @@ struct Liveness {
         fail(.following, "\(Roster.name(node)) is stuck at block \(height ?? 0), \(lag) behind", at: now)
     }
 
+    /// Returns the number of seconds for which no waiting transaction has been mined.
+    ///
     /// - Parameter backlog: identifies the transactions, for example by their sender.
-    mutating func observe(backlog: Int, mined: UInt64?, of count: UInt64, isDue: Bool, at now: Int) {
-        guard timers.age(.backlog(backlog), of: mined, while: isDue && mined != count, at: now) > Self.longPatience
-        else { return }
-        fail(.inclusion, "only \(mined ?? 0) of the \(count) transactions of sender \(backlog) are mined", at: now)
+    @discardableResult
+    mutating func observe(backlog: Int, mined: UInt64?, of count: UInt64, isDue: Bool, at now: Int) -> Int {
+        let seconds = timers.age(.backlog(backlog), of: mined, while: isDue && mined != count, at: now)
+        if seconds > Self.longPatience {
+            fail(.inclusion, "only \(mined ?? 0) of the \(count) transactions of sender \(backlog) are mined", at: now)
+        }
+        return seconds
     }
 
     private mutating func fail(_ invariant: Invariant, _ text: String, at now: Int) {

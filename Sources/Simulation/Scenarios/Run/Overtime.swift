@@ -24,8 +24,9 @@ package struct Overtime {
         let backlog = firstBacklog ?? audit.unmined.count
         firstBacklog = backlog
         mostMined = max(mostMined, backlog - audit.unmined.count)
-        liveness.observe(backlog: 0, mined: UInt64(mostMined), of: UInt64(backlog), isDue: true, at: Int(second))
-        return !audit.unmined.isEmpty && liveness.violations.isEmpty
+        let stalled = liveness.observe(
+            backlog: 0, mined: UInt64(mostMined), of: UInt64(backlog), isDue: true, at: Int(second))
+        return !audit.unmined.isEmpty && stalled < Liveness.longPatience
     }
 
     /// The verdict on the last audit.
