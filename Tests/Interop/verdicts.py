@@ -4,6 +4,7 @@
 verdicts.py PROGRAM [playbooks]      With `playbooks`, every shipped playbook runs on a cluster that mines no transaction.
 """
 
+import json
 import signal
 import subprocess
 import sys
@@ -20,7 +21,7 @@ LOAD = """{ nodes: 1, seconds: 8, start_within: 1, blocks: { signers: 1, period:
 REFUSE_ALL = ["--", "--txpool.pricelimit", str(10**18)]
 
 
-def fails(words, text, *statuses):
+def expect(words, text, *statuses):
     done = subprocess.run([sys.argv[1], *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     assert done.returncode in statuses and text in done.stdout, f"{words}: exit {done.returncode}\n{done.stdout}"
 
@@ -28,8 +29,8 @@ def fails(words, text, *statuses):
 def playbook(name, options=REFUSE_ALL, text="the nodes accepted no transaction"):
     with temporary_network(sys.argv[1]) as network:
         command = ["cluster", "run", name, "--datadir", network.folder + "/kept"]
-        fails(command + options, text, 1, 4)
-        fails(command, "already holds a chain", 1)
+        expect(command + options, text, 1, 4)
+        expect(command, "already holds a chain", 1)
         network.ok(f"{name} fails ({text}), and refuses its used directory")
 
 
@@ -43,10 +44,23 @@ def unmet_goal(network):
     network.ok("an unmet --until-block fails, and a resumed cluster names the options that it lacks")
 
 
+def resumed(network):
+    """A stored block meets the goal of an idle chain, but not that of a halted one."""
+    command = ["cluster", "--datadir", network.folder + "/resumed", "--until-block", "1"]
+    expect([*command, "--nodes", "1", "--consensus", "qbft", "--block-time", "1"], "Every node has block 1", 0)
+    expect([*command, "--timeout", "10", "--executable", release(network, "idle", RELEASES["idle"])], "hasn't grown", 1)
+    genesis = json.loads(Path(network.folder, "resumed/genesis.json").read_text())
+    genesis["config"]["qbft"]["emptyblockperiodseconds"] = 3600
+    command[2] += "-idle"
+    expect([*command, "--nodes", "1", "--genesis", network.write("idle.json", json.dumps(genesis))], "Every node has block 1", 0)
+    expect([*command, "--timeout", "30"], "Every node has block 1", 0)
+    network.ok("a resumed chain must grow if a block is due")
+
+
 def halted(network):
     cluster = Cluster(network, "--nodes", "2", "--block-time", "86400s", "--consensus", "pos", "--", "--record", "steps", *REFUSE_ALL[1:])
     assert "only the genesis block" in cluster.run("assert", "agree", status=1)
-    fails(["load", "--cluster", cluster.folder, "--tps", "2", "--duration", "1s", "--wait", "1s"], "acknowledged  0", 1)
+    expect(["load", "--cluster", cluster.folder, "--tps", "2", "--duration", "1s", "--wait", "1s"], "acknowledged  0", 1)
     supervisor = network.programs[-1]
     supervisor.send_signal(signal.SIGSTOP)
     try:
@@ -58,7 +72,7 @@ def halted(network):
     recording, cut = (cluster.folder / "node1/steps").read_bytes(), cluster.folder / "node1/cut"
     end = 26 + int.from_bytes(recording[18:22], "little")
     cut.write_bytes(recording[:17] + b"\0" + recording[18:end] + bytes(8))
-    fails(["replay", cut], "nothing was compared", 1)
+    expect(["replay", cut], "nothing was compared", 1)
     network.ok("assert, load and replay fail with nothing to check, and a suspended cluster still counts")
 
 
@@ -73,10 +87,11 @@ def main():
     with temporary_network(sys.argv[1]) as network:
         playbook(network.write("load.json5", LOAD))
         unmet_goal(network)
+        resumed(network)
         halted(network)
-    fails(["fuzz", "--consensus", "qbft", "--schedules", "0", "--validators", "4"], "0 schedules", 5)
-    fails(["simulate", "steady", "--nodes", "3", "--duration", "1"], "inconclusive", 5)
-    fails(["simulate", "twins", "--consensus", "qbft", "--seeds", "1..9"], "--seeds doesn't apply", 64)
+    expect(["fuzz", "--consensus", "qbft", "--schedules", "0", "--validators", "4"], "0 schedules", 5)
+    expect(["simulate", "steady", "--nodes", "3", "--duration", "1"], "inconclusive", 5)
+    expect(["simulate", "twins", "--consensus", "qbft", "--seeds", "1..9"], "--seeds doesn't apply", 64)
 
 
 if __name__ == "__main__":

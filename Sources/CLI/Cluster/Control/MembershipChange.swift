@@ -85,7 +85,8 @@ package struct MembershipChange {
                     state = "No node was removed, but \(Self.list(validators[...index])) may have been voted out"
                     try await steps.vote(ballot, on: node, adds: false)
                 }
-            } else if before.quorum == nil && !validators.isEmpty || validators.contains(where: before.isOnline),
+            } else if before.quorum == nil && !validators.isEmpty
+                || validators.contains(where: before.isOnline) && before.emptyBlockPeriod == nil,
                 !Ballot.isUnneeded(before.status)
             {
                 try await rehearseRemoval(of: validators, steps, before, &state)

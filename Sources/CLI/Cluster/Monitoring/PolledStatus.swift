@@ -10,6 +10,8 @@ struct PolledStatus: Sendable {
     let arrivals: [String: Arrival]
     /// The timestamp of the head, in seconds since the Unix epoch.
     var timestamp: UInt64 = 0
+    /// Whether the chain has an empty-block period, so that no block is due without transactions.
+    var skipsEmptyBlocks: Bool = false
 
     struct Arrival: Sendable {
         let number: UInt64
@@ -41,6 +43,7 @@ struct PolledStatus: Sendable {
             number: number, hash: hash, peers: Int(quantity(status["peers"]) ?? 0),
             pending: Int(quantity(status["pending"]) ?? 0), queued: Int(quantity(status["queued"]) ?? 0),
             isSyncing: status["syncing"] as? Bool ?? false, arrivals: arrivals,
-            timestamp: quantity(status["timestamp"]) ?? 0)
+            timestamp: quantity(status["timestamp"]) ?? 0, skipsEmptyBlocks: quantity(status["emptyBlockPeriod"]) != nil
+        )
     }
 }

@@ -44,8 +44,11 @@ struct ClusterGoal {
                 if isOver { throw .untilBlock(block, seconds: timeout, why: why("heights are", heights, members)) }
                 return false
             }
-            // A stored block says nothing about this run.
-            guard !layout.isResumed || block == 0 || heights.max() ?? 0 > firstHeight ?? 0 else {
+            // A stored block says nothing about this run, so a resumed chain must grow if a block is due in time.
+            let isBlockDue =
+                layout.record.blockTime > 0 && 2 * Double(layout.record.blockTime) < timeout
+                && !latest.contains { $0?.snapshot.skipsEmptyBlocks == true }
+            guard !layout.isResumed || block == 0 || !isBlockDue || heights.max() ?? 0 > firstHeight ?? 0 else {
                 if isOver {
                     throw .control(
                         "the stored chain has block \(block), but it hasn't grown in \(Int(timeout)) s; see the nodes' logs"
