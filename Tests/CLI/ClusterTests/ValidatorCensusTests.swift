@@ -40,4 +40,15 @@ struct ValidatorCensusTests {
                 "--allowlist", path, "--password=" + path, "--application", "x@" + path,
             ] + given[5...])
     }
+
+    @Test func aNodeWithAnUnknownHeadMayHaveTheOnlyCopy() throws {
+        let nodes = [nil, UInt64(9)].enumerated().map {
+            ControlReply.Node(name: "node\($0 + 1)", state: "up", rpc: "", height: $1, validator: "\($0)")
+        }
+        var status = ControlReply(folder: "", nodes: nodes, consensus: "pos")
+        status.setHeads([nil, 9])
+        let census = ValidatorCensus(status: status)
+        #expect(throws: ClusterError.self) { try census.checkRemoval(of: ["node1"], skipsVote: false) }
+        try census.checkRemoval(of: ["node1"], skipsVote: true)
+    }
 }

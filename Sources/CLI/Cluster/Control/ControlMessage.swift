@@ -90,6 +90,8 @@ package struct ControlReply: Codable, Sendable {
     var topology: String?
     /// The highest head of any node, including the last known head of one that is down.
     var highestBlock: UInt64?
+    /// The nodes that haven't reported a head since the cluster started.
+    var unknownHeads: [String]?
     /// Those of the cluster's own nodes.
     var settings: [NodeSettings]?
 
@@ -98,6 +100,11 @@ package struct ControlReply: Codable, Sendable {
         guard let reply else { throw .control("the cluster is not responding; it may be suspended or shutting down") }
         if let refusal = reply.refusal { throw .control(refusal) }
         return reply
+    }
+
+    mutating func setHeads(_ heights: [UInt64?]) {
+        highestBlock = heights.compactMap(\.self).max()
+        unknownHeads = heights.indices.filter { heights[$0] == nil }.map(Roster.name)
     }
 
     /// The names of the nodes, and of groups of them.

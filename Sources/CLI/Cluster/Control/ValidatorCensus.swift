@@ -65,6 +65,12 @@ struct ValidatorCensus {
             throw .control(
                 "no other node is online, so this may be the only copy of the chain; \(remedy(among: staying))")
         }
+        // Without a quorum rule, one node can have extended the chain alone.
+        if quorum == nil, !skipsVote, let unknown = status.unknownHeads?.first(where: names.contains) {
+            throw .control(
+                "\(unknown) hasn't responded yet, and may have blocks that the others lack; start it, or use --force to lose them"
+            )
+        }
         guard !leaving.isEmpty else { return }
         if quorum != nil, !skipsVote { try checkVote() }
         let after = quorum.map {

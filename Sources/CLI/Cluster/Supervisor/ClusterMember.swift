@@ -87,7 +87,7 @@ struct ClusterMember {
         }
         await kill()
         (state, retryAt) = (.stopped, nil)
-        if wanted == .wiped { lastHeight = nil }
+        if wanted == .wiped { lastHeight = 0 }
         let paths = [datadir + "/chain", datadir + "/transactions"] + DataDirectory.signedHeights(in: datadir)
         for path in paths where wanted == .wiped && access(path, F_OK) == 0 {
             do { try FileManager.default.removeItem(atPath: path) } catch {

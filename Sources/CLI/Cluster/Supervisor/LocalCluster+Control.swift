@@ -34,7 +34,7 @@ extension LocalCluster {
         reply.finalityStall = await laboratory.beacon?.driver.finalityStall
         reply.consensus = layout.record.consensusName
         reply.settings = layout.nodes.map(\.settings)
-        reply.highestBlock = members.compactMap(\.lastHeight).max()
+        reply.setHeads(members.map(\.lastHeight))
         reply.blockTime = layout.record.blockTime
         reply.topology = layout.record.wiring.description
         return reply

@@ -60,7 +60,10 @@ extension ClusterCommand {
                 "With Clique and QBFT, a validator is voted out first. A removal that would halt the chain, "
                 + "or delete its only copy, is refused. --timeout SECONDS limits each wait.")
 
-        @Flag(help: "Skip the vote. The validator stays in the set, and counts as offline.")
+        @Flag(
+            help:
+                "Skip the vote, so a validator stays in the set as offline. Also accept the loss of old or unknown blocks."
+        )
         var force: Bool = false
 
         @OptionGroup var nodes: Nodes
