@@ -4,7 +4,7 @@ package import StarlingBencode
 
 /// The list of a chain's history files. It tells where to download blocks, and proves nothing about them.
 ///
-/// docs/guides/history.md describes the encoding.
+/// docs/specs/history.md describes the encoding.
 package struct HistoryManifest: Hashable, Sendable {
     /// How history is cut into files, and files into shards.
     package struct Layout: Hashable, Sendable {

@@ -5,7 +5,7 @@ import EthService
 import Simulator
 import Testing
 
-// What the fuzzer's network model promises an engine (docs/specs/fuzzer.md), on whole nodes that are connected in a line.
+// The guarantees of the fuzzer's network model (docs/specs/fuzzer.md), on whole nodes that are connected in a line.
 extension SimulatedProgramTests {
     /// Runs a plugin, and returns each node's `self.result`. The first node calls `act` 15 s after each start.
     private func results(_ methods: String, _ faults: (Simulation) throws -> Void = { _ in }) throws -> [String] {

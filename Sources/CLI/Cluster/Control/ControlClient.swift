@@ -53,7 +53,7 @@ package struct ControlClient: Sendable {
         cluster.folder ?? "process \(UserPath(cluster.path).name.prefix(while: \.isNumber)), which doesn't respond"
     }
 
-    /// Lists the clusters that listen on their sockets. One that is suspended or busy has no known folder.
+    /// Lists the clusters that listen on their sockets. One that is suspended or busy has no known data directory.
     private static func running() -> [(path: String, folder: String?)] {
         let files = (try? FileManager.default.contentsOfDirectory(atPath: UnixSocket.folder)) ?? []
         return files.filter { $0.hasSuffix(".sock") }.sorted().compactMap { file in

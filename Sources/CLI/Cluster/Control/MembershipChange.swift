@@ -93,7 +93,7 @@ package struct MembershipChange {
             }
             let highest = try steps.highestBlock
             try await steps.awaitBlock(
-                highest, without: names, toBe: "dispensable, as no other node has block \(highest),")
+                highest, without: names, toBe: "safe to remove (no other node has block \(highest))")
             _ = try steps.cluster.ask(ControlRequest(.remove, nodes: names))
             for name in names { steps.report("\(name): removed") }
         }
@@ -125,7 +125,7 @@ package struct MembershipChange {
             let goal =
                 try steps.highestBlock
                 + UInt64(before.nodes.count(where: before.isValidator)) + 1
-            try await steps.awaitBlock(goal, without: validators.map(\.name), toBe: "dispensable")
+            try await steps.awaitBlock(goal, without: validators.map(\.name), toBe: "safe to remove")
         } catch {
             for name in running { try? await steps.undoing.stop(name) }
             if (try? steps.cluster.ask(ControlRequest(.start, nodes: running))) != nil { state = Self.unchanged }
@@ -143,7 +143,7 @@ package struct MembershipChange {
 
     /// Runs a change while no other one does, because two that each leave a quorum might not do so together.
     ///
-    /// - Parameter body: keeps its last argument up to date, a sentence on what a failure leaves behind.
+    /// - Parameter body: keeps its last argument up to date, a description of the state after a failure.
     private func perform(
         changingPeers: Bool, _ body: (MembershipSteps, ValidatorCensus, inout String) async throws(ClusterError) -> Void
     ) async throws(ClusterError) {

@@ -8,7 +8,7 @@ struct RollingRestart {
 
     private var isUpgrade: Bool { changes != NodeSettings() }
 
-    /// - Parameter state: receives a sentence on what a failure leaves behind.
+    /// - Parameter state: receives a description of the state after a failure.
     func run(_ nodes: [Node], _ state: inout String) async throws(ClusterError) {
         var done: [Node] = []
         var unproven: [Node] = []

@@ -6,7 +6,7 @@ import Files
 struct PassedNodeOptions {
     let arguments: [String]
 
-    /// Checks the options for nodes, so that a mistake is reported before any node starts.
+    /// Checks the options for nodes, so that an invalid one is reported before any node starts.
     func validate() throws {
         guard !arguments.isEmpty else { return }
         let names = arguments.filter { $0.hasPrefix("--") }.map { String($0.prefix { $0 != "=" }) }
