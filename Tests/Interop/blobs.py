@@ -58,7 +58,8 @@ def development(network):
 
 
 def proof_of_stake(network):
-    cluster = Cluster(network, "--consensus", "pos", "--nodes", "1", "--http.addr", "0.0.0.0", "--schedule-fork", "bpo1=1s")
+    options = ["--http.addr", "0.0.0.0", "--schedule-fork", "bpo1=1s", "--", "--record", "steps"]
+    cluster = Cluster(network, "--consensus", "pos", "--nodes", "1", *options)
     url = cluster.info["nodes"][0]["rpc"]
     wait_for(lambda: call(url, "eth_blockNumber") != "0x0", "the first block")
     item = send_blob(network.starling, url)

@@ -193,7 +193,6 @@ struct FieldTests {
 
     /// The compiler finds a new case of an enum, but not a new property. Time limits aren't recorded, because each reading of a
     /// timer is. Nor is `signedHeight`, which a running node only writes, or `dialing`, which only a `P2PNode` has.
-    /// A pool with `retainsBlobs` is refused.
     @Test func noSettingIsForgotten() throws {
         let node = NodeConfiguration(key: Self.key, clientID: "", udpPort: 0, tcpPort: 0)
         let consensus = try #require(Clique(Genesis.devnet().config))
@@ -202,7 +201,7 @@ struct FieldTests {
         let counts: [(Any, Int)] = [
             (node, 23), (node.slotPolicy, 4), (rules, 5), (AdmissionOptions(policy: rules), 4), (ReachOptions(), 2),
             (node.addresses, 3),
-            (node.peerSources, 2), (chain, 18), (chain.pool, 19),
+            (node.peerSources, 2), (chain, 18), (chain.pool, 18),
             (chain.pool.unchecked, 5), (DHTOptions(), 4),
             (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 15),
         ]

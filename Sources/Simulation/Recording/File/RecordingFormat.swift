@@ -6,8 +6,8 @@
 enum RecordingFormat {
     static let magic = Array("starling record\n".utf8)
     /// Increment it whenever an encoding or digest in this module changes.
-    static let version: UInt8 = 8
-    /// Earlier versions lack only settings and commands: 7 the sender allowlist and node lookups,
+    static let version: UInt8 = 9
+    /// Earlier versions lack only settings and commands: 8 blob retention, 7 the sender allowlist and node lookups,
     /// 6 the slot policy and discovery seeds, 5 file selection and UDP
     /// trackers, 4 all of BitTorrent, 3 also those of transports, and 2 also those of admission, sentries and slow links.
     static let readableVersions: ClosedRange<UInt8> = 2...version

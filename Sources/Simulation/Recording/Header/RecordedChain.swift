@@ -26,7 +26,8 @@ struct RecordedChain {
     private let newestEth: UInt64?
     /// 0 for the default.
     private let targetGasLimit: UInt64
-    private let pool: PoolLimits
+    /// `RecordedHost` writes its `retainsBlobs`, because earlier versions lack that.
+    var pool: PoolLimits
     private let isPrivate: Bool
     /// `RecordedHost` writes it, because earlier versions lack it.
     var allowedSenders: [Address]?
@@ -55,7 +56,6 @@ extension RecordedChain: Field {
             throw .unrecordable("the executor \(type(of: executor))")
         }
         guard chain.pool.isPublic else { throw .unrecordable("the pool of a development chain") }
-        guard !chain.pool.retainsBlobs else { throw .unrecordable("a pool that retains final blobs") }
         if let verifier = chain.blobVerifier, !(verifier is KZGVerifier) {
             throw .unrecordable("the blob verifier \(type(of: verifier))")
         }

@@ -1,5 +1,6 @@
 import DevP2P
 import EthNode
+import Gossip
 import NodeCore
 import Primitives
 import StarlingContent
@@ -26,8 +27,7 @@ indirect enum RecordedHost: Field {
     func write(to out: FieldWriter) {
         switch self {
         case .chain(let chain):
-            out.byte(chain.allowedSenders == nil ? 0 : 4).put(chain)
-            if let senders = chain.allowedSenders { out.put(senders) }
+            out.byte(5).put(chain).put(chain.allowedSenders).put(chain.pool.retainsBlobs)
         case .sidecar(let name, let count): out.byte(1).put(name).byte(count)
         case .own(let names): out.byte(2).put(names)
         case .content(let hosted): out.byte(3).put(hosted)
@@ -43,6 +43,11 @@ indirect enum RecordedHost: Field {
         case 4:
             var chain = try fields.take(RecordedChain.self)
             chain.allowedSenders = try fields.take([Address].self)
+            return .chain(chain)
+        case 5:
+            var chain = try fields.take(RecordedChain.self)
+            chain.allowedSenders = try fields.take([Address]?.self)
+            chain.pool.retainsBlobs = try fields.take(Bool.self)
             return .chain(chain)
         default: throw MalformedField()
         }

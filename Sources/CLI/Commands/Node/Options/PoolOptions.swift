@@ -59,8 +59,7 @@ struct PoolOptions: ParsableArguments {
 extension NodeCommand {
     var poolLimits: PoolLimits {
         var limits = pool.limits
-        // A recording has no field for this setting.
-        limits.retainsBlobs = clusterMember != nil && recording.file == nil
+        limits.retainsBlobs = clusterMember != nil
         return limits
     }
 }
