@@ -1,6 +1,6 @@
 public import Primitives
 
-// Names of earlier releases, for programs that were written with them: a subnet was called a range.
+// Deprecated names, kept for source compatibility. Earlier releases called a subnet a range.
 
 extension PeerRefusal {
     /// The score of the node's subnet is too high for new nodes.
@@ -34,13 +34,13 @@ extension ReputationSetting {
     /// The percentage of an offence's points that its subnet gets as well.
     @available(*, deprecated, renamed: "subnetPercent")
     public static var rangePercent: ReputationSetting { .subnetPercent }
-    /// The score from which on a subnet gets fewer slots.
+    /// The subnet score at which the subnet gets fewer slots.
     @available(*, deprecated, renamed: "subnetTightenAt")
     public static var rangeTightenAt: ReputationSetting { .subnetTightenAt }
     /// The score at which a closed subnet is open again.
     @available(*, deprecated, renamed: "subnetReopenAt")
     public static var rangeReopenAt: ReputationSetting { .subnetReopenAt }
-    /// The score from which on a subnet gets no slot for a new node.
+    /// The subnet score at which new nodes from the subnet are refused.
     @available(*, deprecated, renamed: "subnetCloseAt")
     public static var rangeCloseAt: ReputationSetting { .subnetCloseAt }
     /// The highest score of a subnet.

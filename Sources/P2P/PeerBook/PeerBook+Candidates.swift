@@ -5,15 +5,15 @@ package import Primitives
 package import SansIO
 
 extension PeerBook {
-    /// Adds a candidate, or updates what is known of it.
+    /// Adds or updates a dial candidate.
     ///
-    /// - Returns: why the node isn't worth a dial; nil if it is a candidate now, and for hearsay about a known node.
+    /// - Returns: why the node was rejected; nil if it is a candidate, and for an unverified report of a known node.
     @discardableResult
     package mutating func addCandidate(
         _ contact: NodeContact, from source: ContactSource = .discv4, now: Instant
     ) -> CandidateRefusal? {
-        // Hearsay about a known node isn't even an event.
-        if source.namer != nil, candidates[contact.id] != nil || !connections.links(of: contact.id).isEmpty {
+        // An unverified report of a known node is ignored without an event.
+        if source.reporter != nil, candidates[contact.id] != nil || !connections.links(of: contact.id).isEmpty {
             return nil
         }
         let isNew = candidates[contact.id] == nil
@@ -24,8 +24,7 @@ extension PeerBook {
         return refusal
     }
 
-    /// Adds a node that the operator wants as a peer. It is dialed before others, again and again, and its offences are
-    /// forgotten.
+    /// Adds a static node and clears its offences. It is dialed before other nodes, and redialed indefinitely.
     ///
     /// - Returns: `isSelf` or `notDialable`; nil if it will be dialed.
     @discardableResult
@@ -49,7 +48,7 @@ extension PeerBook {
         if isOperatorPeer(id) { provisional.expect(id, at: ip) }
     }
 
-    /// Disconnects a node that the operator no longer wants, and removes it from the candidates.
+    /// Disconnects a static node and removes it from the candidates.
     package mutating func removeStatic(_ id: NodeID, now: Instant) {
         namedStatics.remove(id)
         candidates.clearStatic(id)
@@ -59,8 +58,8 @@ extension PeerBook {
         candidates.remove(id)
     }
 
-    /// Exempts nodes from the candidate filter, because the operator has named them: they may have no entry for the
-    /// chain in their records.
+    /// Exempts nodes that the operator configured from the candidate filter, because their records may have no entry
+    /// for the chain.
     package mutating func setUnfiltered(_ ids: [NodeID]) { candidates.unfiltered = Set(ids) }
 
     /// Trusts a node: it may connect even if all slots are taken, and no offence disconnects it.
@@ -69,16 +68,16 @@ extension PeerBook {
         pardon(id, now: now)
     }
 
-    /// Treats a node as any other again. Its connection stays.
+    /// Stops trusting a node, without disconnecting it.
     package mutating func removeTrusted(_ id: NodeID) {
         trusted.remove(id)
         if !isStatic(id) { provisional.forget(id) }
     }
 
-    /// Why a node isn't worth a dial; nil if it is.
+    /// Returns why a node is rejected as a dial candidate; nil if it is acceptable.
     func candidateRefusal(of contact: NodeContact, from source: ContactSource, now: Instant) -> CandidateRefusal? {
         if contact.id == localID { return .isSelf }
-        // In a special network there can only be a node that has answered from there.
+        // A special-purpose address is accepted only if the node has responded from it.
         let hasAnswered = source == .discv4 || source == .discv5 || source == .bootnode
         if !contact.isDialable || !hasAnswered && RelayRules.isSpecial(contact.ip) { return .notDialable }
         if standings.ban(of: contact.id, now: now) != nil { return .banned }
@@ -88,12 +87,12 @@ extension PeerBook {
         return candidates.unfiltered.contains(contact.id) ? nil : candidateFilter?.refusal(of: contact.record)
     }
 
-    /// Whether the id carries the proof of work that this node demands. The operator's peers are exempt.
+    /// Whether the ID has the required proof of work. Trusted and static nodes are exempt.
     func hasEnoughWork(_ id: NodeID) -> Bool {
         limits.minNodeIDWork <= 0 || isOperatorPeer(id) || id.work >= limits.minNodeIDWork
     }
 
-    /// - Returns: `hearsayFull` if the share of hearsay is used up.
+    /// - Returns: `hearsayFull` if the quota for unverified addresses is full.
     private mutating func insertCandidate(
         _ contact: NodeContact, from source: ContactSource, now: Instant
     ) -> CandidateRefusal? {

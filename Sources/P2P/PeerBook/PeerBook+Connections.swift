@@ -3,15 +3,15 @@ import EthCrypto
 package import Primitives
 package import SansIO
 
-// From the key exchange to a peer.
+// Connection setup, from the key exchange to an open session.
 extension PeerBook {
     private var duplicates: DuplicateRule { DuplicateRule(limits: limits, localID: localID) }
 
-    /// The key exchange of a connection is done.
+    /// Handles a completed key exchange.
     ///
-    /// If both nodes have dialed each other, both keep the connection that the node with the lower id has dialed.
+    /// If two nodes have dialed each other, both keep the connection that the lower node ID dialed.
     ///
-    /// - Returns: why to disconnect; nil to go on.
+    /// - Returns: the disconnect reason; nil to continue.
     package mutating func identified(
         _ connection: ConnectionID, as key: PublicKey, now: Instant
     ) -> DisconnectReason? {
@@ -33,22 +33,22 @@ extension PeerBook {
         }
         connections.identify(connection, as: id, now: now)
         candidates.setBusy(id)
-        if !link.isInbound { candidates.noteReached(id, at: link.endpoint) }
+        if !link.isInbound { candidates.recordReached(id, at: link.endpoint) }
         for other in connections.links(of: id) where duplicates.isWinner(link, over: other, node: id, now: now) {
             close(other.connection, .alreadyConnected, now: now)
         }
         return nil
     }
 
-    /// Hellos are exchanged, and the nodes have a capability in common. The connection has no slot until its session is
-    /// open (`connected`): a silent node must not hold one.
+    /// Handles a Hello exchange that found a shared capability. The connection gets no slot until its session is open
+    /// (`connected`), so that a silent node can't hold one.
     ///
-    /// - Returns: why to disconnect; nil to go on.
+    /// - Returns: the disconnect reason; nil to continue.
     package mutating func greeted(_ connection: ConnectionID, now: Instant) -> DisconnectReason? {
         guard let link = connections[connection], let id = link.node else { return .requested }
         guard link.phase == .identified else { return nil }
-        let needsRoom: Bool = link.isInbound && !link.isBrowser && !isOperatorPeer(id)
-        if needsRoom, makeRoom(for: link.endpoint.ip, in: .session, now: now) != nil {
+        let isLimited: Bool = link.isInbound && !link.isBrowser && !isOperatorPeer(id)
+        if isLimited, evictPendingIfNeeded(for: link.endpoint.ip, in: .session, now: now) != nil {
             return refuse(connection, id, .tooManyPendingSessions, now: now)
         }
         connections.greet(connection, now: now)
@@ -60,10 +60,10 @@ extension PeerBook {
         return nil
     }
 
-    /// The session is open: the handshake of its capability is done, or there is none. Now the connection needs a slot.
+    /// Assigns a slot to a connection whose session is open: its capability handshake, if any, is done.
     ///
-    /// - Parameter isBehind: whether the peer says that its chain ends well below this node's.
-    /// - Returns: why to disconnect; nil if the node is a peer now.
+    /// - Parameter isBehind: whether the peer's advertised head is well below this node's.
+    /// - Returns: the disconnect reason; nil if the node is now a peer.
     package mutating func connected(
         _ connection: ConnectionID, isBehind: Bool = false, now: Instant
     ) -> DisconnectReason? {
@@ -78,16 +78,16 @@ extension PeerBook {
         return nil
     }
 
-    /// Whether a dial is under way that would replace this connection if it succeeded within `PeerLimits.duplicateGrace`.
+    /// Whether a pending dial would replace this connection if it succeeded within `PeerLimits.duplicateGrace`.
     package func isContested(_ connection: ConnectionID, now: Instant) -> Bool {
         duplicates.isContested(connection, in: connections, now: now)
     }
 
-    /// A peer whose session can't open is about to be disconnected.
+    /// Records why a session was refused, before the node is disconnected.
     ///
     /// - Parameters:
-    ///   - label: the reason as a token for counters (`PeerEvent.label`).
-    ///   - reason: the same for the operator.
+    ///   - label: the reason as a token for metrics (`PeerEvent.label`).
+    ///   - reason: the human-readable reason.
     package mutating func sessionRefused(_ connection: ConnectionID, label: String, reason: String) {
         guard let id = connections[connection]?.node else { return }
         emit(.sessionRefused(id, label: label, reason: reason))
@@ -108,8 +108,8 @@ extension PeerBook {
         return duplicates.allows(link, as: id, in: connections, now: now) ? nil : .alreadyConnected
     }
 
-    /// Why a node is refused for its offences, for those of its subnet, or for its id. None of them counts for the
-    /// operator's peers, a ban excepted, and the subnet's don't for a node that was a good peer for long.
+    /// Returns why a node is refused because of its score, its subnet's score or its ID. Trusted nodes are exempt,
+    /// static ones are refused only if banned, and proven contacts are exempt from their subnet's score.
     private func reputationRefusal(of id: NodeID, _ link: ConnectionTable.Link, now: Instant) -> PeerRefusal? {
         guard !trusted.contains(id) else { return nil }
         let state = standings[id]?.state(table, now: now) ?? .clear
@@ -128,8 +128,8 @@ extension PeerBook {
         trusted.contains(id) ? nil : connections.slotRefusal(of: id, link, isStatic: isStatic(id), limits)
     }
 
-    /// A node that is connected and connects again may have lost the old connection, for instance by a power failure. Its next
-    /// attempt succeeds, once the old connection is found to be dead.
+    /// Probes the old sessions of a node that connects again: it may have lost them, for example in a power failure.
+    /// Its next attempt succeeds once the old connection is found to be dead.
     private mutating func checkOldSessions(of id: NodeID, now: Instant) {
         for old in duplicates.oldSessions(of: id, in: connections, now: now) { demandAnswer(of: old) }
     }

@@ -3,31 +3,31 @@ package import NodeRecord
 package import Primitives
 package import SansIO
 
-/// Why a candidate isn't dialed now, in the order in which `PeerBook.checkDial` looks for it.
+/// The reason that a candidate isn't dialed now, in the order in which `PeerBook.checkDial` checks them.
 package enum DialRefusal: Hashable, Sendable {
-    /// All slots are taken, or enough dials for the free ones are under way. No other candidate is dialed either.
+    /// All slots are taken, or enough dials are pending for the free ones. No other candidate is dialed either.
     case noSlot
     /// It is being dialed, or is connected.
     case alreadyConnected
-    /// It is no longer worth a dial.
+    /// It no longer qualifies as a candidate.
     case notCandidate(CandidateRefusal)
-    /// It was disconnected for its score, which hasn't fallen far enough.
+    /// It was disconnected for its score, which hasn't decayed enough.
     case excluded
-    /// Its subnet has as many connections as it may, or fewer for its score.
+    /// Its subnet has reached the connection limit, which the subnet's score may have lowered.
     case subnetFull
-    /// This node has dialed as many nodes of its subnet as it may.
+    /// Its subnet has reached the limit on outbound connections.
     case dialedSubnetFull
-    /// This node has dialed as many nodes of its network group as it may that have never delivered a block.
+    /// Its network group has reached the limit on outbound connections to nodes that have never delivered a block.
     case networkGroupFull
 }
 
 extension PeerBook {
-    /// Starts the dials that are due. Each counts as under way until its result is reported by `identified`,
-    /// `dialFailed`, `dialPostponed` or `disconnected`.
+    /// Starts the dials that are due. Each is pending until its result is reported with `identified`, `dialFailed`,
+    /// `dialPostponed` or `disconnected`.
     ///
     /// - Parameters:
-    ///   - isAllowed: asks the admission policy about a node, with whether it is static or trusted.
-    ///   - nextConnection: gives a new id for a connection.
+    ///   - isAllowed: applies the admission policy to a node. The flag is true if the node is static or trusted.
+    ///   - nextConnection: allocates a connection ID.
     package mutating func startDials(
         now: Instant, isAllowed: (NodeContact, Bool) -> Bool = { _, _ in true }, nextConnection: () -> ConnectionID
     ) -> [DialTarget] {
@@ -54,8 +54,8 @@ extension PeerBook {
 
     /// Why a candidate isn't dialed now; nil if it may be.
     ///
-    /// For a static candidate only the first two reasons count, and for one that is trusted too only the second. No
-    /// subnet limit applies to a trusted candidate.
+    /// Only `noSlot` and `alreadyConnected` apply to a static candidate, and only `alreadyConnected` if it is also
+    /// trusted. No subnet limit applies to a trusted candidate.
     package func checkDial(_ id: NodeID, now: Instant) -> DialRefusal? {
         guard let candidate = candidates[id] else { return .notCandidate(.notDialable) }
         let ip = candidate.contact.ip

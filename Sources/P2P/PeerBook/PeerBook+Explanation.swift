@@ -35,7 +35,7 @@ public struct PeerReputation: Hashable, Sendable {
     public let subnetScore: Int?
     /// Whether its gossip is dropped for now.
     public let isIgnored: Bool
-    /// What it has contributed lately.
+    /// Its recent contributions.
     public let usefulness: PeerUsefulness
     /// Whether the peer is exempt from random rotation, as one of the most useful peers or one that the operator named.
     public let isProtected: Bool
@@ -99,7 +99,7 @@ extension PeerBook {
         return reputations
     }
 
-    /// The present bans, ordered by their end.
+    /// The active bans, ordered by expiry.
     package func bans(now: Instant) -> [PeerBan] { standings.bans(table, now: now) }
 }
 

@@ -2,13 +2,13 @@ package import DevP2P
 package import Primitives
 package import SansIO
 
-// Accepted connections that aren't peers yet.
+// Admission of inbound connections.
 extension PeerBook {
     /// Admits an accepted connection, or refuses it before anything is read from it. If it may be from a trusted or
     /// static node, the refusal is deferred until `identified` (`ProvisionalAdmission`).
     ///
-    /// - Parameter isPunched: whether this node is punching a hole for that endpoint.
-    /// - Returns: why it is refused; nil if it is admitted. From then on it counts.
+    /// - Parameter isPunched: whether this node is hole punching to that endpoint.
+    /// - Returns: why it is refused; nil if it is admitted, in which case it counts towards the limits.
     package mutating func admitInbound(
         _ connection: ConnectionID, from endpoint: Endpoint, isPunched: Bool = false, now: Instant
     ) -> InboundRefusal? {
@@ -17,7 +17,8 @@ extension PeerBook {
         var link = ConnectionTable.Link(connection: connection, endpoint: endpoint, isInbound: true, since: now)
         link.isPunched = isPunched
         let stage: ConnectionTable.Link.Stage = link.isBrowser ? .browser : .handshake
-        if let refusal = link.refusal(by: self, now: now) ?? makeRoom(for: endpoint.ip, in: stage, now: now) {
+        if let refusal = link.refusal(by: self, now: now) ?? evictPendingIfNeeded(for: endpoint.ip, in: stage, now: now)
+        {
             link.deferral = deferRefusal(refusal, of: link, now: now)
             guard link.deferral != nil else {
                 emit(.inboundRefused(endpoint, refusal))
@@ -28,13 +29,13 @@ extension PeerBook {
         return nil
     }
 
-    /// Evicts a pending connection for a newcomer if that is necessary: silent connections must not keep anybody out.
+    /// Evicts a pending connection if a new one needs its place, so that silent connections can't lock others out.
     ///
-    /// - Returns: why there is no room; nil if there is now.
-    mutating func makeRoom(
+    /// - Returns: why there is no capacity; nil if there is.
+    mutating func evictPendingIfNeeded(
         for ip: IPAddress, in stage: ConnectionTable.Link.Stage, now: Instant
     ) -> InboundRefusal? {
-        switch PendingRoom(for: ip, in: stage, connections, limits, now: now, isExempt: { isOperatorPeer($0) }) {
+        switch PendingCapacity(for: ip, in: stage, connections, limits, now: now, isExempt: { isOperatorPeer($0) }) {
         case .free: break
         case .none(let refusal): return refusal
         case .replacing(let victim, let refusal):
@@ -56,7 +57,8 @@ extension PeerBook {
             let deferral = provisional.deferral(of: refusal, from: link.endpoint.ip, now: now)
         else { return nil }
         let capacity: Int = ProvisionalAdmission.queueCapacity(operatorPeers: count)
-        if let victim = PendingRoom.provisionalVictim(isExpected: deferral.isExpected, connections, capacity: capacity)
+        if let victim = PendingCapacity.provisionalVictim(
+            isExpected: deferral.isExpected, connections, capacity: capacity)
         {
             evict(victim, for: .tooManyPending, now: now)
         }
@@ -69,7 +71,7 @@ extension PeerBook {
 }
 
 extension ConnectionTable.Link {
-    /// Why an address may not connect now, however much room there is.
+    /// Returns why the address is refused regardless of capacity.
     fileprivate func refusal(by book: PeerBook, now: Instant) -> InboundRefusal? {
         if book.manualBans.matches(nil, at: endpoint.ip, now: now) { return .addressBanned }
         if book.standings.isBanned(endpoint.ip, book.table, now: now) { return .addressBanned }

@@ -4,18 +4,18 @@ import Primitives
 import RLP
 package import SansIO
 
-// What a node keeps of its peers over a restart: scores, bans, good contacts, and among these the anchors.
+// The state that persists across restarts: scores, bans and good contacts, including the anchors.
 extension PeerBook {
-    /// Updates the contacts of all peers, and returns all records to keep, ordered by key.
+    /// Updates the contacts of all peers, and returns the records to persist, ordered by key.
     ///
-    /// A record changes only when something happens to its subject. There are at most `maxStandings` of nodes and as
-    /// many of addresses, `maxSubnetScores` and `maxKnownContacts`.
+    /// A record changes only when its subject's state does. There are at most `maxStandings` records for nodes and as
+    /// many for addresses, `maxSubnetScores` for subnets and `maxKnownContacts` for contacts.
     ///
     /// - Complexity: O(n log n) in the number of records.
     package mutating func collectRecords(now: Instant) -> [PeerRecord] {
         for link in connections.ready { updateContact(of: link, now: now) }
         var records = manualBans.records(now: now)
-        for (id, standing) in standings.nodes where !standing.isForgotten(table, now: now) {
+        for (id, standing) in standings.nodes where !standing.isExpired(table, now: now) {
             records.append(standing.record(of: id))
         }
         for (subnet, entry) in subnetScores.entries where entry.clearAt > now {
@@ -29,10 +29,10 @@ extension PeerBook {
         return records.sorted { $0.key.lexicographicallyPrecedes($1.key) }
     }
 
-    /// Takes the records of an earlier run. Scores have decayed in the meantime. Good contacts become candidates, and
-    /// the anchors among them are dialed first.
+    /// Restores the records of an earlier run. Scores have decayed in the meantime. Good contacts become candidates,
+    /// and the anchors among them are dialed first.
     ///
-    /// - Returns: the keys of the records that can't be used, with the error.
+    /// - Returns: the keys of the invalid records, with their errors.
     package mutating func restore(_ records: [PeerRecord], now: Instant) -> [(key: [UInt8], error: PeerRecordError)] {
         var damaged: [(key: [UInt8], error: PeerRecordError)] = []
         var anchors: [(rank: Int, id: NodeID)] = []
@@ -55,9 +55,9 @@ extension PeerBook {
     /// The peers to dial first after a restart, the most important first. They keep an attacker who floods a fresh node
     /// with candidates from taking all slots.
     ///
-    /// Peers that have delivered blocks come first, dialed ones before inbound ones; then the anchors of the last run
-    /// that delivered blocks; then the other dialed peers, by contribution. Of equals the one that has been connected
-    /// longest comes first. At most two are in one network group.
+    /// Peers that have delivered blocks come first, outbound before inbound; then the last run's anchors that delivered
+    /// blocks; then the other outbound peers, by contribution. Ties go to the oldest connection. At most two anchors
+    /// are in one network group.
     package func anchors(now: Instant) -> [NodeContact] {
         let peers = connections.ready.filter { !$0.isInbound || contribution(of: $0, now: now) == .blocks }
             .sorted {
@@ -110,12 +110,13 @@ extension PeerBook {
         return nil
     }
 
-    /// Keeps a peer as a good contact if it has been one for a while or has contributed something, has no score, and
-    /// its address is more than hearsay. A link-local address may belong to another interface after a restart.
+    /// Remembers a peer as a good contact if it has been connected for a while or has contributed, its score is zero,
+    /// and its address is verified. Link-local addresses are skipped: they may belong to another interface after a
+    /// restart.
     mutating func updateContact(of link: ConnectionTable.Link, now: Instant) {
         let contribution = link.usefulness.contribution(table, now: now)
         guard let id = link.node, link.isReady(for: Self.goodContactAge, now: now) || contribution > .nothing,
-            score(of: id, now: now) == 0, let candidate = candidates[id], candidate.proof > .hearsay,
+            score(of: id, now: now) == 0, let candidate = candidates[id], candidate.proof > .unverified,
             !candidate.contact.ip.isLinkLocal
         else { return }
         // Rounded, so that the record doesn't change at each call.

@@ -2,41 +2,41 @@ import DevP2P
 package import Primitives
 package import SansIO
 
-// Nodes that can't be dialed, and networks that come and go.
+// Support for NAT traversal and network changes.
 extension PeerBook {
-    /// Whether a node is at the other end of a connection. A dial that hasn't reached it doesn't count.
+    /// Whether there is a connection to the node whose key exchange is done.
     package func isConnected(_ id: NodeID) -> Bool { connections.links(of: id).contains { $0.phase != .opening } }
 
-    /// The nodes that the operator wants, and that aren't connected, in order.
+    /// The static nodes that aren't connected, sorted by ID.
     package var missingStaticPeers: [NodeID] { candidates.statics.filter { !isConnected($0) }.sorted() }
 
     /// Whether one more node could connect.
     package var hasFreeSlot: Bool { peerCount < limits.maxPeers && inboundCount < limits.maxInbound }
 
-    /// Whether dialing hasn't brought as many peers as an unreachable node wants.
+    /// Whether there is a free slot, and the node has fewer peers than it would dial if it were unreachable.
     package var lacksPeers: Bool { hasFreeSlot && peerCount < limits.maxDialedIfUnreachable }
 
-    /// Whether a connection that this node has dialed goes to the address.
+    /// Whether there is an outbound connection to the address.
     ///
     /// - Complexity: O(n) in the number of connections.
     package func hasDialed(_ ip: IPAddress) -> Bool { connections.hasDialed(ip) }
 
-    /// This machine has another address, or has slept. Peers must answer soon; those that don't aren't blamed, and are dialed
-    /// again at once. So are the nodes that couldn't be reached before.
+    /// Handles a change of the local address, or a wake from sleep. All peers are probed. Those that don't respond
+    /// aren't penalized, and are redialed immediately, as are the nodes that were unreachable before.
     package mutating func networkChanged(now: Instant) {
         networkChange = now
         for link in connections.dialed where link.phase == .opening { close(link.connection, .networkError, now: now) }
         for link in connections.ready { demandAnswer(of: link.connection) }
-        for id in backoff.resetThoseOfNetwork() where connections.links(of: id).isEmpty && ban(of: id, now: now) == nil
-        {
+        for id in backoff.resetAfterLocalOutage()
+        where connections.links(of: id).isEmpty && ban(of: id, now: now) == nil {
             candidates.release(id, at: nil)
         }
     }
 
-    func isNetworkNew(now: Instant) -> Bool { networkChange.map { now - $0 < .seconds(10) } ?? false }
+    func hasRecentNetworkChange(now: Instant) -> Bool { networkChange.map { now - $0 < .seconds(10) } ?? false }
 
-    /// Whether a connection was opened before a change of the network that has just happened.
-    func isOfFormerNetwork(_ link: ConnectionTable.Link, now: Instant) -> Bool {
-        isNetworkNew(now: now) && networkChange.map { link.opened < $0 } == true
+    /// Whether a connection was opened before a recent network change.
+    func predatesNetworkChange(_ link: ConnectionTable.Link, now: Instant) -> Bool {
+        hasRecentNetworkChange(now: now) && networkChange.map { link.opened < $0 } == true
     }
 }

@@ -3,7 +3,7 @@ package import Primitives
 package import SansIO
 
 extension PeerBook {
-    // MARK: Questions
+    // MARK: Queries
 
     /// The score of a node's offences, in points; 0 for an unknown node.
     package func score(of id: NodeID, now: Instant) -> Int { standings[id]?.score(table, now: now) ?? 0 }
@@ -18,29 +18,30 @@ extension PeerBook {
         manualBans.matches(id, at: ip, now: now) && !isOperatorPeer(id)
     }
 
-    /// Whether a node's gossip is dropped for now, and its requests are answered sparingly.
+    /// Whether a node's gossip is currently dropped and its requests are throttled.
     package func isIgnored(_ id: NodeID, now: Instant) -> Bool {
         guard !trusted.contains(id), let standing = standings[id] else { return false }
         return standing.isIgnored(table, now: now)
     }
 
-    /// The maximum number of connections in an address's subnet: `PeerLimits.maxPeersPerSubnet`, or less for its score.
+    /// The connection limit for an address's subnet: `PeerLimits.maxPeersPerSubnet`, lowered according to its score.
     func maxPeersPerSubnet(at ip: IPAddress, now: Instant) -> Int {
         subnetScores.maxPeers(of: limits.maxPeersPerSubnet, at: ip, table, now: now)
     }
 
     // MARK: Offences and merits
 
-    /// Charges a connected node with an offence. If the verdict is to disconnect, the connection no longer counts.
+    /// Penalizes a connected node for an offence. If the verdict is to disconnect, the connection is removed from the
+    /// book.
     ///
     /// Late and empty responses are excused if a relay, a network change or the peer's upload limit can explain them.
     /// Otherwise they are `Lapses`, and too many close the connection, within the `RemovalQuota`.
     package mutating func report(_ offence: Offence, by connection: ConnectionID, now: Instant) -> Verdict {
         guard let link = connections[connection], let id = link.node else { return .excused }
         if offence.isLateness {
-            guard !link.isRelayed, !isOfFormerNetwork(link, now: now) else { return .excused }
+            guard !link.isRelayed, !predatesNetworkChange(link, now: now) else { return .excused }
             var isExplained = false
-            connections.updateUsefulness(of: connection) { isExplained = $0.explainsLateness(now: now) }
+            connections.updateUsefulness(of: connection) { isExplained = $0.consumeGrace(now: now) }
             if isExplained { return .excused }
         }
         if table.isLapse(offence) {
@@ -51,17 +52,18 @@ extension PeerBook {
             return .excused
         }
         let verdict: Verdict =
-            link.isBrowser ? dismiss(id, for: offence) : judge(offence, by: id, at: link.endpoint.ip, now: now)
+            link.isBrowser
+            ? penalizeBrowser(id, for: offence) : penalize(offence, by: id, at: link.endpoint.ip, now: now)
         if case .disconnect(let reason) = verdict { end(connection, .local(reason), now: now) }
         return verdict
     }
 
-    /// Credits a peer with something useful. Credit decays. It protects the most useful peers from rotation, and never
-    /// makes up for an offence.
+    /// Credits a peer with a merit. Merits decay. They protect the most useful peers from rotation, and never offset an
+    /// offence.
     ///
     /// - Parameters:
-    ///   - bytes: the size of an answer.
-    ///   - latency: the time from the request to the answer.
+    ///   - bytes: the size of a response.
+    ///   - latency: the time from the request to the response.
     package mutating func credit(
         _ merit: Merit, to connection: ConnectionID, bytes: Int = 0, latency: Duration? = nil, now: Instant
     ) {
@@ -71,7 +73,7 @@ extension PeerBook {
         }
     }
 
-    /// Forgets the offences of a node that the operator wants.
+    /// Clears a node's score and bans at the operator's request.
     mutating func pardon(_ id: NodeID, now: Instant) {
         let score = score(of: id, now: now)
         let wasBanned = manualBans.expiries.removeValue(forKey: .node(id)) != nil
@@ -79,22 +81,23 @@ extension PeerBook {
         standings.pardon(id, now: now)
     }
 
-    /// A tab has no score: its key costs nothing, and any web page can make a visitor's browser misbehave at that address.
-    private mutating func dismiss(_ tab: NodeID, for offence: Offence) -> Verdict {
+    /// Browser tabs have no score: their keys are free, and any web page can make a visitor's browser misbehave from
+    /// that address.
+    private mutating func penalizeBrowser(_ tab: NodeID, for offence: Offence) -> Verdict {
         emit(.offence(tab, offence, score: table[offence].points))
         return table[offence].points > 0 ? .disconnect(table[offence].reason) : .keep
     }
 
-    /// Charges a node with an offence, and moves it to the state that its score demands (`Standing.State`).
-    mutating func judge(_ offence: Offence, by id: NodeID, at ip: IPAddress, now: Instant) -> Verdict {
+    /// Penalizes a node for an offence, and updates its `Standing.State` according to the new score.
+    mutating func penalize(_ offence: Offence, by id: NodeID, at ip: IPAddress, now: Instant) -> Verdict {
         let rule = table[offence]
         let isTrusted = trusted.contains(id)
         let isPrivileged = isTrusted || isStatic(id)
         let points = isPrivileged ? min(rule.points, table[.privilegedPoints]) : rule.points
         let wasIgnored = isIgnored(id, now: now)
-        let score = standings.charge(points, to: id, for: offence, table, now: now).score(table, now: now)
+        let score = standings.penalize(points, to: id, for: offence, table, now: now).score(table, now: now)
         emit(.offence(id, offence, score: score))
-        if !isPrivileged { chargeSubnet(of: ip, points, now: now) }
+        if !isPrivileged { penalizeSubnet(of: ip, points, now: now) }
         if !isTrusted, score >= table[.disconnectAt] {
             if let exhausted = exhaustedRule(against: id, at: ip, now: now) {
                 spare(id, exhausted, score: score, now: now)
@@ -104,22 +107,26 @@ extension PeerBook {
             }
         }
         if !wasIgnored, isIgnored(id, now: now) {
-            if leavesPeersHeard(id, now: now) { emit(.ignored(id, score: score)) } else { standings.heed(id) }
+            if isWithinIgnoreQuota(id, now: now) {
+                emit(.ignored(id, score: score))
+            } else {
+                standings.stopIgnoring(id)
+            }
         }
         return .keep
     }
 
-    /// Charges the subnet of an address. The caller makes sure that the offence came from there: the node at the other
-    /// end has proved its identity, or it was the one to connect.
-    mutating func chargeSubnet(of ip: IPAddress, _ points: Int, now: Instant) {
-        guard subnetScores.charge(points, to: ip, table, now: now) else { return }
+    /// Penalizes an address's subnet. The caller must ensure that the offence came from there: either the remote node
+    /// has authenticated, or it initiated the connection.
+    mutating func penalizeSubnet(of ip: IPAddress, _ points: Int, now: Instant) {
+        guard subnetScores.penalize(points, to: ip, table, now: now) else { return }
         emit(.subnetClosed(Subnet(ip), score: subnetScores.score(of: ip, table, now: now)))
     }
 
-    /// Whether enough peers are heard while a node is ignored. A rule of judgement may ignore only a share of the
-    /// peers: on a bad line all of them are late.
-    private func leavesPeersHeard(_ id: NodeID, now: Instant) -> Bool {
-        guard standings[id]?.decisiveJudgement(for: .ignoreAt, table, now: now) != nil else { return true }
+    /// Whether ignoring the node stays within `ignorePercent`. Subjective rules may ignore only a share of the peers,
+    /// because on a bad local link all of them are late.
+    private func isWithinIgnoreQuota(_ id: NodeID, now: Instant) -> Bool {
+        guard standings[id]?.decisiveSubjectiveRule(for: .ignoreAt, table, now: now) != nil else { return true }
         let peers = connections.ready.compactMap { $0.isBrowser ? nil : $0.node }
         let ignored = peers.count { isIgnored($0, now: now) }
         return ignored <= max(1, peers.count * table[.ignorePercent] / 100)
@@ -127,11 +134,11 @@ extension PeerBook {
 
     // MARK: Removal
 
-    /// The rule of judgement that would have to remove a node, but has used up its share of removals; nil if the node
-    /// may be removed.
+    /// The subjective rule that would remove the node but has exhausted its removal quota; nil if the node may be
+    /// removed.
     private func exhaustedRule(against id: NodeID, at ip: IPAddress?, now: Instant) -> Offence? {
-        guard let rule = standings[id]?.decisiveJudgement(for: .disconnectAt, table, now: now) else { return nil }
-        // A connection that is about to become a peer counts as one: a wrong clock is noticed there first.
+        guard let rule = standings[id]?.decisiveSubjectiveRule(for: .disconnectAt, table, now: now) else { return nil }
+        // A connection that is about to become a peer counts as one, because a wrong local clock shows there first.
         let links = connections.links(of: id)
         let isPeer = links.contains { $0.phase == .ready }
         let isNext = !isPeer && links.contains { $0.phase == .greeted }
@@ -140,12 +147,12 @@ extension PeerBook {
         return removalQuota.permits(rule, id, at: ip, peerCount: peerCount, now: now) ? nil : rule
     }
 
-    /// Excludes a node whose score has reached `disconnectAt`, and bans it from `banAt` on. A static node is only
+    /// Excludes a node whose score has reached `disconnectAt`, and bans it at `banAt`. A static node is only
     /// disconnected.
     private mutating func exclude(
         _ id: NodeID, at ip: IPAddress?, score: Int, for offence: Offence, now: Instant
     ) {
-        if let rule = standings[id]?.decisiveJudgement(for: .disconnectAt, table, now: now) {
+        if let rule = standings[id]?.decisiveSubjectiveRule(for: .disconnectAt, table, now: now) {
             removalQuota.recordRemoval(by: rule, of: id, at: ip, now: now)
         }
         removalQuota.forgetSpared(id)
@@ -158,12 +165,12 @@ extension PeerBook {
         }
     }
 
-    /// Keeps a node for now that a rule would have to remove.
+    /// Defers the removal of a node, because the rule's quota is exhausted.
     private mutating func spare(_ id: NodeID, _ rule: Offence, score: Int, now: Instant) {
         if removalQuota.spare(id, now: now) { emit(.spared(id, rule, score: score)) }
     }
 
-    /// Removes the spared nodes that still have to go, as far as the quota permits.
+    /// Removes the spared nodes whose scores are still too high, as far as the quota permits.
     mutating func reviewSpared(now: Instant) {
         for id in removalQuota.spared {
             let links = connections.links(of: id)
@@ -187,7 +194,7 @@ extension PeerBook {
 }
 
 extension Offence {
-    /// Whether the peer hasn't sent what it was asked for, or had announced. A node whose upload is limited does that too.
+    /// Whether the peer failed to send requested or announced data, which an upload limit can also cause.
     fileprivate var isLateness: Bool {
         switch self {
         case .requestTimeout, .uselessResponse, .brokenPromise: true

@@ -2,9 +2,9 @@ import DevP2P
 import Primitives
 import SansIO
 
-// What `Rotation` decides about the slots is carried out here.
+// Applies the eviction decisions of `Rotation`.
 extension PeerBook {
-    /// What a node has contributed as a peer. In the first moments of a session, earlier sessions count too.
+    /// A node's contribution as a peer. Until the session is `PeerLimits.idleAge` old, earlier sessions count too.
     func contribution(of link: ConnectionTable.Link, now: Instant) -> Contribution {
         let session = link.usefulness.contribution(table, now: now)
         guard let id = link.node, !link.isReady(for: limits.idleAge, now: now) else { return session }
@@ -44,11 +44,11 @@ extension PeerBook {
         }
     }
 
-    /// Disconnects an idle peer. Its earlier contributions are forgotten, and its subnet is noted.
+    /// Disconnects an idle peer, clears its earlier contributions, and records its subnet.
     private mutating func dropIdler(_ idler: SlotHolder, _ reason: DisconnectReason, now: Instant) {
         contacts.clearContribution(of: idler.id)
         candidates.setUseful(idler.id, false)
-        rotation.noteIdled(at: idler.ip, now: now)
+        rotation.recordIdleEviction(at: idler.ip, now: now)
         close(idler.connection, reason, event: .rotated(idler.id), now: now)
     }
 
@@ -59,7 +59,7 @@ extension PeerBook {
         return discovered.dropFirst(toInbound ? limits.maxPeers / 12 : 0).last?.connection
     }
 
-    /// Whether a peer would give way to a node that has dialed this one.
+    /// Whether a peer could be evicted to free a slot for the connection.
     func hasReplacement(for link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, now: Instant) -> Bool {
         if link.displacedPeer(as: id, in: self) != nil {
             return true
@@ -69,9 +69,9 @@ extension PeerBook {
         return rotation.replacement(for: newcomer, among: slotHolders(now: now), now: now) != nil
     }
 
-    /// Disconnects the peer that gives way to a node that has dialed this one.
+    /// Evicts a peer to free a slot for the connection.
     ///
-    /// - Returns: false if no peer gives way.
+    /// - Returns: false if no peer can be evicted.
     mutating func replacePeer(for link: ConnectionTable.Link, as id: NodeID, isBehind: Bool, now: Instant) -> Bool {
         if let yielding = link.displacedPeer(as: id, in: self) {
             close(yielding, .tooManyPeers, now: now)

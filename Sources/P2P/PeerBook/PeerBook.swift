@@ -3,23 +3,22 @@ package import NodeRecord
 package import Primitives
 package import SansIO
 
-/// All decisions of a node about its peers: whom to dial, whom to let in, whom to disconnect.
+/// The peer management state machine, which decides whom to dial, admit and disconnect.
 ///
-/// A connection begins with `startDials` or `admitInbound`. Then it is reported as `identified`, `greeted`, `connected`
-/// and `disconnected`; a dial that reaches nobody ends with `dialFailed`. Once the book has refused or closed a
-/// connection, later reports about it are ignored. After each batch of calls, call `startDials` and carry out
-/// `takeEffects`.
+/// A connection begins with `startDials` or `admitInbound`. Report its progress with `identified`, `greeted`,
+/// `connected` and `disconnected`, or with `dialFailed` if TCP doesn't connect. Once the book has refused or closed a
+/// connection, later reports about it are ignored. After each batch of calls, call `startDials` and perform the effects
+/// from `takeEffects`.
 ///
-/// The states are described where they are kept: of a connection in `ConnectionTable`, of a candidate in
-/// `CandidatePool`, of a node with offences in `Standing`, of a peer's slot in `Rotation`.
+/// The states are documented in the types that hold them: connections in `ConnectionTable`, candidates in
+/// `CandidatePool`, penalized nodes in `Standing`, and slots in `Rotation`.
 package struct PeerBook: Sendable {
     package let limits: PeerLimits
     /// The points of offences and merits, and the thresholds.
     package let table: ReputationTable
     package let localID: NodeID
 
-    /// Decides which candidates are worth a dial; nil for all. Known candidates are checked again before they are
-    /// dialed.
+    /// Filters the dial candidates; nil accepts all. Known candidates are checked again before they are dialed.
     package var candidateFilter: (any CandidateFilter)?
 
     /// Whether others can't dial this node, which then dials more peers itself.
@@ -28,7 +27,7 @@ package struct PeerBook: Sendable {
     /// The address families that this machine can reach.
     package var reachable: AddressFamilies = .all
     var random: NodeRandom
-    /// When this machine's network has changed last.
+    /// The time of the last change of the local network.
     var networkChange: Instant?
     var candidates: CandidatePool
     var backoff: DialBackoff
@@ -57,7 +56,7 @@ package struct PeerBook: Sendable {
         self.table = table
         self.localID = localID
         self.random = random
-        candidates = CandidatePool(capacity: limits.maxCandidates, hearsayPerPeer: limits.maxHearsayPerPeer)
+        candidates = CandidatePool(capacity: limits.maxCandidates, unverifiedPerPeer: limits.maxHearsayPerPeer)
         backoff = DialBackoff(capacity: limits.maxDialBackoffs)
         ramp = DialRamp(limits)
         contacts = KnownContacts(capacity: limits.maxKnownContacts)
@@ -68,16 +67,16 @@ package struct PeerBook: Sendable {
         removalQuota = RemovalQuota(table)
     }
 
-    // MARK: Questions
+    // MARK: Queries
 
     package var peerCount: Int { connections.peerCount }
     package var inboundCount: Int { connections.inboundCount }
     package var dialedCount: Int { connections.dialedCount }
     /// The number of dials whose session isn't open.
     package var dialingCount: Int { connections.dialingCount }
-    /// The number of accepted connections whose key exchange or Hello isn't done.
+    /// The number of inbound connections that have exchanged no Hello yet.
     package var pendingInboundCount: Int { connections.pendingInboundCount(in: .handshake) }
-    /// The number of accepted connections with Hellos whose session isn't open.
+    /// The number of inbound connections that have exchanged Hellos, but whose session isn't open.
     package var pendingSessionCount: Int { connections.pendingInboundCount(in: .session) }
     package var candidateCount: Int { candidates.count }
     /// The static nodes that have an address, ordered by id.
@@ -94,7 +93,7 @@ package struct PeerBook: Sendable {
     /// Whether the node may connect even if all slots are taken, and is never disconnected for an offence.
     package func isTrusted(_ id: NodeID) -> Bool { trusted.contains(id) }
 
-    /// Whether the operator wants the node as a peer.
+    /// Whether the node is a static peer.
     package func isStatic(_ id: NodeID) -> Bool { candidates[id]?.isStatic == true || namedStatics.contains(id) }
 
     /// Returns a candidate's address and record.
@@ -103,7 +102,7 @@ package struct PeerBook: Sendable {
     /// Whether the node is trusted or static, which exempts it from all limits on addresses and subnets.
     package func isOperatorPeer(_ id: NodeID) -> Bool { isTrusted(id) || isStatic(id) }
 
-    // MARK: Progress of the chain
+    // MARK: Chain progress
 
     /// Whether the chain is being synced. While it is, only peers that can't serve the sync are rotated out.
     package var isSyncing: Bool {
@@ -111,12 +110,12 @@ package struct PeerBook: Sendable {
         set { rotation.isSyncing = newValue }
     }
 
-    /// Whether peers announce blocks while the chain doesn't advance.
+    /// Whether the chain is stalled although peers announce blocks.
     package var isHeldUp: Bool { rotation.isHeldUp }
 
-    /// Notes whether peers announce blocks while the chain doesn't advance. While that is so, other peers are tried,
-    /// whatever the present ones have contributed. Those that announce may be honest and busy, so it costs them no more
-    /// than a slot. Nil means that a consensus client delivers the blocks, so no peer is replaced for delivering none.
+    /// Sets whether the chain is stalled although peers announce blocks. While it is, other peers are tried regardless
+    /// of the current ones' contributions. The announcing peers may be honest and busy, so at worst they lose their
+    /// slots. Nil means that a consensus client delivers the blocks, so no peer is replaced for delivering none.
     package mutating func setHeldUp(_ isHeldUp: Bool?, now: Instant) { rotation.setHeldUp(isHeldUp, now: now) }
 
     package mutating func setProgress(_ progress: HostProgress, now: Instant) {
@@ -132,7 +131,7 @@ package struct PeerBook: Sendable {
         return .earliest(.earliest(dial, removalQuota.nextReview), rotation.nextIdlerCheck, rotation.nextRotation)
     }
 
-    /// Makes candidates ready whose delay is over, so that `startDials` dials them, and reviews and rotates peers.
+    /// Marks the candidates whose delay has expired as ready for `startDials`, and reviews and rotates peers.
     package mutating func deadlineReached(now: Instant) {
         candidates.wake(now: now)
         ramp.advance(now: now)
@@ -141,17 +140,17 @@ package struct PeerBook: Sendable {
         if let due = rotation.nextIdlerCheck, due <= now { replaceIdlers(now: now) }
     }
 
-    /// The decisions since the last call, in order.
+    /// Removes and returns the effects since the last call, in order.
     package mutating func takeEffects() -> [PeerBookEffect] { effects.drain() }
 
     mutating func emit(_ event: PeerEvent) { effects.append(.event(event)) }
 
-    /// Has the owner find out whether a peer is still there.
+    /// Requests a liveness check of a peer.
     mutating func demandAnswer(of connection: ConnectionID) { effects.append(.demandAnswer(connection)) }
 
-    /// Closes a connection by a decision of the book.
+    /// Closes a connection on the book's own initiative.
     ///
-    /// - Parameter event: says why; nil if the closing itself is the event.
+    /// - Parameter event: the event that reports the reason; nil to report a plain disconnect.
     mutating func close(_ connection: ConnectionID, _ reason: DisconnectReason, event: PeerEvent? = nil, now: Instant) {
         if let event { emit(event) }
         effects.append(.disconnect(connection, reason))

@@ -111,8 +111,7 @@ extension PeerEvent {
 }
 
 extension PeerEvent: CustomStringConvertible {
-    /// A line for a log, for instance
-    /// `evicted 10.0.0.1:5000: replaced by a newcomer: too many handshakes are under way`.
+    /// A log line, for example `evicted 10.0.0.1:5000: replaced by a new peer: too many pending handshakes`.
     public var description: String {
         let fields = fields
         var text = fields.kind.words

@@ -1,9 +1,9 @@
 public import DevP2P
 
-// The words of logs and for the operator. Programs use the raw values and `PeerEvent.label`, which stay as they are.
+// Human-readable text for logs. Programs should use the raw values and `PeerEvent.label`, which are stable.
 
 extension PeerEvent.Kind {
-    /// The kind in words, for instance `candidate added`.
+    /// The kind as human-readable text, for example `candidate added`.
     public var words: String {
         switch self {
         case .subnetClosed: "subnet closed"

@@ -123,11 +123,11 @@ public enum PeerRefusal: String, CaseIterable, Hashable, Sendable {
     }
 }
 
-/// What the owner of a peer book has to do.
+/// An action that the owner of a peer book must perform.
 package enum PeerBookEffect: Hashable, Sendable {
     /// Close a connection.
     case disconnect(ConnectionID, DisconnectReason)
-    /// Find out whether a peer is still there.
+    /// Check whether a peer is still alive.
     case demandAnswer(ConnectionID)
     /// Report a decision.
     case event(PeerEvent)

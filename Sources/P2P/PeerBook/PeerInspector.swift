@@ -18,7 +18,7 @@ package struct DialStatus: Sendable {
     package var nextDial: Instant?
 }
 
-/// Answers the operator's questions about a peer book.
+/// Diagnostic queries about a peer book.
 package struct PeerInspector {
     let book: PeerBook
 

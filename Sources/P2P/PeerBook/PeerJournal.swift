@@ -8,7 +8,7 @@ public import SansIO
 public struct PeerJournal: Sendable {
     /// A decision and its time.
     public struct Entry: Hashable, Sendable {
-        /// The number of the decision, from 1 on. Entries that are no longer kept are counted too.
+        /// The decision's sequence number, starting at 1. Entries that are no longer kept are counted too.
         public let number: UInt64
         /// When it was made.
         public let at: Instant
@@ -65,7 +65,7 @@ public struct PeerJournal: Sendable {
         counts[Reason(kind: kind, label: event.label), default: 0] += 1
         guard kind != .candidateAdded else { return }
         var kept = entries.removeValue(forKey: kind) ?? []
-        // At twice the capacity the older half goes, so that entries aren't moved each time.
+        // The older half is dropped at twice the capacity, so that entries aren't moved on each call.
         if kept.count >= 2 * Self.capacityPerKind { kept.removeFirst(Self.capacityPerKind) }
         let violation = kind == .offence || kind == .banned ? violation : nil
         kept.append(Entry(number: lastNumber, at: now, event: event, violation: violation))

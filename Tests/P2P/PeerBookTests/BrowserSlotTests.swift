@@ -22,7 +22,7 @@ struct BrowserSlotTests {
         rounds.now = rounds.now + .seconds(60)
         for number in UInt64(31)...32 { #expect(rounds.accept(Node(number)).reason == nil) }
         #expect(rounds.accept(Node(20), isBrowser: true).reason == nil)
-        // Idle peers give way to newcomers, but not to those of the other kind.
+        // Newcomers evict idle peers, but only those of their own kind.
         rounds.now = rounds.now + .seconds(3600)
         #expect(rounds.accept(Node(21), isBehind: true, isBrowser: true).reason == .tooManyPeers)
         #expect(rounds.disconnects.isEmpty)
@@ -35,7 +35,7 @@ struct BrowserSlotTests {
         #expect(rounds.accept(Node(1), isBrowser: true).reason == .tooManyPeers)
     }
 
-    @Test func aSubnetHasAShareThatDoesNotLimitItsNodes() {
+    @Test func theTabLimitOfASubnetDoesNotApplyToItsNodes() {
         var rounds = Self.rounds(maxPeers: 50, maxBrowsers: 100)
         let refusals = (UInt64(1)...11).map { rounds.accept(Node($0, ip: "34.1.0.1"), isBrowser: true).refusal }
         #expect(refusals == Array(repeating: nil, count: 10) + [.subnetFull])

@@ -7,7 +7,7 @@ import SansIO
 import Testing
 
 @Suite struct CandidateFilterTests {
-    /// Lets through whose record has an entry of this name.
+    /// Accepts nodes whose record has an entry with this key.
     struct EntryFilter: CandidateFilter {
         let key: String
 
@@ -16,7 +16,7 @@ import Testing
         }
     }
 
-    @Test func whatTheOwnersFilterRefusesIsNoCandidate() throws {
+    @Test func aNodeThatFailsTheFilterIsNotACandidate() throws {
         var random = NodeRandom(seed: 9)
         func contact(_ key: String) throws -> NodeContact {
             var draft = NodeRecordDraft()
@@ -29,7 +29,7 @@ import Testing
         rounds.book.candidateFilter = EntryFilter(key: "chat")
         #expect(rounds.book.addCandidate(try contact("mail"), now: rounds.now) == .wrongFork)
         #expect(rounds.book.addCandidate(try contact("chat"), now: rounds.now) == nil)
-        // The filter has changed: who no longer passes isn't dialed any more.
+        // After the filter changes, a candidate that no longer passes isn't dialed.
         rounds.book.candidateFilter = EntryFilter(key: "mail")
         #expect(rounds.dials().isEmpty)
         #expect(rounds.book.candidateCount == 0)

@@ -9,7 +9,7 @@ import Testing
 struct DialCheckTests {
     private static let candidate = Node(1, ip: "34.5.6.1")
 
-    /// All reasons, in the order in which they are looked for.
+    /// All reasons, in the order in which they are checked.
     private static let reasons: [DialRefusal] = [
         .noSlot, .alreadyConnected, .notCandidate(.wrongFork), .excluded, .subnetFull, .dialedSubnetFull,
         .networkGroupFull,
@@ -19,7 +19,7 @@ struct DialCheckTests {
         func refusal(of record: NodeRecord?) -> CandidateRefusal? { .wrongFork }
     }
 
-    /// A book with twelve dialed slots in which these reasons hold for the candidate.
+    /// A book with twelve dialed slots in which these reasons apply to the candidate.
     private static func rounds(_ reasons: [DialRefusal], isStatic: Bool = false) -> Rounds {
         var rounds = Rounds(PeerLimits(maxPeers: 36))
         func dial(_ numbers: ClosedRange<UInt64>, _ ip: (UInt64) -> String?) {
@@ -57,24 +57,24 @@ struct DialCheckTests {
         for reason in Self.reasons { #expect(Self.refusal([reason]) == reason) }
     }
 
-    @Test func ofTwoReasonsTheFirstIsGiven() {
+    @Test func theEarlierOfTwoReasonsIsReturned() {
         for (index, first) in Self.reasons.enumerated() {
             for second in Self.reasons.dropFirst(index + 1) {
-                // Whoever is excluded is disconnected.
+                // An excluded node is never connected.
                 if first == .alreadyConnected, second == .excluded { continue }
                 #expect(Self.refusal([first, second]) == first, "\(first) and \(second)")
             }
         }
     }
 
-    @Test func aStaticNodeIsDialedAllTheSame() {
+    @Test func aStaticNodeIsDialedUnlessConnected() {
         for reason in Self.reasons where reason != .alreadyConnected {
             #expect(Self.refusal([reason], isStatic: true) == nil, "\(reason)")
         }
         #expect(Self.refusal([.alreadyConnected], isStatic: true) == .alreadyConnected)
     }
 
-    @Test func onlyWhoIsNotWorthADialIsDropped() {
+    @Test func onlyACandidateThatNoLongerQualifiesIsDropped() {
         for reason in Self.reasons where reason != .noSlot && reason != .alreadyConnected {
             var rounds = Self.rounds([reason])
             let count = rounds.book.candidateCount

@@ -14,11 +14,11 @@ import Testing
         #expect(targets.map(\.id) == [Node(1).id])
         #expect(targets.first?.endpoint == Endpoint("34.1.0.1:30303"))
         #expect(rounds.book.dialingCount == 1)
-        // Not again while the dial is under way.
+        // It isn't dialed again while the dial is pending.
         #expect(rounds.dials(after: .seconds(100)).isEmpty)
     }
 
-    @Test func dialsAreTwiceTheFreeSlots() {
+    @Test func pendingDialsAreTwiceTheFreeSlots() {
         var rounds = Rounds(PeerLimits(maxPeers: 9))
         for number in 1...20 { rounds.book.addCandidate(Node(UInt64(number)).contact, now: rounds.now) }
         let first = rounds.dials()
@@ -33,12 +33,12 @@ import Testing
         #expect(rounds.complete(second[0]) == nil)
         #expect(rounds.book.dialedCount == 3)
         #expect(rounds.dials().isEmpty, "all dialed slots are taken")
-        // A peer that leaves makes room.
+        // A disconnect frees a slot.
         rounds.book.disconnected(second[0].connection, .network, now: rounds.now)
         #expect(rounds.dials().count == 1, "one of two dials was under way already")
     }
 
-    @Test func candidatesThatAreNoneAreRefused() {
+    @Test func selfAndUndialableCandidatesAreRefused() {
         let local = Node(0)
         var rounds = Rounds(local: local)
         #expect(rounds.book.addCandidate(local.contact, now: rounds.now) == .isSelf)
@@ -49,7 +49,7 @@ import Testing
         #expect(rounds.dials().isEmpty)
     }
 
-    @Test func dialsUnderWayAreBounded() {
+    @Test func pendingDialsAreBounded() {
         var limits = PeerLimits()
         limits.maxActiveDials = 3
         var rounds = Rounds(limits)
@@ -57,7 +57,7 @@ import Testing
         #expect(rounds.dials().count == 3)
     }
 
-    @Test func aGoodSessionEndsWhatFailuresHaveCost() {
+    @Test func aSessionOf30SecondsResetsTheBackoff() {
         for (age, isForgotten) in [(29, false), (30, true)] as [(Int64, Bool)] {
             var rounds = Rounds()
             rounds.book.addCandidate(Node(1).contact, now: rounds.now)
@@ -72,7 +72,7 @@ import Testing
         }
     }
 
-    @Test func aStrangerThatLeavesIsDialedAsSoonAsItIsFound() {
+    @Test func aFormerInboundPeerIsDialedAsSoonAsItIsDiscovered() {
         var rounds = Rounds()
         let peer = rounds.accept(Node(1)).connection
         rounds.book.disconnected(peer, .remote(.quitting), now: rounds.now)
@@ -105,9 +105,9 @@ import Testing
         #expect(rounds.dials(after: .nanoseconds(nanoseconds / 8 + 1)).count == 1)
     }
 
-    /// This machine had no socket for the dial, however often: the node is no worse for it. A contact that is hearsay
-    /// stays too, which one failure would drop.
-    @Test func aDialThatWasNotMadeCountsForNothing() {
+    /// A dial that fails locally, for lack of a socket, never counts against the node. Even an unverified candidate,
+    /// which one failure would drop, is kept.
+    @Test func aPostponedDialIsNotAFailure() {
         var rounds = Rounds()
         rounds.book.addCandidate(Node(1).contact, now: rounds.now)
         rounds.book.addCandidate(Node(2).contact, from: .hearsay(by: Node(3).id), now: rounds.now)
@@ -119,7 +119,7 @@ import Testing
             #expect(rounds.dials(after: .seconds(9)).isEmpty)
             rounds.now = rounds.now + .seconds(1)
         }
-        // As after the first failure.
+        // The backoff is that of a first failure.
         let target = rounds.dials().first { $0.id == Node(1).id }
         if let target { rounds.book.dialFailed(target.connection, now: rounds.now) }
         #expect(rounds.dials(after: .seconds(40)).contains { $0.id == Node(1).id })
@@ -147,8 +147,8 @@ import Testing
         #expect(rounds.dials(after: .seconds(6)).count == 1)
     }
 
-    /// After a partition both sides have missed each other many times. That mustn't keep them apart.
-    @Test func aNodeThatAnswersAgainIsDialedAtOnce() {
+    /// After a partition both sides have many failed dials, whose backoff must not keep them apart.
+    @Test func aNodeThatRespondsAgainIsDialedImmediately() {
         var rounds = Rounds()
         let node = Node(1)
         rounds.book.addCandidate(node.contact, now: rounds.now)
@@ -161,7 +161,7 @@ import Testing
         #expect(rounds.dials(after: .seconds(59)).isEmpty, "it is somewhere else")
         let last = rounds.dials(after: .seconds(200))
         #expect(last.count == 1)
-        // It returns while a dial is under way that began too early.
+        // It returns while an earlier dial is still pending.
         rounds.book.returned(node.id, to: node.contact.ip, now: rounds.now)
         if let target = last.first { rounds.book.dialFailed(target.connection, now: rounds.now) }
         let again = rounds.dials(after: .seconds(40))
@@ -185,7 +185,7 @@ import Testing
         #expect(rounds.dials().count == 1)
     }
 
-    @Test func staticNodesComeFirstAndComeBack() throws {
+    @Test func staticNodesAreDialedFirstAndRedialed() throws {
         var rounds = Rounds(PeerLimits(maxPeers: 3))
         for number in 10..<30 { rounds.book.addCandidate(Node(UInt64(number)).contact, now: rounds.now) }
         let friend = Node(1)
@@ -193,7 +193,7 @@ import Testing
         let targets = rounds.dials()
         #expect(targets.first?.id == friend.id && targets.first?.isStatic == true)
         #expect(rounds.complete(targets[0]) == nil)
-        // Whatever it says, it is dialed again within 35 s, and never given up.
+        // Whatever the disconnect reason, it is redialed within 35 s and never dropped.
         var connection = targets[0].connection
         for attempt in 0..<12 {
             rounds.book.disconnected(connection, .remote(.uselessPeer), now: rounds.now)
@@ -233,7 +233,7 @@ import Testing
 
     @Test func oneSubnetGetsFewDialedSlots() {
         var rounds = Rounds(PeerLimits(maxPeers: 90))
-        // Whoever dials from there takes no slot of those that are dialed.
+        // Inbound peers from the subnet don't count towards its outbound limit.
         for number in UInt64(101)...103 {
             #expect(rounds.accept(Node(number, ip: "34.5.6.\(number)")).reason == nil)
         }
@@ -247,7 +247,7 @@ import Testing
         rounds.book.disconnected(targets[0].connection, .network, now: rounds.now)
         #expect(rounds.dials(after: .seconds(60)).count == 1)
         rounds.book.addStatic(Node(21, ip: "34.5.6.21").contact, now: rounds.now)
-        #expect(rounds.dials().count == 1, "the operator knows what he does")
+        #expect(rounds.dials().count == 1, "static nodes are exempt")
     }
 
     @Test func theOldestAnchorsAreKept() {
@@ -261,7 +261,7 @@ import Testing
         }
         #expect(rounds.accept(Node(9)).reason == nil)
         #expect(rounds.book.anchors(now: rounds.now).prefix(3).map(\.id) == Array(ids.prefix(3)))
-        #expect(rounds.book.anchors(now: rounds.now).count == 4, "who dialed us is no anchor")
+        #expect(rounds.book.anchors(now: rounds.now).count == 4, "an inbound peer isn't an anchor")
     }
 
     @Test func candidatesAreBounded() {

@@ -5,14 +5,14 @@ import Primitives
 import SansIO
 import Testing
 
-/// An attacker with many ids in a few network groups who knows the limits of this node.
-@Suite("Eclipse: network groups, and what peers have contributed")
+/// An attacker who knows this node's limits, and has many IDs in a few network groups.
+@Suite("Eclipse attacks: network groups and contributions")
 struct EclipseTests {
     private static func hostile(_ number: UInt64, group: Int = 99) -> Node {
         Node(1000 + number, ip: "35.\(group).\(number / 200).\(1 + number % 200)")
     }
 
-    /// Nodes that were dialed, brought something, and have left.
+    /// Dials the nodes, credits them with a merit, and disconnects them.
     private static func meet(_ nodes: Node..., in rounds: inout Rounds, credit merit: Merit = .firstBlock) {
         for node in nodes { rounds.book.addCandidate(node.contact, now: rounds.now) }
         let targets = rounds.dials()
@@ -60,7 +60,7 @@ struct EclipseTests {
         #expect(rounds.dials(after: .seconds(31)).count == 1)
     }
 
-    @Test func halfOfTheDialedSlotsAreForThoseThatHaveBroughtBlocks() {
+    @Test func halfOfTheDialedSlotsPreferNodesThatDeliveredBlocks() {
         var rounds = Rounds(PeerLimits(maxPeers: 12))
         Self.meet(Node(1), Node(2), Node(3), Node(4), in: &rounds)
         for number in 10...UInt64(40) { rounds.book.addCandidate(Node(number).contact, now: rounds.now) }
@@ -68,10 +68,10 @@ struct EclipseTests {
         let targets = rounds.dials(after: .seconds(60))
         #expect(targets.count == 8)
         #expect(targets.prefix(2).allSatisfy { useful.contains($0.id) }, "two of four slots")
-        #expect(!targets.dropFirst(2).contains { useful.contains($0.id) }, "the others are for whoever is drawn")
+        #expect(!targets.dropFirst(2).contains { useful.contains($0.id) }, "the others are open to any candidate")
     }
 
-    @Test func aNodeThatWasOfUseIsDialedAgainWithinSeconds() throws {
+    @Test func aPeerThatDeliveredBlocksIsRedialedWithinSeconds() throws {
         var rounds = Rounds()
         let node = Node(1)
         rounds.book.addCandidate(node.contact, now: rounds.now)
@@ -87,7 +87,7 @@ struct EclipseTests {
         }
     }
 
-    @Test func aFloodFromOneNetworkGroupReplacesItself() {
+    @Test func aFloodFromOneNetworkGroupEvictsItsOwnCandidates() {
         var limits = PeerLimits(maxPeers: 3)
         limits.maxCandidates = 50
         limits.dialRatio = 0
@@ -103,9 +103,9 @@ struct EclipseTests {
         #expect(lost <= 2, "\(lost) of twenty")
     }
 
-    // MARK: Slots of those who dial this node
+    // MARK: Inbound slots
 
-    @Test func aCrowdedNetworkGroupGivesWayToOneWithFewerPeers() {
+    @Test func anOverrepresentedNetworkGroupLosesSlotsToOthers() {
         var rounds = Rounds(PeerLimits(maxPeers: 6))
         for number in 0..<UInt64(4) {
             #expect(rounds.accept(Node(100 + number, ip: "34.70.\(number).1")).reason == nil)
@@ -118,7 +118,7 @@ struct EclipseTests {
         #expect(rounds.accept(Node(4)).reason == .tooManyPeers, "every group has one now")
     }
 
-    @Test func aContributionProtectsFromACrowdedNetworkGroup() {
+    @Test func aContributionProtectsPeersInAnOverrepresentedGroup() {
         var rounds = Rounds(PeerLimits(maxPeers: 6))
         for number in 0..<UInt64(4) {
             let peer = rounds.accept(Node(100 + number, ip: "34.70.\(number).1"))
@@ -128,17 +128,17 @@ struct EclipseTests {
         #expect(Self.rotated(rounds).isEmpty)
     }
 
-    @Test(arguments: [Merit.firstBlock, .firstTransaction]) func whoWasOfUseBeforeGetsASlotAtOnce(merit: Merit) {
+    @Test(arguments: [Merit.firstBlock, .firstTransaction]) func aFormerContributorGetsASlotImmediately(merit: Merit) {
         var rounds = Rounds(PeerLimits(maxPeers: 6))
         Self.meet(Node(1), in: &rounds, credit: merit)
         let peers = rounds.fill(4)
         rounds.book.credit(.firstTransaction, to: peers[0], now: rounds.now)
         #expect(rounds.accept(Node(2)).reason == .tooManyPeers)
         #expect(rounds.accept(Node(1)).reason == nil)
-        #expect(Self.rotated(rounds) == [Node(201).id], "the oldest that has brought nothing")
+        #expect(Self.rotated(rounds) == [Node(201).id], "the oldest without a contribution")
     }
 
-    @Test func whoWasOfUseAndIsIdleNowHasUsedItUp() {
+    @Test func anIdlePeerLosesItsEarlierContribution() {
         var rounds = Rounds(PeerLimits(maxPeers: 6))
         Self.meet(Node(1), in: &rounds)
         _ = rounds.fill(3)
@@ -152,7 +152,7 @@ struct EclipseTests {
         #expect(rounds.accept(Node(1)).reason == .tooManyPeers)
     }
 
-    @Test func aSubnetThatHasIdledPushesNobodyOut() {
+    @Test func aNewcomerFromTheSubnetOfAnEvictedIdlePeerEvictsNobody() {
         var limits = PeerLimits(maxPeers: 6)
         limits.idlerShare = 1
         var rounds = Rounds(limits)
@@ -167,20 +167,20 @@ struct EclipseTests {
         #expect(rounds.accept(Node(301, ip: "34.200.0.78")).reason == nil, "for ten minutes")
     }
 
-    @Test func amongPeersThatBringNothingDialedOnesGoSoon() {
-        for brings in [false, true] {
+    @Test func idleDialedPeersAreReplacedSoonerIfNoPeerContributes() {
+        for delivers in [false, true] {
             var rounds = Rounds(PeerLimits(maxPeers: 24))
             for number in 1...UInt64(8) { rounds.book.addCandidate(Node(number).contact, now: rounds.now) }
             let targets = rounds.dials()
             for target in targets { #expect(rounds.complete(target) == nil) }
-            if brings { rounds.book.credit(.firstBlock, to: targets[0].connection, now: rounds.now) }
+            if delivers { rounds.book.credit(.firstBlock, to: targets[0].connection, now: rounds.now) }
             rounds.now = rounds.now + .seconds(10)
             rounds.book.deadlineReached(now: rounds.now)
-            #expect(rounds.book.dialedCount == (brings ? 8 : 6))
+            #expect(rounds.book.dialedCount == (delivers ? 8 : 6))
         }
     }
 
-    @Test func transactionsThatNoBlockIncludesKeepNoSlotForLong() {
+    @Test func transactionsThatNoBlockIncludesSecureASlotOnlyBriefly() {
         var rounds = Rounds(PeerLimits(maxPeers: 24))
         for number in 1...UInt64(8) { rounds.book.addCandidate(Node(number).contact, now: rounds.now) }
         let targets = rounds.dials()
@@ -200,7 +200,7 @@ struct EclipseTests {
 
     // MARK: Restarts
 
-    @Test func anchorsAreThoseThatBroughtBlocksAndStayUntilOthersDo() {
+    @Test func anchorsThatDeliveredBlocksAreKeptUntilOtherPeersDeliver() {
         var rounds = Rounds()
         for number in 1...UInt64(3) {
             rounds.book.addCandidate(Node(number).contact, now: rounds.now)
@@ -212,7 +212,7 @@ struct EclipseTests {
             }
         }
         #expect(rounds.book.anchors(now: rounds.now).map(\.id) == [2, 1, 3].map { Node($0).id })
-        // Killed at once, and surrounded when it is back.
+        // The node is killed, and eclipsed after its restart.
         var next = Rounds(seed: 2)
         next.now = rounds.now + .seconds(2)
         #expect(next.book.restore(rounds.book.collectRecords(now: rounds.now), now: next.now).isEmpty)

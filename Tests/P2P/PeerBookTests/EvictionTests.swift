@@ -6,8 +6,8 @@ import Primitives
 import SansIO
 import Testing
 
-/// Handshakes that idle must not keep anybody out: 50 of them lock go-ethereum for as long as their time-outs are.
-@Suite("Hardening: idle connections against admission")
+/// Idle handshakes must not lock anyone out. 50 of them block go-ethereum until they time out.
+@Suite("Eviction of idle pending connections")
 struct EvictionTests {
     private func fill(_ rounds: inout Rounds, _ count: Int, from group: String, port: UInt16 = 1000) {
         for index in 0..<count {
@@ -18,7 +18,7 @@ struct EvictionTests {
         rounds.collect()
     }
 
-    @Test("500 idle connections of one network group: a peer from elsewhere is in at once")
+    @Test("500 idle connections from one network group don't delay a peer from another")
     func oneGroup() {
         var rounds = Rounds()
         fill(&rounds, 500, from: "127.9")
@@ -26,7 +26,7 @@ struct EvictionTests {
         let good = rounds.accept(Node(1))
         #expect(good.refusal == nil && good.reason == nil)
         #expect(rounds.book.inboundCount == 1 && rounds.book.pendingInboundCount == 49)
-        // The oldest gave way, with a reason.
+        // The oldest was evicted, with a reason.
         #expect(rounds.disconnects.map(\.0) == [ConnectionID(rawValue: 1)])
         #expect(rounds.disconnects.map(\.1) == [.tooManyPeers])
         let first = Endpoint(ip: IPAddress("127.9.1.1") ?? .loopback, port: 1000)
@@ -34,7 +34,7 @@ struct EvictionTests {
         #expect(isExplained)
     }
 
-    @Test("a peer from that very group gets in as well, half a second later")
+    @Test("a peer from the same network group is admitted after half a second")
     func sameGroup() {
         var rounds = Rounds()
         fill(&rounds, 500, from: "127.9")
@@ -45,7 +45,7 @@ struct EvictionTests {
         #expect(rounds.book.inboundCount == 1)
     }
 
-    @Test("one address with all its handshakes open: the oldest gives way to its next, not to be refused for ever")
+    @Test("at the limit for one address, a new handshake evicts the oldest after the grace period")
     func oneAddress() {
         var rounds = Rounds()
         let endpoint = Endpoint(ip: .loopback, port: 5)
@@ -56,7 +56,7 @@ struct EvictionTests {
         #expect(rounds.book.inboundCount == 1 && rounds.book.pendingInboundCount == 37)
     }
 
-    @Test("ten idle connections of a /24 don't keep the eleventh host of it out; ten peers do")
+    @Test("ten idle connections from a /24 don't lock out an eleventh host, but ten peers do")
     func oneSubnet() {
         var rounds = Rounds(PeerLimits(maxPeers: 60))
         for host in 1...10 {
@@ -85,7 +85,7 @@ struct EvictionTests {
     }
 
     @Test(
-        "an attacker in two network groups can't have an honest peer of a third evicted: the most crowded one gives way"
+        "an attacker in two network groups can't evict an honest peer in a third"
     )
     func twoGroups() {
         var rounds = Rounds()
@@ -104,7 +104,7 @@ struct EvictionTests {
         #expect(rounds.book.connected(honest, now: rounds.now) == nil)
     }
 
-    @Test("a banned address and one that was here 30 s ago push nobody out")
+    @Test("a throttled address evicts nobody")
     func refusedBeforehand() {
         var rounds = Rounds()
         #expect(rounds.accept(Node(1)).refusal == nil)
@@ -114,7 +114,7 @@ struct EvictionTests {
         #expect(rounds.disconnects.isEmpty)
     }
 
-    @Test("what an evicted connection does later changes nothing")
+    @Test("later reports about an evicted connection are ignored")
     func late() {
         var rounds = Rounds()
         fill(&rounds, 50, from: "127.9")

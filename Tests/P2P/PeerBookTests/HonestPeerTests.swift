@@ -5,11 +5,10 @@ import Primitives
 import SansIO
 import Testing
 
-/// An attacker may have as many identities as he likes and use them in any order: no peer without an offence of its own
-/// is disconnected for it.
+/// However many identities an attacker uses, and in any order, no peer is disconnected for another's offence.
 @Suite("Honest peers stay connected")
 struct HonestPeerTests {
-    /// Three honest peers, one of them in the attacker's own subnet, one at his very address.
+    /// Three honest peers: one is in the attacker's subnet, and one shares the attacker's address.
     private static let honest = [Node(1), Node(2, ip: "34.66.0.3"), Node(3, ip: "34.66.0.7")]
 
     private static let causes: [CloseCause] = [
@@ -18,9 +17,9 @@ struct HonestPeerTests {
     ]
 
     @Test(arguments: [UInt64](1...40))
-    func noOrderOfOffences(seed: UInt64) {
+    func noSequenceOfOffencesDisconnectsAnHonestPeer(seed: UInt64) {
         var rounds = Rounds(PeerLimits(maxPeers: 25), seed: seed)
-        // Rotation makes room at random and for nobody's offence.
+        // Disables random rotation, which is unrelated to offences.
         rounds.book.isSyncing = true
         let mine = Self.honest.map { node in
             rounds.now = rounds.now + .seconds(31)
@@ -40,7 +39,7 @@ struct HonestPeerTests {
             #expect(rounds.book.score(of: node.id, now: rounds.now) == 0)
             #expect(!rounds.book.isIgnored(node.id, now: rounds.now))
         }
-        // It was an attack.
+        // The attacker did reach the disconnect threshold.
         let isAttack = rounds.events.contains { if case .offence(_, _, let score) = $0 { score >= 100 } else { false } }
         #expect(isAttack)
     }

@@ -5,50 +5,50 @@ import Primitives
 import SansIO
 import Testing
 
-@Suite("Peers that are just there")
+@Suite("Idle peers")
 struct IdlerTests {
-    /// Full of peers that dialed, of whom the first has brought something.
+    /// Fills the inbound slots. Only the first peer has contributed.
     private static func full(_ rounds: inout Rounds) -> [ConnectionID] {
         let peers = rounds.fill(4)
         rounds.book.credit(.firstTransaction, to: peers[0], now: rounds.now)
         return peers
     }
 
-    @Test func aNewcomerGetsTheSlotOfAnIdler() {
+    @Test func aNewcomerEvictsAnIdlePeer() {
         var rounds = Rounds(PeerLimits(maxPeers: 6))
         _ = Self.full(&rounds)
-        #expect(rounds.accept(Node(1)).reason == .tooManyPeers, "they haven't had time to bring anything")
+        #expect(rounds.accept(Node(1)).reason == .tooManyPeers, "the peers aren't idle yet")
         rounds.now = rounds.now + .seconds(31)
         #expect(rounds.accept(Node(2)).reason == nil)
-        #expect(rounds.events.contains(.rotated(Node(201).id)), "the oldest that has brought nothing")
+        #expect(rounds.events.contains(.rotated(Node(201).id)), "the oldest without a contribution")
         #expect(rounds.book.inboundCount == 4)
     }
 
-    /// Nobody brings anything where nothing happens: newcomers must not drive each other round in circles.
-    @Test func onlySoManyGiveWay() {
+    /// On a quiet network every peer is idle, and newcomers must not evict each other endlessly.
+    @Test func evictionOfIdlePeersIsRateLimited() {
         var rounds = Rounds(PeerLimits(maxPeers: 24))
         _ = rounds.fill(16)
         func welcomed(_ numbers: Range<UInt64>) -> Int { numbers.count { rounds.accept(Node($0)).reason == nil } }
         rounds.now = rounds.now + .seconds(31)
         #expect(welcomed(1..<17) == 6, "a quarter of the slots")
         rounds.now = rounds.now + .seconds(31)
-        #expect(welcomed(31..<41) == 4, "the newest only, of whom each had a moment")
+        #expect(welcomed(31..<41) == 4, "only the guests, after guestAge")
         rounds.now = rounds.now + .seconds(180)
         #expect(welcomed(51..<61) == 1 + 3, "this one is among the newest now")
     }
 
-    /// A node all of whose peers are hostile has nothing to bring. It must get in for a moment, to fetch what it lacks.
-    @Test func theNewestThatHaveBroughtNothingAreGuests() {
+    /// An eclipsed node has nothing to contribute. It must be admitted briefly, to fetch the blocks that it lacks.
+    @Test func theNewestPeersWithoutAContributionAreGuests() {
         var rounds = Rounds(PeerLimits(maxPeers: 24))
         let peers = rounds.fill(16)
         rounds.now = rounds.now + .milliseconds(1_999)
-        #expect(rounds.accept(Node(1)).reason == .tooManyPeers, "nobody had his moment yet")
+        #expect(rounds.accept(Node(1)).reason == .tooManyPeers, "no guest has reached guestAge")
         rounds.now = rounds.now + .milliseconds(1)
         rounds.book.credit(.firstTransaction, to: peers[15], now: rounds.now)
         for number in UInt64(2)...5 { #expect(rounds.accept(Node(number)).reason == nil) }
         let gone = rounds.events.compactMap { if case .rotated(let id) = $0 { id } else { nil } }
         #expect(
-            gone == (211...214).map { Node($0).id }, "the oldest of the newest first, but not who has brought something"
+            gone == (211...214).map { Node($0).id }, "the oldest guest first; a contributor isn't a guest"
         )
         #expect(rounds.accept(Node(6)).reason == .tooManyPeers, "the others keep their slots")
         rounds.now = rounds.now + .seconds(2)
@@ -57,7 +57,7 @@ struct IdlerTests {
     }
 
     @Test(
-        "while no peer brings blocks, the newest that this node has dialed make room for others that there are to dial")
+        "while no peer delivers blocks, the newest dialed peers are replaced by other candidates")
     func trials() {
         func dropped(others: UInt64, credit: Merit?, expectsBlocks: Bool = true) -> Int {
             // Eight dialed slots.
@@ -70,20 +70,21 @@ struct IdlerTests {
             if let credit { rounds.book.credit(credit, to: targets[0].connection, now: rounds.now) }
             rounds.now = rounds.now + .milliseconds(4_999)
             rounds.book.deadlineReached(now: rounds.now)
-            #expect(rounds.book.dialedCount == 8, "nobody had a moment yet")
+            #expect(rounds.book.dialedCount == 8, "no trial has ended yet")
             rounds.now = rounds.now + .milliseconds(1)
             rounds.book.deadlineReached(now: rounds.now)
             return 8 - rounds.book.dialedCount
         }
         #expect(dropped(others: 10, credit: nil) == 3)
         #expect(dropped(others: 2, credit: nil) == 2)
-        #expect(dropped(others: 0, credit: nil) == 0, "there is nobody else")
-        #expect(dropped(others: 10, credit: .firstTransaction) == 3, "these can be had without the chain")
+        #expect(dropped(others: 0, credit: nil) == 0, "there are no other candidates")
+        #expect(
+            dropped(others: 10, credit: .firstTransaction) == 3, "transactions don't show that a peer has the chain")
         #expect(dropped(others: 10, credit: .firstBlock) == 0)
         #expect(dropped(others: 10, credit: nil, expectsBlocks: false) == 0, "a consensus client delivers them")
     }
 
-    /// Eight dialed slots, and ten others that there are to dial; how many of the slots are free after a moment.
+    /// With eight dialed peers and ten other candidates, returns the number of slots freed after `trialAge`.
     private static func freed(isLAN: Bool, isHeldUp: Bool, isSyncing: Bool = false, credit: Merit? = nil) -> Int {
         func node(_ number: UInt64) -> Node { Node(number, ip: isLAN ? "10.0.0.\(number)" : nil) }
         var rounds = Rounds(PeerLimits(maxPeers: 24))
@@ -96,15 +97,15 @@ struct IdlerTests {
         rounds.book.setHeldUp(isHeldUp, now: rounds.now)
         rounds.now = rounds.now + .milliseconds(4_999)
         rounds.book.deadlineReached(now: rounds.now)
-        #expect(rounds.book.dialedCount == 8, "nobody had a moment yet")
+        #expect(rounds.book.dialedCount == 8, "no trial has ended yet")
         rounds.now = rounds.now + .milliseconds(1)
         rounds.book.deadlineReached(now: rounds.now)
         return 8 - rounds.book.dialedCount
     }
 
-    /// What passed on one block may hold back the next, and who promises far heads makes a node think that it catches
-    /// up.
-    @Test("while the chain is held up others are tried, whatever peers have brought, and in local networks too")
+    /// A peer that forwarded one block may withhold the next, and a peer that announces distant heads makes the node
+    /// believe that it is syncing.
+    @Test("while the chain is stalled, trials run regardless of contributions, and on local networks too")
     func trialsWhileHeldUp() {
         for isLAN in [false, true] {
             for credit in [nil, Merit.firstTransaction, .firstBlock] {
@@ -113,24 +114,24 @@ struct IdlerTests {
             #expect(Self.freed(isLAN: isLAN, isHeldUp: true, isSyncing: true) == 3)
             #expect(Self.freed(isLAN: isLAN, isHeldUp: false, isSyncing: true) == 0)
         }
-        #expect(Self.freed(isLAN: true, isHeldUp: false) == 0, "it may be that nothing happens")
+        #expect(Self.freed(isLAN: true, isHeldUp: false) == 0, "the network may just be quiet")
     }
 
-    @Test("in a local network the newest that have brought nothing give way only to one that is behind")
+    @Test("on a local network, only a newcomer that is behind evicts a guest")
     func guestsOfLocalNetworks() {
         func node(_ number: UInt64) -> Node { Node(number, ip: "10.0.0.\(number)") }
         var rounds = Rounds(PeerLimits(maxPeers: 24))
         for number in UInt64(200)..<216 { #expect(rounds.accept(node(number)).reason == nil) }
         rounds.now = rounds.now + .milliseconds(1_999)
-        #expect(rounds.accept(node(1), isBehind: true).reason == .tooManyPeers, "nobody had his moment yet")
+        #expect(rounds.accept(node(1), isBehind: true).reason == .tooManyPeers, "no guest has reached guestAge")
         rounds.now = rounds.now + .milliseconds(1)
         #expect(rounds.accept(node(2)).reason == .tooManyPeers)
         #expect(rounds.accept(node(3), isBehind: true).reason == nil)
-        #expect(rounds.events.contains(.rotated(node(212).id)), "the oldest of the newest")
+        #expect(rounds.events.contains(.rotated(node(212).id)), "the oldest guest")
     }
 
-    /// Whoever has delivered blocks before takes the slot of one that has brought nothing, unless its gossip is dropped.
-    @Test func whoIsIgnoredHasNoCreditForEarlierSessions() {
+    /// A node that has delivered blocks before evicts a peer that has contributed less, unless it is ignored.
+    @Test func anIgnoredNodeGetsNoCreditForEarlierSessions() {
         for offences in [0, 2] {
             var rounds = Rounds(PeerLimits(maxPeers: 6))
             _ = rounds.fill(3, from: 100)
@@ -149,7 +150,7 @@ struct IdlerTests {
         }
     }
 
-    @Test func whoHasBroughtSomethingStays() {
+    @Test func aContributingPeerIsNotEvicted() {
         var rounds = Rounds(PeerLimits(maxPeers: 6))
         let peers = Self.full(&rounds)
         for peer in peers { rounds.book.credit(.usefulResponse, to: peer, bytes: 100, now: rounds.now) }
@@ -166,7 +167,7 @@ struct IdlerTests {
         #expect(rounds.accept(Node(1)).reason == .tooManyPeers)
     }
 
-    @Test func aQuarterOfTheDialedIdlersGoesWhereNoSlotIsFree() {
+    @Test func aQuarterOfIdleDialedPeersIsReplacedWhenSlotsAreFull() {
         // Eight dialed slots.
         for count in [7, 8] {
             var rounds = Rounds(PeerLimits(maxPeers: 24))

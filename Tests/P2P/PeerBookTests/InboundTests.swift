@@ -19,7 +19,7 @@ import Testing
         #expect(rounds.accept(node).refusal == nil)
     }
 
-    @Test func aHostOfIPv6HasOneSlash64() {
+    @Test func anIPv6Slash64IsThrottledAsOneHost() {
         var rounds = Rounds()
         #expect(rounds.accept(Node(1, ip: "2a00:1:2:3::1")).refusal == nil)
         #expect(rounds.accept(Node(2, ip: "2a00:1:2:3::2")).refusal == .throttled)
@@ -44,7 +44,7 @@ import Testing
             #expect(rounds.book.admitInbound(rounds.nextConnection(), from: endpoint, now: rounds.now) == nil)
         }
         #expect(rounds.book.pendingInboundCount == 50)
-        // One that ends makes room.
+        // A handshake that ends frees capacity.
         rounds.book.disconnected(ConnectionID(rawValue: 1), .timeout(.handshake), now: rounds.now)
         #expect(
             rounds.book.admitInbound(
@@ -52,7 +52,7 @@ import Testing
         #expect(rounds.disconnects.isEmpty)
     }
 
-    @Test func inboundSlotsAreForInbound() {
+    @Test func inboundPeersDoNotTakeDialedSlots() {
         var rounds = Rounds(PeerLimits(maxPeers: 6))
         for number in 1...4 { #expect(rounds.accept(Node(UInt64(number))).reason == nil) }
         #expect(rounds.accept(Node(5)).reason == .tooManyPeers)
@@ -71,7 +71,7 @@ import Testing
         #expect(rounds.book.peerCount == 7)
     }
 
-    @Test func whoeverIsConnectedIsNotConnectedAgain() {
+    @Test func aDuplicateConnectionIsRefused() {
         var rounds = Rounds()
         let node = Node(1, ip: "10.0.0.1")
         #expect(rounds.accept(node).reason == nil)
@@ -82,14 +82,14 @@ import Testing
         #expect(rounds.dials().isEmpty)
     }
 
-    @Test func thisNodeItselfIsNoPeer() {
+    @Test func aConnectionToSelfIsRefused() {
         let local = Node(0)
         var rounds = Rounds(local: local)
         #expect(rounds.accept(local).reason == .connectedToSelf)
         #expect(rounds.book.pendingInboundCount == 0)
     }
 
-    @Test func aDialThatFindsAnotherNodeEnds() {
+    @Test func aDialThatReachesAnotherIdentityIsClosed() {
         var rounds = Rounds()
         rounds.book.addCandidate(Node(1).contact, now: rounds.now)
         let target = rounds.dials()[0]
@@ -105,7 +105,7 @@ import Testing
         let late = rounds.accept(Node(2))
         #expect(late.reason == .tooManyPeers)
         #expect(rounds.book.pendingInboundCount == 0)
-        // What is told of it later changes nothing.
+        // Later reports about it are ignored.
         rounds.book.disconnected(late.connection, .local(.tooManyPeers), now: rounds.now)
         #expect(rounds.book.peerCount == 1)
     }

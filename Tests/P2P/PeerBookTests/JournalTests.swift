@@ -8,8 +8,8 @@ import Testing
 
 @Suite("Every dial, refusal, drop and score change has a reason")
 struct JournalTests {
-    /// What was noted in one story, as the log has it, without node ids.
-    private func story(_ body: (inout Rounds) -> Void) -> [String] {
+    /// Runs a scenario and returns its events as text, without node IDs.
+    private func log(_ body: (inout Rounds) -> Void) -> [String] {
         var rounds = Rounds()
         body(&rounds)
         rounds.collect()
@@ -17,7 +17,7 @@ struct JournalTests {
     }
 
     @Test func dials() {
-        let story = story { rounds in
+        let log = log { rounds in
             rounds.book.addCandidate(Node(1).contact, now: rounds.now)
             rounds.book.addStatic(Node(2).contact, now: rounds.now)
             let targets = rounds.dials()
@@ -25,7 +25,7 @@ struct JournalTests {
             rounds.book.disconnected(targets[1].connection, .timeout(.handshake), now: rounds.now)
         }
         #expect(
-            story == [
+            log == [
                 "candidateAdded: added as a dial candidate", "candidateAdded: added as a dial candidate",
                 "dialing: it is a static peer",
                 "dialing: a slot is free, and it is a candidate", "dialFailed: it can't be reached",
@@ -35,7 +35,7 @@ struct JournalTests {
     }
 
     @Test func refusalsAndDrops() {
-        let story = story { rounds in
+        let log = log { rounds in
             let first = rounds.accept(Node(1))
             _ = rounds.accept(Node(1))
             let silent = rounds.nextConnection()
@@ -44,21 +44,21 @@ struct JournalTests {
             rounds.book.disconnected(first.connection, .remote(.quitting), now: rounds.now)
         }
         #expect(
-            story == [
+            log == [
                 "connected: inbound connection", "inboundRefused: its address is reconnecting too quickly",
                 "handshakeEnded: network: connection closed", "disconnected: closed by the peer: client quitting",
             ])
     }
 
     @Test func scores() {
-        let story = story { rounds in
+        let log = log { rounds in
             let peer = rounds.accept(Node(1))
             _ = rounds.book.report(.invalidTransaction, by: peer.connection, now: rounds.now)
             _ = rounds.book.report(.malformedMessage, by: peer.connection, now: rounds.now)
             rounds.book.addTrusted(Node(1).id, now: rounds.now)
         }
         #expect(
-            story == [
+            log == [
                 "connected: inbound connection", "offence: invalid transaction, score 2",
                 "offence: malformed message, score 102",
                 "disconnected: closed by this node: breach of protocol",
@@ -67,7 +67,7 @@ struct JournalTests {
             ])
     }
 
-    @Test func ofEachKindTheNewestAreKept() {
+    @Test func theNewestEntriesOfEachKindAreKept() {
         var journal = PeerJournal()
         let endpoint = Endpoint(ip: .loopback, port: 1)
         journal.note(.connected(Node(1).id, isInbound: true), at: .start)
@@ -101,7 +101,7 @@ struct JournalTests {
         #expect(journal.count(of: .offence) == 2)
     }
 
-    @Test func aLineOfTheLogSaysWhoWhereAndWhy() {
+    @Test func aLogLineHasTheNodeOrEndpointAndTheReason() {
         let endpoint = Endpoint(ip: .loopback, port: 1)
         #expect(
             "\(PeerEvent.evicted(endpoint, nil, for: .tooManyPending))"
@@ -112,8 +112,9 @@ struct JournalTests {
             "\(PeerEvent.handshakeEnded(endpoint, nil, isInbound: true, .network))".hasPrefix("handshake ended 127"))
     }
 
-    /// People read words; counters and programs go by tokens, which hold no spaces and don't follow the words.
-    @Test func reasonsAreWordsAndLabelsAreTokens() {
+    /// Reasons are for people. Metrics and programs use labels, which have no spaces and are independent of the
+    /// wording.
+    @Test func reasonsAreReadableAndLabelsAreTokens() {
         let endpoint = Endpoint(ip: .loopback, port: 1)
         let id = Node(1).id
         var events: [PeerEvent] = CandidateRefusal.allCases.map { .candidateRefused(id, $0) }
@@ -138,6 +139,6 @@ struct JournalTests {
 }
 
 extension String {
-    /// Whether a word goes on with a capital letter, as the names of Swift's cases do.
+    /// Whether it contains a camel-case word, such as an enum case name.
     fileprivate var hasCaseName: Bool { zip(self, dropFirst()).contains { $0.isLowercase && $1.isUppercase } }
 }

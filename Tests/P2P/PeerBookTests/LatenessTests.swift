@@ -17,8 +17,8 @@ struct LatenessTests {
         return (rounds, peer)
     }
 
-    @Test("they are no offences, and enough of them only end the connection", arguments: late)
-    func areNoOffences(lapse: Offence) {
+    @Test("lapses aren't offences, and many of them only close the connection", arguments: late)
+    func lapsesAreNotOffences(lapse: Offence) {
         var (rounds, peer) = rounds()
         for _ in 0..<20 { #expect(rounds.book.report(lapse, by: peer, now: rounds.now) == .excused) }
         rounds.collect()
@@ -27,14 +27,14 @@ struct LatenessTests {
         #expect(rounds.book.subnetScore(of: Node(1).contact.ip, now: rounds.now) == 0)
     }
 
-    @Test("neither is a connection that falls silent", arguments: [CloseCause.timeout(.idle), .outputOverflow])
+    @Test("a connection that goes silent isn't an offence", arguments: [CloseCause.timeout(.idle), .outputOverflow])
     func silence(cause: CloseCause) {
         var (rounds, peer) = rounds()
         rounds.book.disconnected(peer, cause, now: rounds.now)
         #expect(rounds.book.score(of: Node(1).id, now: rounds.now) == 0)
     }
 
-    @Test("they decay, so a peer with a timeout each minute stays")
+    @Test("lapses decay, so a peer with one timeout a minute stays connected")
     func decay() {
         var (rounds, peer) = rounds()
         for _ in 0..<100 {
@@ -44,9 +44,9 @@ struct LatenessTests {
         #expect(rounds.book.peerCount == 4)
     }
 
-    @Test("what a peer has sent explains for a while why it owes the rest", arguments: late)
+    @Test("the bytes that a peer has sent earn a grace period for late responses", arguments: late)
     func isExplained(offence: Offence) {
-        // As facts they have a score, which shows whether they count.
+        // As provable violations they add to the score, which shows whether they count.
         var table = ReputationTable.standard
         table[offence].isSubjective = false
         var (rounds, peer) = rounds(table)
@@ -56,13 +56,13 @@ struct LatenessTests {
             #expect(rounds.book.report(offence, by: peer, now: rounds.now) == .excused)
         }
         #expect(rounds.book.score(of: Node(1).id, now: rounds.now) == 0)
-        // 100 seconds for 100 KiB: 25 have passed, and five answers have used up 40.
+        // 100 KiB earn 100 seconds: 25 have passed, and five late responses have used up 40.
         rounds.now = rounds.now + .seconds(36)
         _ = rounds.book.report(offence, by: peer, now: rounds.now)
         #expect(rounds.book.score(of: Node(1).id, now: rounds.now) > 0)
     }
 
-    @Test("a few bytes, or other offences, aren't explained by it")
+    @Test("a few bytes earn little grace, and grace doesn't cover other offences")
     func isNotExplained() {
         var table = ReputationTable.standard
         for offence in Self.late { table[offence].isSubjective = false }
@@ -74,7 +74,7 @@ struct LatenessTests {
         rounds.book.credit(.usefulResponse, to: peer, bytes: 100 << 20, now: rounds.now)
         _ = rounds.book.report(.unsolicitedResponse, by: peer, now: rounds.now)
         #expect(rounds.book.score(of: Node(1).id, now: rounds.now) == 30)
-        // However much it was.
+        // The grace period is capped, however much was sent.
         rounds.now = rounds.now + .seconds(301)
         _ = rounds.book.report(.requestTimeout, by: peer, now: rounds.now)
         #expect(rounds.book.score(of: Node(1).id, now: rounds.now) == 8)

@@ -5,10 +5,10 @@ import Primitives
 import SansIO
 import Testing
 
-/// What a node knows of its peers, over a restart.
-@Suite("Peers over a restart")
+/// The peer book's persistent state.
+@Suite("Persistence across restarts")
 struct MemoryTests {
-    /// A book in a later run, with what the earlier one has kept.
+    /// Returns a book for a later run, restored from this one's records.
     private func restarted(_ rounds: inout Rounds, after pause: Duration, _ limits: PeerLimits = PeerLimits()) -> Rounds
     {
         let records = rounds.book.collectRecords(now: rounds.now)
@@ -19,7 +19,7 @@ struct MemoryTests {
         return next
     }
 
-    @Test("scores go on to decay while the node is down")
+    @Test("scores continue to decay while the node is down")
     func scores() {
         var rounds = Rounds()
         _ = rounds.fill(1)
@@ -36,7 +36,7 @@ struct MemoryTests {
         #expect(next.book.subnetScore(of: Node(1).contact.ip, now: next.now) == 36 - 10)
     }
 
-    @Test("bans last as long as they would have, and the next one is longer")
+    @Test("bans keep their expiry, and the next ban is longer")
     func bans() throws {
         var rounds = Rounds()
         _ = rounds.fill(1)
@@ -91,11 +91,11 @@ struct MemoryTests {
         #expect(next.accept(node).refusal == nil)
     }
 
-    @Test("anchors are dialed first, then others that were good, without any bootnode")
+    @Test("anchors are dialed first, then other good contacts, without any bootnode")
     func contacts() {
         var rounds = Rounds(PeerLimits(maxPeers: 36))
         for number in 1...12 { rounds.book.addCandidate(Node(UInt64(number)).contact, now: rounds.now) }
-        // One after the other, so that their age tells them apart.
+        // Connect them one at a time, so that their ages differ.
         var order: [NodeID] = []
         for target in rounds.dials() {
             rounds.now = rounds.now + .seconds(5)
@@ -110,7 +110,7 @@ struct MemoryTests {
         #expect(reasons == Array(repeating: .anchor, count: 6))
     }
 
-    @Test("whoever offended, or was a peer for a moment only, is no good contact")
+    @Test("a peer that committed an offence or stayed only briefly isn't a good contact")
     func badContacts() {
         var rounds = Rounds()
         for number in 1...3 { rounds.book.addCandidate(Node(UInt64(number)).contact, now: rounds.now) }
@@ -124,7 +124,7 @@ struct MemoryTests {
         #expect(next.book.candidateCount == 1)
     }
 
-    @Test("a record that can't be used is left out, and the others are taken")
+    @Test("a corrupt record is skipped, and the others are restored")
     func damage() {
         var rounds = Rounds()
         _ = rounds.fill(1)
@@ -149,7 +149,7 @@ struct MemoryTests {
                 var flipped = whole.value
                 flipped[bit / 8] ^= 1 << UInt8(bit % 8)
                 var next = Rounds()
-                // Some bits only make another number: that must be a harmless one.
+                // Some bit flips only change a number, which must be harmless.
                 _ = next.book.restore([PeerRecord(key: whole.key, value: flipped)], now: rounds.now)
                 let bans = next.book.bans(now: rounds.now)
                 #expect(bans.allSatisfy { $0.until <= rounds.now + .seconds(86_400) })
@@ -158,7 +158,7 @@ struct MemoryTests {
     }
 
     @Test(
-        "keys and versions that are unknown",
+        "unknown keys and versions, and oversized values, are rejected",
         arguments: [
             (PeerRecord(key: [], value: [0xc1, 1]), "its key is unknown"),
             (PeerRecord(key: [9, 1], value: [0xc1, 1]), "its key is unknown"),
@@ -173,7 +173,7 @@ struct MemoryTests {
         #expect(rounds.book.restore([record], now: rounds.now).map(\.error.description) == [message])
     }
 
-    @Test("a clock that was wrong makes no ban and no score last for ever")
+    @Test("bans and scores stored with a wrong clock still expire")
     func clock() throws {
         var rounds = Rounds()
         rounds.now = Instant(unixSeconds: 4_000_000_000)
@@ -190,7 +190,7 @@ struct MemoryTests {
         #expect(next.book.score(of: Node(2).id, now: next.now + .seconds(600)) == 0)
     }
 
-    @Test("a record changes only when something happens, so that little is written")
+    @Test("a record changes only when its subject's state does, which limits writes")
     func quiet() {
         var rounds = Rounds(table: .eightPoints)
         rounds.book.isSyncing = true
@@ -204,7 +204,7 @@ struct MemoryTests {
         #expect(rounds.book.collectRecords(now: rounds.now + .seconds(20)) == first)
     }
 
-    @Test("what is kept is bounded")
+    @Test("the number and size of records are bounded")
     func bounds() {
         var limits = PeerLimits(maxPeers: 500)
         (limits.maxStandings, limits.maxSubnetScores, limits.maxKnownContacts) = (20, 10, 5)

@@ -6,7 +6,7 @@ import Primitives
 import SansIO
 import Testing
 
-/// Books of several nodes on one address, connected in memory: a devnet must find itself within seconds.
+/// The books of several nodes on one address, connected in memory. A devnet must form within seconds.
 @Suite struct MeshTests {
     struct Mesh {
         struct Wire {
@@ -37,7 +37,7 @@ import Testing
             return ConnectionID(rawValue: nextConnection)
         }
 
-        /// Ten milliseconds: dials, one step of each handshake, and the closing of what a side has refused.
+        /// Advances ten milliseconds: starts dials, runs one step of each handshake, and closes refused connections.
         mutating func tick() {
             now = now + .milliseconds(10)
             for index in books.indices where !down.contains(index) {
@@ -49,7 +49,7 @@ import Testing
                 nextConnection = next
                 for target in targets { open(target, from: index) }
             }
-            for place in wires.indices { advance(place) }
+            for index in wires.indices { advance(index) }
             closeRefused()
         }
 
@@ -67,9 +67,9 @@ import Testing
             }
         }
 
-        /// The listener knows the dialer first, then the dialer the listener, then both are ready.
-        private mutating func advance(_ place: Int) {
-            let wire = wires[place]
+        /// The listener identifies the dialer, then the dialer identifies the listener, then both sessions open.
+        private mutating func advance(_ index: Int) {
+            let wire = wires[index]
             let (dialer, listener) = (nodes[wire.dialer].key.publicKey, nodes[wire.listener].key.publicKey)
             switch wire.steps {
             case 0: note(books[wire.listener].identified(wire.listenerSide, as: dialer, now: now), wire.listenerSide)
@@ -78,7 +78,7 @@ import Testing
             case 3: note(books[wire.dialer].connected(wire.dialerSide, now: now), wire.dialerSide)
             default: break
             }
-            wires[place].steps += 1
+            wires[index].steps += 1
         }
 
         private var refused: [ConnectionID: DisconnectReason] = [:]
@@ -111,7 +111,7 @@ import Testing
         }
     }
 
-    @Test(arguments: [4, 8, 16]) func everybodyKnowsEverybodyWithinTwoSeconds(count: Int) {
+    @Test(arguments: [4, 8, 16]) func aFullMeshFormsWithinTwoSeconds(count: Int) {
         var mesh = Mesh(count)
         mesh.introduceAll()
         for _ in 0..<200 { mesh.tick() }
@@ -130,7 +130,7 @@ import Testing
         #expect(mesh.books[5].peerCount == 5)
     }
 
-    @Test func fewSlotsAreFilledWithoutPassingThem() {
+    @Test func scarceSlotsFillWithoutExceedingTheLimit() {
         var mesh = Mesh(24, limits: PeerLimits(maxPeers: 6))
         mesh.introduceAll()
         for _ in 0..<3000 {

@@ -15,7 +15,7 @@ struct NetworkChangeTests {
         return limits
     }
 
-    @Test(arguments: [false, true]) func peersAreDialedAgainAtOnceAndWithoutBlame(hasChanged: Bool) {
+    @Test(arguments: [false, true]) func aNetworkChangeRedialsPeersImmediatelyWithoutPenalty(hasChanged: Bool) {
         var rounds = Rounds()
         for number in UInt64(1)...2 { rounds.book.addCandidate(Node(number).contact, now: rounds.now) }
         let targets = rounds.dials()
@@ -60,8 +60,8 @@ struct NetworkChangeTests {
         #expect(rounds.book.dialedCount == count)
     }
 
-    /// A peer may have named any address.
-    @Test(arguments: [false, true]) func aFailedPunchIsNotHeldAgainstTheAddress(isPunched: Bool) {
+    /// The introducer may have reported any address.
+    @Test(arguments: [false, true]) func aFailedHolePunchDoesNotPenalizeTheAddress(isPunched: Bool) {
         var rounds = Rounds()
         let (victim, connection) = (Node(1), rounds.nextConnection())
         _ = rounds.book.admitInbound(
@@ -71,8 +71,8 @@ struct NetworkChangeTests {
         #expect((rounds.accept(victim).refusal == nil) == isPunched)
     }
 
-    /// The relay can delay and end what goes through it.
-    @Test func onlyWhatARelayedPeerHasSentIsHeldAgainstIt() {
+    /// The relay can delay or close the connection.
+    @Test func aRelayedPeerIsPenalizedOnlyForWhatItSent() {
         var rounds = Rounds()
         let connections = (1...3).map { rounds.accept(Node($0, ip: "0.0.0.0")) }
         #expect(connections.allSatisfy { $0.refusal == nil && $0.reason == nil })

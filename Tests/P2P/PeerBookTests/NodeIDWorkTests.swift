@@ -6,9 +6,9 @@ import Primitives
 import SansIO
 import Testing
 
-@Suite("What an identity costs")
+@Suite("Proof of work in node IDs")
 struct NodeIDWorkTests {
-    @Test func workIsTheZeroBitsOfTheIdsHash() throws {
+    @Test func workIsTheLeadingZeroBitsOfTheIDHash() throws {
         let id = try #require(NodeID(hex: String(repeating: "00", count: 32)))
         // Keccak-256 of 32 zero bytes is 290decd9…: two leading zero bits.
         #expect(id.work == 2)
@@ -25,11 +25,11 @@ struct NodeIDWorkTests {
         let cheap = try #require(nodes.first { $0.id.work == 2 })
         let costly = try #require(nodes.first { $0.id.work == 3 })
         #expect(rounds.accept(cheap).reason == .uselessPeer)
-        let isTold = rounds.events.contains(.refused(cheap.id, .insufficientWork))
-        #expect(isTold)
+        let isReported = rounds.events.contains(.refused(cheap.id, .insufficientWork))
+        #expect(isReported)
         #expect(rounds.accept(costly).reason == nil)
         #expect(rounds.book.addCandidate(cheap.contact, now: rounds.now) == .insufficientWork)
-        // The operator's word is worth more.
+        // Trusted and static nodes are exempt.
         rounds.now = rounds.now + .seconds(31)
         rounds.book.addTrusted(cheap.id, now: rounds.now)
         #expect(rounds.accept(cheap).reason == nil)

@@ -5,10 +5,10 @@ import Primitives
 import SansIO
 import Testing
 
-/// What holds for static and trusted peers only.
-@Suite("Peers that the operator wants")
+/// Rules that apply only to static and trusted peers.
+@Suite("Static and trusted peers")
 struct OperatorTests {
-    @Test func thisNodeAndWhoHasNoPortAreNone() {
+    @Test func selfAndANodeWithoutAPortAreRefused() {
         var rounds = Rounds(local: Node(0))
         #expect(rounds.book.addStatic(Node(0).contact, now: rounds.now) == .isSelf)
         #expect(rounds.book.addStatic(Node(1, port: 0).contact, now: rounds.now) == .notDialable)
@@ -33,7 +33,7 @@ struct OperatorTests {
         #expect(rounds.dials().map(\.id) == [Node(2).id])
     }
 
-    @Test func theirSubnetDoesNotPayForThem() {
+    @Test func aStaticPeersOffencesDoNotPenalizeItsSubnet() {
         for isStatic in [false, true] {
             var rounds = Rounds()
             if isStatic { rounds.book.addStatic(Node(1).contact, now: rounds.now) }

@@ -5,17 +5,16 @@ import Primitives
 import SansIO
 import Testing
 
-/// A rule of judgement errs where this node's clock, chain or line is wrong: it must not empty the peer set.
-@Suite("No rule of judgement removes everybody")
+/// A subjective rule misfires if this node's clock, chain or link is wrong, so it must not empty the peer set.
+@Suite("No subjective rule removes all peers")
 struct RemovalQuotaTests {
-    /// Of 40 peers that all break a rule all the time, a quarter of those left goes in each window of ten
-    /// minutes.
+    /// If 40 peers all keep breaking a rule, a quarter of the remaining ones is removed in each ten-minute window.
     @Test(
         arguments: [
             .invalidBlock, .invalidHeader, .wrongFork, .spam, .requestTimeout, .uselessResponse, .invalidTransaction,
             .connectionTimeout, .slowReader,
         ] as [Offence])
-    func aShareInAWindow(offence: Offence) {
+    func aQuarterIsRemovedPerWindow(offence: Offence) {
         var rounds = Rounds(PeerLimits(maxPeers: 60))
         let peers = rounds.fill(40)
         #expect(ReputationTable.standard[offence].isSubjective)
@@ -31,7 +30,7 @@ struct RemovalQuotaTests {
         #expect(rounds.book.peerCount == 11, "40, 30, 23, 18, 14, 11")
     }
 
-    @Test("the last peer stays, and goes once there is another")
+    @Test("the last peer is kept until another one connects")
     func lastPeer() {
         var rounds = Rounds()
         let peer = rounds.accept(Node(1))
@@ -53,7 +52,7 @@ struct RemovalQuotaTests {
         #expect(rounds.book.peerCount == 1)
     }
 
-    @Test("who was spared and has behaved since stays")
+    @Test("a spared peer whose score has decayed is kept")
     func decays() throws {
         var rounds = Rounds(table: .eightPoints)
         let peer = rounds.accept(Node(1))
@@ -67,7 +66,7 @@ struct RemovalQuotaTests {
         #expect(rounds.book.peerCount == 2 && rounds.disconnects.isEmpty)
     }
 
-    @Test("facts remove everybody who deserves it")
+    @Test("provable violations aren't subject to the quota")
     func facts() {
         for offence in Offence.allCases where !ReputationTable.standard[offence].isSubjective {
             var rounds = Rounds(PeerLimits(maxPeers: 60))
@@ -78,7 +77,7 @@ struct RemovalQuotaTests {
         }
     }
 
-    @Test("a fact that tips a score made of judgements is no way around the share")
+    @Test("a provable violation that tips a mostly subjective score over the threshold doesn't bypass the quota")
     func tipping() {
         var rounds = Rounds(PeerLimits(maxPeers: 60), table: .eightPoints)
         for peer in rounds.fill(40) {
@@ -100,7 +99,7 @@ struct RemovalQuotaTests {
         #expect(rounds.book.peerCount == 4)
     }
 
-    @Test("if everybody breaks a rule of judgement, half of the peers are heard all the same")
+    @Test("if all peers break a subjective rule, only half of them are ignored")
     func ignoring() {
         var rounds = Rounds(PeerLimits(maxPeers: 60), table: .eightPoints)
         let peers = rounds.fill(40)

@@ -6,8 +6,8 @@ import Testing
 
 @testable import PeerBook
 
-/// `RemovalQuota` by itself. What a book does with it is in `RemovalQuotaTests`.
-@Suite("The quota of removals")
+/// Tests `RemovalQuota` in isolation. `RemovalQuotaTests` covers its use by the book.
+@Suite("Removal quota")
 struct RemovalQuotaUnitTests {
     private func permits(_ quota: RemovalQuota, _ node: Node, peerCount: Int, at now: Instant = .start) -> Bool {
         quota.permits(.spam, node.id, at: node.contact.ip, peerCount: peerCount, now: now)
@@ -27,7 +27,7 @@ struct RemovalQuotaUnitTests {
         #expect(permits(quota, node, peerCount: 30, at: .start + .seconds(600)))
     }
 
-    @Test("nodes of one subnet count once, in a local network each one")
+    @Test("nodes in one subnet count as one removal, except on a local network")
     func subnets() {
         for (prefix, isPermitted) in [("34.1.1", true), ("10.1.1", false)] {
             var quota = RemovalQuota(.standard)
@@ -39,7 +39,7 @@ struct RemovalQuotaUnitTests {
         }
     }
 
-    @Test("a spared node is reviewed every half a minute, and the operator is told once, at a review")
+    @Test("a spared node is reviewed every 30 seconds, and reported once, at a review")
     func reviews() {
         var quota = RemovalQuota(.standard)
         let id = Node(1).id

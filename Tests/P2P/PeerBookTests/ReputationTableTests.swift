@@ -4,12 +4,12 @@ import PeerBook
 import TestVectors
 import Testing
 
-@Suite("The table of offences and merits as a file")
+@Suite("The reputation table's file format")
 struct ReputationTableTests {
     private static let page = TestVectors.repository
         .appendingPathComponent("docs/reference/reputation.md")
 
-    @Test("docs/reference/reputation.md is the table")
+    @Test("docs/reference/reputation.md matches the table")
     func pageIsUpToDate() throws {
         if ProcessInfo.processInfo.environment["STARLING_REGENERATE"] == "1" {
             try Data(ReputationTable.standard.reference.utf8).write(to: Self.page)
@@ -20,7 +20,7 @@ struct ReputationTableTests {
             "write docs/reference/reputation.md anew: STARLING_REGENERATE=1 swift test --filter ReputationTableTests")
     }
 
-    @Test("what it writes, it reads")
+    @Test("a table round-trips through its text format")
     func roundTrip() throws {
         var table = ReputationTable.standard
         table[.requestTimeout].points = 4
@@ -31,7 +31,7 @@ struct ReputationTableTests {
         #expect(try ReputationTable(text: "") == .standard)
     }
 
-    @Test("a line changes one entry; comments, blank lines and other line ends are nothing")
+    @Test("a line changes one entry; comments, blank lines and CR LF are accepted")
     func lines() throws {
         let text = "# mine\r\n\r\n  offence\trequestTimeout 4 fact # why\r\nmerit firstBlock 0\r\nsetting banAt 300"
         var expected = ReputationTable.standard
@@ -43,7 +43,7 @@ struct ReputationTableTests {
     }
 
     @Test(
-        "errors name the line and what would do",
+        "errors give the line number and the expected input",
         arguments: [
             ("# x\noffense spam 1 fact", "line 2: unknown keyword 'offense'; expected offence, merit or setting"),
             (
@@ -65,7 +65,7 @@ struct ReputationTableTests {
         #expect(error?.description == message)
     }
 
-    @Test("a node with another table judges by it")
+    @Test("a book applies a custom table")
     func isUsed() throws {
         let table = try ReputationTable(
             text:

@@ -6,7 +6,7 @@ import SansIO
 import Testing
 
 @Suite struct ReputationTests {
-    /// Each row: an offence, the number of times for which a peer is disconnected (0: never), and whether it is banned then.
+    /// Each row: an offence, how many of them disconnect a peer (0: never), and whether it is then banned.
     @Test(
         arguments: [
             (.malformedMessage, 1, false), (.unknownMessageID, 1, false), (.oversizedMessage, 1, false),
@@ -41,7 +41,7 @@ import Testing
         #expect(rounds.book.score(of: id, now: rounds.now) == 40)
         #expect(rounds.book.score(of: id, now: rounds.now + .seconds(60)) == 30)
         #expect(rounds.book.score(of: id, now: rounds.now + .seconds(239)) == 0)
-        // A peer with one of them each minute stays.
+        // A peer that commits one a minute stays connected.
         for _ in 0..<500 {
             rounds.now = rounds.now + .seconds(60)
             #expect(rounds.book.report(.backoffBreach, by: peer, now: rounds.now) == .keep)
@@ -98,7 +98,7 @@ import Testing
         #expect(rounds.accept(Node(6, ip: "127.0.0.1")).refusal == nil)
     }
 
-    @Test func staticAndTrustedPeersGetMorePatience() {
+    @Test func staticAndTrustedPeersHaveCappedPenalties() {
         var rounds = Rounds()
         rounds.book.addStatic(Node(1).contact, now: rounds.now)
         rounds.book.addTrusted(Node(2).id, now: rounds.now)
@@ -110,7 +110,7 @@ import Testing
         #expect(rounds.book.ban(of: Node(2).id, now: rounds.now) == nil)
     }
 
-    @Test func aBrokenFrameCounts() {
+    @Test func aCorruptFrameIsPenalized() {
         var rounds = Rounds()
         let peer = rounds.accept(Node(1))
         rounds.book.disconnected(peer.connection, .protocolError(.corruptCompression), now: rounds.now)
@@ -134,7 +134,7 @@ import Testing
         #expect(rounds.book.score(of: Node(60).id, now: rounds.now) == 8)
     }
 
-    @Test func onePeerOfAFullKindIsRotated() throws {
+    @Test func peersAreRotatedWhenInboundSlotsAreFull() throws {
         var rounds = Rounds(PeerLimits(maxPeers: 15))
         var peers: [ConnectionID] = []
         for number in 1...10 { peers.append(rounds.accept(Node(UInt64(number))).connection) }
@@ -164,7 +164,7 @@ import Testing
         #expect(rounds.disconnects.allSatisfy { $0.1 == .uselessPeer })
     }
 
-    @Test func nobodyIsRotatedWhileThereIsRoomOrSync() throws {
+    @Test func noPeerIsRotatedWhileASlotIsFreeOrTheNodeSyncs() throws {
         var rounds = Rounds(PeerLimits(maxPeers: 15))
         for number in 1...9 { _ = rounds.accept(Node(UInt64(number))) }
         for _ in 0..<20 {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import PeerBook
 
-/// `Rotation` by itself, with peers as values.
+/// Tests `Rotation` in isolation, with peers as plain values.
 @Suite("Rotation of slots")
 struct RotationTests {
     private static let now = Instant.start + .seconds(10_000)
@@ -42,7 +42,7 @@ struct RotationTests {
     }
 
     @Test(
-        "which peer gives way to a newcomer",
+        "the peer that is evicted for a newcomer",
         arguments: [
             Row(
                 name: "one that has contributed less", contribution: .gossip,
@@ -55,12 +55,12 @@ struct RotationTests {
             Row(
                 name: "an idle one, for a token", peers: [peer(1, age: 9), peer(2, age: 10)], replaced: 2,
                 isBudgeted: true),
-            Row(name: "of younger ones the guest", peers: [peer(1, age: 9), peer(2, age: 2)], replaced: 2),
-            Row(name: "no guest that has just come", peers: [peer(1, age: 9), peer(2, age: 1)], replaced: nil),
+            Row(name: "the guest, if none is idle", peers: [peer(1, age: 9), peer(2, age: 2)], replaced: 2),
+            Row(name: "not a guest that has just connected", peers: [peer(1, age: 9), peer(2, age: 1)], replaced: nil),
             Row(name: "none that contributes", peers: [peer(1, age: 99, .gossip)], replaced: nil),
             Row(name: "not its own earlier connection", peers: [peer(99, age: 99)], replaced: nil),
             Row(name: "no dialed one", peers: [peer(1, .dialed, age: 99)], replaced: nil),
-            Row(name: "none of the operator's", peers: [peer(1, age: 99, isExempt: true)], replaced: nil),
+            Row(name: "no static or trusted one", peers: [peer(1, age: 99, isExempt: true)], replaced: nil),
         ])
     func replacement(row: Row) {
         let found = Self.rotation().replacement(for: Self.newcomer(row.contribution), among: row.peers, now: Self.now)
@@ -68,7 +68,7 @@ struct RotationTests {
         #expect(found?.isBudgeted ?? false == row.isBudgeted, "\(row.name)")
     }
 
-    @Test("without a token the guest gives way in place of an idle peer")
+    @Test("without a token, a guest is evicted instead of an idle peer")
     func budget() {
         var rotation = Self.rotation()
         let peers = (1...4 as ClosedRange<UInt64>).map { Self.peer($0, age: 10 + Int64($0)) }
@@ -76,7 +76,7 @@ struct RotationTests {
         #expect(replaced.map(\.?.connection.rawValue) == [4, 1])
     }
 
-    @Test("a peer goes at random only if its kind is full and it is old enough, and nobody while the node syncs")
+    @Test("random rotation needs full slots and an old enough peer, and pauses during sync")
     func random() {
         var rotation = Self.rotation()
         func drawn(_ peers: [SlotHolder]) -> UInt64? {
@@ -109,7 +109,7 @@ struct RotationTests {
     }
 
     @Test(
-        "a quarter of the idle dialed peers goes, of the most crowded network group first, as long as there are tokens")
+        "a quarter of idle dialed peers is replaced, largest network group first, while tokens last")
     func dialedIdlers() {
         var rotation = Self.rotation(PeerLimits(maxPeers: 12))
         let peers =
@@ -122,6 +122,6 @@ struct RotationTests {
         #expect(taken(useful: 0) == [6, 7])
         #expect(taken(useful: 0) == [6], "three tokens are a quarter of the slots")
         #expect(taken(useful: 0).isEmpty)
-        #expect(taken(useful: 1) == [6], "a better node is there to dial")
+        #expect(taken(useful: 1) == [6], "a better candidate is available")
     }
 }

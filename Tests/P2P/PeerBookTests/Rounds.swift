@@ -6,7 +6,7 @@ import Primitives
 import SansIO
 import Testing
 
-/// Nodes for tests: the key number `n`, at an address, each in a /16 of its own.
+/// A test node whose key is derived from a number. By default, each number has its own /16.
 struct Node: Sendable {
     let key: PrivateKey
     let contact: NodeContact
@@ -25,7 +25,7 @@ extension Instant {
     static let start = Instant(unixSeconds: 1_700_000_000)
 }
 
-/// A book with a clock and numbered connections, so that a test reads as a list of rounds.
+/// A test harness that drives a book with a manual clock and sequential connection IDs.
 struct Rounds {
     var book: PeerBook
     var now = Instant.start
@@ -39,7 +39,7 @@ struct Rounds {
         book = PeerBook(limits: limits, table: table, localID: local.id, random: NodeRandom(seed: seed), now: .start)
     }
 
-    /// Lets so many peers in that nobody minds, for instance to have more than one.
+    /// Connects filler inbound peers, for example so that the peer under test isn't the only one.
     mutating func fill(_ count: UInt64, from first: UInt64 = 200) -> [ConnectionID] {
         (0..<count).map { accept(Node(first + $0)).connection }
     }
@@ -49,7 +49,7 @@ struct Rounds {
         return ConnectionID(rawValue: lastConnection)
     }
 
-    /// What is dialed after `wait` more.
+    /// Advances the clock by `wait`, and starts the dials that are due.
     mutating func dials(after wait: Duration = .zero) -> [DialTarget] {
         now = now + wait
         var last = lastConnection
@@ -62,14 +62,14 @@ struct Rounds {
         return targets
     }
 
-    /// Brings a dial to a session.
+    /// Completes a dial's handshakes and opens its session.
     mutating func complete(_ target: DialTarget) -> DisconnectReason? {
         defer { collect() }
         return book.identified(target.connection, as: target.publicKey, now: now)
             ?? book.greeted(target.connection, now: now) ?? book.connected(target.connection, now: now)
     }
 
-    /// Accepts a connection and brings it to a session.
+    /// Accepts a connection, completes its handshakes and opens its session.
     mutating func accept(_ node: Node, isBehind: Bool = false, isBrowser: Bool = false) -> (
         connection: ConnectionID, refusal: InboundRefusal?, reason: DisconnectReason?
     ) {
@@ -96,7 +96,7 @@ struct Rounds {
 }
 
 extension ReputationTable {
-    /// The standard table, with a judgement of 8 points in `backoffBreach`.
+    /// The standard table, with `backoffBreach` as a subjective offence of 8 points.
     static var eightPoints: ReputationTable {
         var table = ReputationTable.standard
         table[.backoffBreach].points = 8

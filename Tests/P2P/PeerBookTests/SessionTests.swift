@@ -6,8 +6,8 @@ import Primitives
 import SansIO
 import Testing
 
-/// Between Hello and the end of a capability's handshake: no slot is held.
-@Suite("Sessions that aren't open")
+/// A connection holds no slot between Hello and the end of its capability handshake.
+@Suite("Pending sessions")
 struct SessionTests {
     /// Accepts a connection up to Hello.
     private func greet(_ node: Node, _ rounds: inout Rounds) -> (connection: ConnectionID, reason: DisconnectReason?) {
@@ -21,7 +21,7 @@ struct SessionTests {
         return (connection, reason)
     }
 
-    @Test("a hundred that never open keep nobody out", arguments: [false, true])
+    @Test("a hundred sessions that never open lock nobody out", arguments: [false, true])
     func silent(isFromOneGroup: Bool) {
         var rounds = Rounds()
         var refused = 0
@@ -38,7 +38,7 @@ struct SessionTests {
         #expect(rounds.book.peerCount == 1)
     }
 
-    @Test("the slot is looked for when the session opens")
+    @Test("a slot is assigned only when the session opens")
     func slot() {
         var rounds = Rounds(PeerLimits(maxPeers: 3))
         let early = greet(Node(1), &rounds).connection
@@ -54,7 +54,7 @@ struct SessionTests {
         #expect(rounds.book.pendingSessionCount == 0)
     }
 
-    @Test("one address has its share of them")
+    @Test("pending sessions are limited per address")
     func address() {
         var rounds = Rounds()
         for number in 0..<38 as Range<UInt64> {
@@ -68,7 +68,7 @@ struct SessionTests {
         #expect(rounds.disconnects.map(\.0) == [ConnectionID(rawValue: 1)])
     }
 
-    @Test("a trusted node and a dialed one have no share, and nobody gives way to them")
+    @Test("trusted and dialed nodes are exempt from the limit, and evict nobody")
     func exempt() {
         var rounds = Rounds()
         for number in 0..<38 as Range<UInt64> {
@@ -82,7 +82,7 @@ struct SessionTests {
         #expect(rounds.disconnects.isEmpty)
     }
 
-    @Test("what is reported twice counts once")
+    @Test("duplicate reports are ignored")
     func twice() {
         var rounds = Rounds()
         let peer = rounds.accept(Node(1)).connection
@@ -93,7 +93,7 @@ struct SessionTests {
         #expect(rounds.events == [.connected(Node(1).id, isInbound: true)])
     }
 
-    @Test("a dial counts as under way until its session is open")
+    @Test("a dial is pending until its session is open")
     func dialed() {
         var rounds = Rounds(PeerLimits(maxPeers: 3))
         for number in 1...9 { rounds.book.addCandidate(Node(UInt64(number)).contact, now: rounds.now) }

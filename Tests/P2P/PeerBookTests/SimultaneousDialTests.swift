@@ -9,7 +9,7 @@ import Testing
 /// Two nodes dial each other at the same moment: whatever the order of events, one connection must be left at the end,
 /// the same one on both sides.
 @Suite struct SimultaneousDialTests {
-    /// A side of the two, which holds both connections: its own dial and the accepted one.
+    /// One of the two nodes, with both of its connections: the dialed and the accepted one.
     struct Side {
         var book: PeerBook
         let node: Node
@@ -38,9 +38,10 @@ import Testing
                 }
         }
         return permutations(Step.allCases).filter { order in
-            func place(_ step: Step) -> Int { order.firstIndex(of: step) ?? 0 }
-            return place(.accept) < place(.identifyAccepted) && place(.identifyAccepted) < place(.readyAccepted)
-                && place(.identifyDial) < place(.readyDial)
+            func position(_ step: Step) -> Int { order.firstIndex(of: step) ?? 0 }
+            return position(.accept) < position(.identifyAccepted)
+                && position(.identifyAccepted) < position(.readyAccepted)
+                && position(.identifyDial) < position(.readyDial)
         }
     }
 
@@ -92,9 +93,9 @@ import Testing
         }
     }
 
-    @Test func theConnectionThatStaysTakesTheSlotOfTheOther() throws {
+    @Test func theWinningConnectionTakesTheLosersSlot() throws {
         let local = Node(0)
-        // A dial of this node's wins over the accepted connection to a node with a higher id. All three slots are taken.
+        // This node's dial wins over the accepted connection from a node with a higher ID. All three slots are taken.
         let higher = try #require((1...20 as ClosedRange<UInt64>).map { Node($0) }.first { $0.id > local.id })
         var rounds = Rounds(PeerLimits(maxPeers: 3), local: local)
         for node in [higher, Node(50)] { rounds.book.addCandidate(node.contact, now: rounds.now) }
@@ -108,7 +109,7 @@ import Testing
         #expect(rounds.disconnects.map(\.0) == [accepted.connection])
         #expect(rounds.book.peerCount == 3 && rounds.book.dialedCount == 2)
 
-        // An accepted one wins over the dial to a node with a lower id that the operator wants. There is one slot.
+        // An accepted connection wins over the dial to a static node with a lower ID. There is one slot.
         let lower = try #require((1...20 as ClosedRange<UInt64>).map { Node($0) }.first { $0.id < local.id })
         rounds = Rounds(PeerLimits(maxPeers: 1), local: local)
         rounds.book.addStatic(lower.contact, now: rounds.now)
@@ -130,7 +131,7 @@ import Testing
         #expect(!rounds.effects.contains(.demandAnswer(target.connection)))
         #expect(rounds.accept(node).reason == .alreadyConnected)
         #expect(rounds.disconnects.isEmpty)
-        // It may be dead all the same.
+        // The old session may still be dead, so it is probed.
         rounds.collect()
         #expect(rounds.effects.contains(.demandAnswer(target.connection)))
     }

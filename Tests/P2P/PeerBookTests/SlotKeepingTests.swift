@@ -5,11 +5,11 @@ import Primitives
 import SansIO
 import Testing
 
-/// Hours of a full node: new nodes want slots all the time.
+/// Hours of operation with full slots, while new nodes keep connecting.
 @Suite("Useful peers stay, idle ones rotate")
 struct SlotKeepingTests {
-    /// What some of the peers do each minute.
-    private func hours(
+    /// Each minute, runs `work` and accepts a new node.
+    private func run(
         _ rounds: inout Rounds, minutes: Int, _ work: (inout Rounds) -> Void
     ) {
         for minute in 0..<minutes {
@@ -17,24 +17,24 @@ struct SlotKeepingTests {
             work(&rounds)
             rounds.book.deadlineReached(now: rounds.now)
             rounds.collect()
-            // One that looks like any other: it has brought something, elsewhere.
+            // An ordinary newcomer, from a new subnet.
             _ = rounds.accept(Node(1_000 + UInt64(minute), ip: "35.\(minute / 200).\(minute % 200).1"))
         }
     }
 
-    private func isHere(_ rounds: Rounds, _ peer: ConnectionID) -> Bool {
+    private func isConnected(_ rounds: Rounds, _ peer: ConnectionID) -> Bool {
         rounds.book.reputations(now: rounds.now)[peer] != nil
     }
 
-    @Test("three hours: whoever brings transactions, blocks or quick answers is still there")
+    @Test("peers that deliver transactions, blocks or fast responses are still connected after three hours")
     func usefulPeers() {
         var rounds = Rounds()
         let peers = rounds.fill(33)
         #expect(rounds.book.inboundCount == 34 - 1)
         let (worker, messenger, helper) = (peers[3], peers[11], peers[20])
-        hours(&rounds, minutes: 180) { rounds in
+        run(&rounds, minutes: 180) { rounds in
             for peer in peers {
-                // Everybody gossips, so nobody is idle. That alone keeps no slot.
+                // All peers gossip, so none is idle. That alone doesn't protect a slot.
                 rounds.book.credit(.firstTransaction, to: peer, now: rounds.now)
             }
             for _ in 0..<5 { rounds.book.credit(.includedTransaction, to: worker, now: rounds.now) }
@@ -43,8 +43,8 @@ struct SlotKeepingTests {
                 rounds.book.credit(.usefulResponse, to: helper, latency: .milliseconds(20), now: rounds.now)
             }
         }
-        for peer in [worker, messenger, helper] { #expect(isHere(rounds, peer)) }
-        let others = peers.filter { ![worker, messenger, helper].contains($0) && isHere(rounds, $0) }
+        for peer in [worker, messenger, helper] { #expect(isConnected(rounds, peer)) }
+        let others = peers.filter { ![worker, messenger, helper].contains($0) && isConnected(rounds, $0) }
         #expect(others.count < 15, "\(others.count) of 30 are still there")
     }
 
@@ -56,7 +56,7 @@ struct SlotKeepingTests {
         #expect(rounds.book.reputations(now: rounds.now)[peers[0]]?.isProtected == false)
     }
 
-    @Test("by each criterion one peer of a subnet counts, however many identities it has")
+    @Test("each criterion protects one peer per subnet, however many identities it has")
     func oneSubnet() {
         var rounds = Rounds()
         let sybils = (1...9 as ClosedRange<UInt64>).map { rounds.accept(Node(300 + $0, ip: "36.1.1.\($0)")).connection }
@@ -68,7 +68,7 @@ struct SlotKeepingTests {
         #expect(sybils.count { reputations[$0]?.isProtected == true } == 1)
     }
 
-    @Test("a protected peer makes room for nobody")
+    @Test("a protected peer isn't evicted for a newcomer")
     func newcomers() {
         var rounds = Rounds(PeerLimits(maxPeers: 6))
         let peers = rounds.fill(4)
@@ -78,6 +78,6 @@ struct SlotKeepingTests {
             _ = rounds.accept(Node(400 + number, ip: "37.\(number).1.1"))
             rounds.now = rounds.now + .seconds(5)
         }
-        #expect(isHere(rounds, peers[2]) && !isHere(rounds, peers[0]))
+        #expect(isConnected(rounds, peers[2]) && !isConnected(rounds, peers[0]))
     }
 }

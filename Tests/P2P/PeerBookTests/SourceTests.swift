@@ -4,7 +4,7 @@ import PeerBook
 import Primitives
 import Testing
 
-@Suite("Where nodes are known from")
+@Suite("Peer sources")
 struct SourceTests {
     @Test func countsByTheFirstSource() {
         var rounds = Rounds()
@@ -12,8 +12,8 @@ struct SourceTests {
         rounds.book.addCandidate(Node(2).contact, from: .discv4, now: rounds.now)
         rounds.book.addCandidate(Node(3).contact, from: .hearsay(by: Node(9).id), now: rounds.now)
         rounds.book.addCandidate(Node(4).contact, from: .memory, now: rounds.now)
-        // That it answers changes what its address is worth, not how it became known; the operator's word counts as
-        // his.
+        // A discovery response verifies an address, but doesn't change its source. A node that is made static counts as
+        // `operator`.
         rounds.book.addCandidate(Node(3).contact, from: .discv4, now: rounds.now)
         rounds.book.addCandidate(Node(5).contact, from: .discv4, now: rounds.now)
         rounds.book.addStatic(Node(5).contact, now: rounds.now)
@@ -31,7 +31,7 @@ struct SourceTests {
             ])
     }
 
-    @Test func whatASourceOffers() throws {
+    @Test func countsOfferedDialableAndOnChainNodes() throws {
         var rounds = Rounds()
         rounds.book.candidateFilter = NoChain()
         let boot = Node(9).contact
@@ -47,7 +47,7 @@ struct SourceTests {
         func refusal(of record: NodeRecord?) -> CandidateRefusal? { .notEthereum }
     }
 
-    /// A flood by one source fills the pool, and the nodes of another one still get in, all of them.
+    /// After one source has flooded the pool, all nodes from another source are still admitted.
     @Test func noSourceKeepsTheOthersOut() {
         var limits = PeerLimits()
         limits.maxCandidates = 64

@@ -11,14 +11,14 @@ struct StandingTests {
         let table = ReputationTable.standard
         var standing = Standing(asOf: .start)
         var now = Instant.start
-        func charge(_ points: Int) -> (inout Standing, Instant) -> Void {
-            { $0.charge(points, for: .spam, table, now: $1) }
+        func penalize(_ points: Int) -> (inout Standing, Instant) -> Void {
+            { $0.penalize(points, for: .spam, table, now: $1) }
         }
         let rows: [(seconds: Int64, change: (inout Standing, Instant) -> Void, state: Standing.State)] = [
-            (0, charge(49), .clear), (0, charge(1), .ignored),
+            (0, penalize(49), .clear), (0, penalize(1), .ignored),
             // 26, then 25 points.
             (144, { _, _ in }, .ignored), (6, { _, _ in }, .clear),
-            (0, charge(75), .ignored), (0, { standing, _ in standing.entered = .excluded }, .excluded),
+            (0, penalize(75), .ignored), (0, { standing, _ in standing.entered = .excluded }, .excluded),
             // 51, then 50 points; then 26 and 25.
             (294, { _, _ in }, .excluded), (6, { _, _ in }, .ignored), (144, { _, _ in }, .ignored),
             (6, { _, _ in }, .clear),

@@ -5,8 +5,8 @@ import Primitives
 import SansIO
 import Testing
 
-/// Identities are free and addresses aren't: the offences of a subnet's nodes cost its new nodes slots.
-@Suite("Scores of subnets")
+/// Node IDs are free and IP addresses aren't, so offences from a subnet reduce the slots for its new nodes.
+@Suite("Subnet scores")
 struct SubnetScoreTests {
     private func offend(_ rounds: inout Rounds, _ times: Int, from subnet: String, number: UInt64 = 100) {
         for index in 0..<times {
@@ -16,8 +16,8 @@ struct SubnetScoreTests {
         }
     }
 
-    /// Each row: nodes of a subnet that commit an offence of 100 points, its score, and how many of eleven new nodes of
-    /// it get in. The seventh offender already finds the subnet closed.
+    /// Each row: the number of nodes in a subnet that commit a 100-point offence, the subnet's score, and how many of
+    /// eleven new nodes from it are admitted. The subnet is already closed for the seventh offender.
     @Test(arguments: [(0, 0, 10), (2, 100, 10), (3, 150, 7), (4, 200, 5), (5, 250, 2), (6, 300, 0), (20, 300, 0)])
     func fewerSlots(offences: Int, score: Int, admitted: Int) {
         var rounds = Rounds(PeerLimits(maxPeers: 90))
@@ -28,14 +28,14 @@ struct SubnetScoreTests {
         #expect(rounds.accept(Node(30, ip: "34.50.1.9")).reason == nil, "another subnet isn't affected")
     }
 
-    @Test("a closed subnet is open again when its score is clearly lower, not at the threshold")
+    @Test("a closed subnet reopens only well below the score that closed it")
     func hysteresis() {
         var rounds = Rounds(PeerLimits(maxPeers: 90))
         offend(&rounds, 6, from: "34.50.0")
         rounds.collect()
         let ip = Node(1, ip: "34.50.0.9").contact.ip
-        let isTold = rounds.events.contains(.subnetClosed(Subnet(ip), score: 300))
-        #expect(isTold)
+        let isReported = rounds.events.contains(.subnetClosed(Subnet(ip), score: 300))
+        #expect(isReported)
         // 300 -> 201 takes 594 s.
         for seconds in [60, 300, 234] {
             rounds.now = rounds.now + .seconds(seconds)
@@ -45,7 +45,7 @@ struct SubnetScoreTests {
         #expect(rounds.accept(Node(1, ip: "34.50.0.9")).reason == nil)
     }
 
-    @Test("the sum is bounded: after an hour nothing is left of any number of offences")
+    @Test("the score is capped, so any number of offences decays within an hour")
     func bounded() {
         var rounds = Rounds(PeerLimits(maxPeers: 90))
         let peers = (1...10 as ClosedRange<UInt64>).map { rounds.accept(Node($0, ip: "34.50.0.\($0)")).connection }
@@ -55,7 +55,7 @@ struct SubnetScoreTests {
         #expect(rounds.book.subnetScore(of: Node(1, ip: "34.50.0.1").contact.ip, now: later) == 0)
     }
 
-    @Test("peers that are connected, and such as were good ones for long, don't pay for their neighbours")
+    @Test("connected peers and proven contacts are exempt from their subnet's score")
     func neighbours() {
         var rounds = Rounds(PeerLimits(maxPeers: 90))
         rounds.book.isSyncing = true
@@ -73,7 +73,7 @@ struct SubnetScoreTests {
         #expect(rounds.accept(good).reason == nil)
     }
 
-    @Test("handshakes that come to nothing count for the subnet that they came from, and not for one that was dialed")
+    @Test("a failed handshake penalizes the subnet only if it was inbound")
     func handshakes() {
         var rounds = Rounds()
         let victim = Node(1)
@@ -87,10 +87,10 @@ struct SubnetScoreTests {
         let target = rounds.dials()[0]
         rounds.book.disconnected(target.connection, .protocolError(.invalidIdentity), now: rounds.now)
         #expect(rounds.book.subnetScore(of: other.contact.ip, now: rounds.now) == 0)
-        #expect(rounds.book.score(of: other.id, now: rounds.now) == 0, "nobody has proved to be that node")
+        #expect(rounds.book.score(of: other.id, now: rounds.now) == 0, "the node never authenticated")
     }
 
-    @Test("a dial that is under way when the subnet closes isn't refused: this node has chosen it")
+    @Test("a pending dial isn't refused when its subnet closes, because this node chose it")
     func dialed() {
         var rounds = Rounds(PeerLimits(maxPeers: 90))
         _ = rounds.fill(3)
@@ -109,7 +109,7 @@ struct SubnetScoreTests {
         #expect(rounds.book.subnetScore(of: Node(1, ip: "10.0.0.200").contact.ip, now: rounds.now) == 0)
     }
 
-    @Test("the number of subnets is bounded, and the lowest scores go first")
+    @Test("the number of subnets is bounded, and the lowest scores are evicted first")
     func capacity() {
         var limits = PeerLimits(maxPeers: 90)
         limits.maxSubnetScores = 4

@@ -5,7 +5,7 @@ import Primitives
 import SansIO
 import Testing
 
-/// Each threshold has a way back that is clearly below it, so that nobody flutters around it.
+/// Each state ends well below the threshold that starts it, so that no peer flaps around a threshold.
 @Suite("Thresholds with hysteresis")
 struct ThresholdTests {
     /// Each row: seconds passed, what happens then, the score and whether the peer is ignored after that.
@@ -18,7 +18,7 @@ struct ThresholdTests {
             (0, 1, 25, false), (0, 1, 50, true),
             // At 49 and at 26 it is still ignored, at 25 no longer.
             (6, 0, 49, true), (138, 0, 26, true), (6, 0, 25, false),
-            // The way up again is the whole one.
+            // It isn't ignored again until it reaches 50.
             (12, 1, 48, false), (12, 0, 46, false), (0, 1, 71, true),
         ]
         for (seconds, offences, score, isIgnored) in rows {
@@ -28,8 +28,8 @@ struct ThresholdTests {
             #expect(rounds.book.isIgnored(id, now: rounds.now) == isIgnored, "at \(score)")
         }
         rounds.collect()
-        let told = rounds.events.filter { if case .ignored = $0 { true } else { false } }
-        #expect(told == [.ignored(id, score: 50), .ignored(id, score: 71)])
+        let reported = rounds.events.filter { if case .ignored = $0 { true } else { false } }
+        #expect(reported == [.ignored(id, score: 50), .ignored(id, score: 71)])
     }
 
     @Test func disconnectedUntilClearlyBelow() {
@@ -60,7 +60,7 @@ struct ThresholdTests {
         let target = rounds.dials()[0]
         _ = rounds.complete(target)
         _ = rounds.book.report(.malformedMessage, by: target.connection, now: rounds.now)
-        // The back-off on a local network is about 30 s, the way from 100 to 50 five minutes.
+        // The backoff on a local network is about 30 s, but decaying from 100 to 50 takes five minutes.
         var dialedAfter: Duration?
         for _ in 0..<60 where dialedAfter == nil {
             if !rounds.dials(after: .seconds(10)).isEmpty { dialedAfter = rounds.now - .start }
@@ -69,7 +69,7 @@ struct ThresholdTests {
         #expect((Duration.seconds(300)...Duration.seconds(340)).contains(after), "\(after)")
     }
 
-    @Test func theOperatorsPeersAreNotKeptOut() {
+    @Test func staticAndTrustedPeersAreNotExcluded() {
         var rounds = Rounds()
         _ = rounds.fill(1)
         rounds.book.addStatic(Node(1).contact, now: rounds.now)

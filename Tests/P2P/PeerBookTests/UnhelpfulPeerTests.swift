@@ -14,7 +14,7 @@ import Testing
     }
 
     @Test(arguments: [(16, 0, 0), (16, 1, 1), (16, 9, 4), (10, 9, 2), (8, 9, 0)])
-    func dialedOnesGiveWayToCandidates(unhelpful: Int, candidates: Int, replaced: Int) {
+    func dialedOnesAreEvictedForCandidates(unhelpful: Int, candidates: Int, replaced: Int) {
         var rounds = Rounds()
         for number: UInt64 in 1...16 { rounds.book.addCandidate(Node(number).contact, now: rounds.now) }
         let targets = rounds.dials()
@@ -25,7 +25,7 @@ import Testing
         #expect(rounds.disconnects.map(\.0) == Array(connections.prefix(replaced)))
     }
 
-    @Test func anInboundOneGivesWayToANewcomer() {
+    @Test func anInboundOneIsEvictedForANewcomer() {
         var rounds = Rounds()
         let peers = rounds.fill(34)
         report([peers[7]], to: &rounds)

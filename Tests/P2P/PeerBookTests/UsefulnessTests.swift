@@ -5,14 +5,14 @@ import Primitives
 import SansIO
 import Testing
 
-@Suite("Whose slot is safe")
+@Suite("Slot protection")
 struct UsefulnessTests {
     private func protected(_ rounds: Rounds, _ peers: [ConnectionID]) -> [Int] {
         let reputations = rounds.book.reputations(now: rounds.now)
         return peers.indices.filter { reputations[peers[$0]]?.isProtected == true }
     }
 
-    /// Each row: what peers 0, 1, … of ten do, and who is safe then.
+    /// Credits some of ten peers step by step, and checks which are protected.
     @Test func theBestByEachCriterion() {
         var rounds = Rounds()
         let peers = rounds.fill(10)
@@ -29,12 +29,12 @@ struct UsefulnessTests {
                     now: rounds.now)
             }
         }
-        #expect(protected(rounds, peers) == [3, 4, 7], "the quickest, not the one that gave most")
+        #expect(protected(rounds, peers) == [3, 4, 7], "the fastest, not the one that sent the most")
         rounds.book.addTrusted(Node(209).id, now: rounds.now)
         #expect(protected(rounds, peers) == [3, 4, 7, 9])
     }
 
-    @Test("two answers say nothing about latency")
+    @Test("two responses are too few to rank by latency")
     func fewAnswers() {
         var rounds = Rounds()
         let peers = rounds.fill(10)
@@ -42,7 +42,7 @@ struct UsefulnessTests {
         #expect(protected(rounds, peers).isEmpty)
     }
 
-    @Test("what a peer did fades, also where it goes on doing a little")
+    @Test("merits decay, even if the peer keeps earning a few")
     func fades() throws {
         var rounds = Rounds()
         let peers = rounds.fill(10)
@@ -62,8 +62,8 @@ struct UsefulnessTests {
         #expect((6...10).contains(after.transactions), "not the sixty that were ever credited: \(after.transactions)")
     }
 
-    @Test("behaving well buys nothing against offences, and credit has a cap")
-    func paysForNothing() throws {
+    @Test("merits are capped, and don't offset offences")
+    func meritsDoNotOffsetOffences() throws {
         var rounds = Rounds()
         let peers = rounds.fill(10)
         for _ in 0..<100_000 { rounds.book.credit(.firstBlock, to: peers[0], now: rounds.now) }
@@ -76,7 +76,7 @@ struct UsefulnessTests {
         #expect(verdict == .disconnect(.protocolBreach))
     }
 
-    @Test("in a small pool, too, somebody can be rotated")
+    @Test("even with few peers, some remain unprotected")
     func smallPool() {
         var rounds = Rounds()
         let peers = rounds.fill(4)

@@ -2,31 +2,31 @@ import NodeRecord
 import Primitives
 import SansIO
 
-/// The nodes that may be dialed.
+/// The dial candidates. Each is in one of three states:
 ///
-/// - **ready**: may be dialed now. Entered by `add` and `release` without a time, and by `wake`.
-/// - **delayed**: may be dialed later. Entered by `add` and `release` with a time; `wake` makes it ready then.
-/// - **busy**: dialing or connected. Entered by `setBusy`; `release` ends it.
+/// - **ready**: may be dialed now. Entered by `wake`, and by `add` and `release` without a time.
+/// - **delayed**: may be dialed later. Entered by `add` and `release` with a time, at which `wake` makes it ready.
+/// - **busy**: dialing or connected. Entered by `setBusy`, and left by `release`.
 ///
-/// `remove` ends each of them.
+/// `remove` applies in any state.
 ///
-/// Bounded. A new candidate replaces the worst of a few that are drawn at random, preferably one of a crowded network
-/// group: so a flood of candidates can't remove chosen ones, and a flood from few networks replaces itself. Hearsay
-/// only replaces hearsay, of which each peer has a limited share. Nodes to dial are drawn at random too, by network
-/// (`PrefixSet`), so that coming first in a flood is no advantage.
+/// The pool is bounded. A new candidate evicts the worst of a random sample, preferably one from an overrepresented
+/// network group, so a flood can't evict specific nodes, and a flood from a few networks evicts its own entries.
+/// Unverified addresses evict only each other, and have a quota per peer. Nodes to dial are also sampled at random, by
+/// network (`PrefixSet`), so arriving first in a flood is no advantage.
 ///
-/// A source with more than half of the candidates (`PeerSource`) gives way to all others: so none can fill the pool and
-/// keep the nodes of another one out.
+/// If one source (`PeerSource`) holds more than half of the pool, its candidates are evicted first, so no source can
+/// crowd out the others.
 ///
-/// The address of a known node changes by a source with at least the same proof (`AddressProof`), or by a newer record
-/// of the node that names the address at which it has answered. That of a static node is changed by the operator only.
+/// A known node's address is updated only by a source with at least the same `AddressProof`, or by a newer node record
+/// that lists the address at which the node responded. Only the operator can change a static node's address.
 struct CandidatePool: Sendable {
     struct Candidate: Sendable {
         var contact: NodeContact
         var proof: AddressProof
-        /// Who has named it (`ContactSource.namer`), while it is only hearsay.
-        var namedBy: NodeID?
-        /// How the node became known first, for the operator.
+        /// Who reported the address (`ContactSource.reporter`); nil once it is verified.
+        var reporter: NodeID?
+        /// The source from which the node was first learned, for diagnostics.
         let origin: PeerSource.Kind
         var isStatic: Bool
         /// Whether it has delivered blocks as a peer.
@@ -35,7 +35,7 @@ struct CandidatePool: Sendable {
         /// When the node became a candidate.
         let since: Instant
         var lastDial: Instant?
-        /// Further addresses, to try in turn when a dial doesn't reach the node.
+        /// Other addresses, tried in turn when a dial doesn't reach the node.
         var alternatives: [NodeContact]
     }
 
@@ -44,7 +44,7 @@ struct CandidatePool: Sendable {
         case added(replacing: NodeID?)
         /// The node was known.
         case updated
-        /// It is hearsay, and the share of hearsay is used up.
+        /// The address is unverified, and the quota for such addresses is full.
         case refused
     }
 
@@ -52,15 +52,15 @@ struct CandidatePool: Sendable {
     private var candidates: [NodeID: Candidate] = [:]
     private var members = IndexedSet<NodeID>()
     private var groups = PrefixCounter<NetworkGroup>()
-    private var hearsay: HearsayShares
+    private var unverified: UnverifiedQuota
     /// The number of candidates of each source.
     private var shares: [PeerSource.Kind: Int] = [:]
-    /// What each source has offered since the start.
+    /// Statistics about the nodes that each source has offered since startup.
     var tallies: [PeerSource.Kind: SourceTally] = [:]
     /// Nodes that the candidate filter doesn't apply to.
     var unfiltered: Set<NodeID> = []
 
-    /// The nodes that the operator wants.
+    /// The static nodes.
     private(set) var statics: Set<NodeID> = []
 
     private var readyStatic = IndexedSet<NodeID>()
@@ -70,9 +70,9 @@ struct CandidatePool: Sendable {
     /// When the next delayed candidate becomes ready.
     private(set) var nextReady: Instant?
 
-    init(capacity: Int, hearsayPerPeer: Int) {
+    init(capacity: Int, unverifiedPerPeer: Int) {
         self.capacity = max(1, capacity)
-        hearsay = HearsayShares(limitPerPeer: hearsayPerPeer, capacity: max(1, capacity) / 4)
+        unverified = UnverifiedQuota(limitPerPeer: unverifiedPerPeer, totalLimit: max(1, capacity) / 4)
     }
 
     subscript(_ id: NodeID) -> Candidate? { candidates[id] }
@@ -93,7 +93,7 @@ struct CandidatePool: Sendable {
     /// Whether a candidate that isn't static is ready.
     func isReady(_ id: NodeID) -> Bool { ready.contains(id) || readyUseful.contains(id) }
 
-    /// How a node became known first; `operator` for a static one.
+    /// The source from which a node was first learned; `operator` for a static node.
     func origin(of id: NodeID) -> PeerSource.Kind? {
         candidates[id].map { $0.isStatic ? .operator : $0.origin }
     }
@@ -118,7 +118,7 @@ struct CandidatePool: Sendable {
     /// A random ready node that has delivered blocks.
     func drawUseful(random: inout NodeRandom) -> NodeID? { readyUseful.randomElement(using: &random) }
 
-    /// A random ready node of the others, by network.
+    /// A random ready node that is neither static nor useful, sampled by network.
     func draw(random: inout NodeRandom) -> NodeID? { ready.randomElement(using: &random) }
 
     // MARK: Adding and removing
@@ -127,7 +127,7 @@ struct CandidatePool: Sendable {
     ///
     /// - Parameters:
     ///   - readyAt: when it may be dialed at the address; nil for now.
-    ///   - failures: the number of recent failures of a node, by which the one to replace is chosen.
+    ///   - failures: returns a node's number of recent dial failures, which is used to choose the one to evict.
     mutating func add(
         _ contact: NodeContact, from source: ContactSource, isUseful: Bool, readyAt: Instant?, now: Instant,
         random: inout NodeRandom,
@@ -140,9 +140,9 @@ struct CandidatePool: Sendable {
             return .updated
         }
         var replaced: NodeID?
-        let namedBy = source.namer
-        if let namedBy {
-            switch hearsay.room(for: namedBy) {
+        let reporter = source.reporter
+        if let reporter {
+            switch unverified.capacity(for: reporter) {
             case .none: return .refused
             case .replacing(let oldest): replaced = oldest
             case .free: break
@@ -150,13 +150,13 @@ struct CandidatePool: Sendable {
         }
         if replaced == nil, candidates.count >= capacity {
             replaced = worst(against: AddressProof(source), random: &random, failures: failures)
-            if replaced == nil, namedBy != nil { return .refused }
+            if replaced == nil, reporter != nil { return .refused }
         }
         if let replaced { remove(replaced) }
         candidates[id] = Candidate(
-            contact: contact, proof: AddressProof(source), namedBy: namedBy, origin: PeerSource.Kind(source),
+            contact: contact, proof: AddressProof(source), reporter: reporter, origin: PeerSource.Kind(source),
             isStatic: source == .operator, isUseful: isUseful, since: now, alternatives: contact.alternatives)
-        if let namedBy { hearsay.insert(id, by: namedBy) }
+        if let reporter { unverified.insert(id, by: reporter) }
         members.insert(id)
         shares[PeerSource.Kind(source), default: 0] += 1
         groups.add(contact.ip)
@@ -167,7 +167,7 @@ struct CandidatePool: Sendable {
     private mutating func update(with contact: NodeContact, from source: ContactSource, readyAt: Instant?) {
         let id = contact.id
         let proof = AddressProof(source)
-        guard proof > .hearsay, var known = candidates[id] else { return }
+        guard proof > .unverified, var known = candidates[id] else { return }
         let isNewer = contact.seq > known.contact.seq
         if isNewer { known.contact.record = contact.record }
         let isStronger = proof >= known.proof || isNewer && contact.isAtAddressOfRecord
@@ -181,8 +181,8 @@ struct CandidatePool: Sendable {
             )
             known.alternatives = contact.alternatives
             known.proof = hasMoved ? proof : max(known.proof, proof)
-            removeFromHearsay(id)
-            known.namedBy = nil
+            removeFromUnverified(id)
+            known.reporter = nil
         }
         known.isStatic = known.isStatic || source == .operator
         candidates[id] = known
@@ -192,7 +192,7 @@ struct CandidatePool: Sendable {
     }
 
     mutating func remove(_ id: NodeID) {
-        removeFromHearsay(id)
+        removeFromUnverified(id)
         if let known = candidates.removeValue(forKey: id) {
             groups.remove(known.contact.ip)
             shares[known.origin, default: 0] -= 1
@@ -203,57 +203,59 @@ struct CandidatePool: Sendable {
         setDelay(of: id, until: nil)
     }
 
-    private mutating func removeFromHearsay(_ id: NodeID) {
-        if let peer = candidates[id]?.namedBy { hearsay.remove(id, by: peer) }
+    private mutating func removeFromUnverified(_ id: NodeID) {
+        if let peer = candidates[id]?.reporter { unverified.remove(id, by: peer) }
     }
 
-    /// Of eight random candidates the one with the weakest proof; of equals one of the most crowded network group (by
-    /// powers of two), of these the one with most failures. If a source has more than half of the candidates, only its
-    /// own are replaced. Busy, static and useful candidates are never replaced, and
-    /// hearsay only replaces hearsay. Nil if all eight are excluded.
+    /// Chooses the candidate to evict from a random sample of eight: the one with the weakest proof, then from the
+    /// largest network group (sizes are compared by powers of two), then with the most failures. If a source holds more
+    /// than half of the pool, only its candidates are eligible. Busy, static and useful candidates are never evicted,
+    /// and an unverified address evicts only another unverified one. Returns nil if none of the eight is eligible.
     private func worst(
         against proof: AddressProof, random: inout NodeRandom, failures: (NodeID) -> Int
     ) -> NodeID? {
         // At most one source has more than half.
         let dominant = shares.first { $0.value > capacity / 2 }?.key
-        var worst: (id: NodeID, proof: AddressProof, crowd: Int, failures: Int)?
+        var worst: (id: NodeID, proof: AddressProof, groupSize: Int, failures: Int)?
         for _ in 0..<8 {
             guard let id = members.randomElement(using: &random), let candidate = candidates[id],
                 !candidate.isBusy, !candidate.isStatic, !candidate.isUseful,
-                proof == .hearsay
-                    ? candidate.proof == .hearsay : dominant == nil || candidate.origin == dominant
+                proof == .unverified
+                    ? candidate.proof == .unverified : dominant == nil || candidate.origin == dominant
             else { continue }
-            let crowd = Int.bitWidth - groups.count(of: candidate.contact.ip).leadingZeroBitCount
+            let groupSize = Int.bitWidth - groups.count(of: candidate.contact.ip).leadingZeroBitCount
             let failed = failures(id)
-            let isWorse = worst.map { (candidate.proof, $0.crowd, $0.failures) < ($0.proof, crowd, failed) } ?? true
-            if isWorse { worst = (id, candidate.proof, crowd, failed) }
+            let isWorse =
+                worst.map { (candidate.proof, $0.groupSize, $0.failures) < ($0.proof, groupSize, failed) } ?? true
+            if isWorse { worst = (id, candidate.proof, groupSize, failed) }
         }
         return worst?.id
     }
 
-    // MARK: What became of dials
+    // MARK: Dial results
 
-    /// Notes that a dial has reached the node at the endpoint.
-    mutating func noteReached(_ id: NodeID, at endpoint: Endpoint) {
+    /// Records that a dial reached the node at the endpoint.
+    mutating func recordReached(_ id: NodeID, at endpoint: Endpoint) {
         guard candidates[id]?.contact.tcpEndpoint == endpoint else { return }
         candidates[id]?.proof = .reached
-        removeFromHearsay(id)
-        candidates[id]?.namedBy = nil
+        removeFromUnverified(id)
+        candidates[id]?.reporter = nil
     }
 
-    /// Whether the endpoint of a candidate is only hearsay.
-    func isHearsay(_ id: NodeID, at endpoint: Endpoint) -> Bool {
+    /// Whether the endpoint is a candidate's unverified address.
+    func isUnverified(_ id: NodeID, at endpoint: Endpoint) -> Bool {
         guard let candidate = candidates[id], candidate.contact.tcpEndpoint == endpoint else { return false }
-        return candidate.proof == .hearsay && !candidate.isStatic
+        return candidate.proof == .unverified && !candidate.isStatic
     }
 
-    /// Notes that a dial hasn't found the node at the endpoint. An earlier dial that did counts as an answer only.
-    mutating func noteMissed(_ id: NodeID, at endpoint: Endpoint) {
+    /// Records that a dial didn't reach the node at the endpoint, which downgrades its proof to at most `answered`.
+    mutating func recordUnreachable(_ id: NodeID, at endpoint: Endpoint) {
         guard let candidate = candidates[id], candidate.contact.tcpEndpoint == endpoint else { return }
         candidates[id]?.proof = min(candidate.proof, .answered)
     }
 
-    /// Moves a candidate to its next address after a dial has missed it; false if it has no other. Release it afterwards.
+    /// Switches a candidate to its next address after a failed dial; false if it has no other. Call `release`
+    /// afterwards.
     mutating func useNextAddress(of id: NodeID, after endpoint: Endpoint, in families: AddressFamilies) -> Bool {
         guard var candidate = candidates[id], candidate.contact.tcpEndpoint == endpoint,
             let index = candidate.alternatives.firstIndex(where: { families.contains($0.ip) })
@@ -274,7 +276,7 @@ struct CandidatePool: Sendable {
         release(id, at: moment)
     }
 
-    /// The operator no longer asks for the node. It stays a candidate.
+    /// Turns a static node into an ordinary candidate.
     mutating func clearStatic(_ id: NodeID) {
         guard candidates[id]?.isStatic == true else { return }
         candidates[id]?.isStatic = false
@@ -289,7 +291,7 @@ struct CandidatePool: Sendable {
         if isReady(id) { schedule(id, at: nil) }
     }
 
-    /// The node is being dialed, or is connected.
+    /// Marks the node as being dialed or connected.
     mutating func setBusy(_ id: NodeID, dialedAt: Instant? = nil) {
         guard candidates[id] != nil else { return }
         if let dialedAt { candidates[id]?.lastDial = dialedAt }
@@ -298,14 +300,14 @@ struct CandidatePool: Sendable {
         setDelay(of: id, until: nil)
     }
 
-    /// The node may be dialed again, at the given moment or now.
+    /// Allows the node to be dialed again at the given time; nil for now.
     mutating func release(_ id: NodeID, at moment: Instant?) {
         guard candidates[id] != nil else { return }
         candidates[id]?.isBusy = false
         schedule(id, at: moment)
     }
 
-    /// Makes the candidates ready whose delay is over.
+    /// Marks the candidates whose delay has expired as ready.
     mutating func wake(now: Instant) {
         while let id = delayed.popDue(now) { schedule(id, at: nil) }
         nextReady = delayed.next
@@ -337,8 +339,8 @@ struct CandidatePool: Sendable {
 }
 
 extension NodeContact {
-    /// The other addresses that its record suggests. If a node uses one port for both protocols, and its datagrams come from another,
-    /// then TCP is probably published there too.
+    /// The other addresses that its node record suggests. If the record has one port for TCP and UDP, but the node's
+    /// datagrams come from another port, TCP is probably forwarded on that port too.
     fileprivate var alternatives: [NodeContact] {
         guard let record, let own = record.tcpPort(for: ip) else { return [] }
         let ports = own == record.udpPort(for: ip) && udpPort != own && udpPort > 1_024 ? [own, udpPort] : [own]
@@ -348,7 +350,7 @@ extension NodeContact {
             }
     }
 
-    /// Whether the node's own record names the address too.
+    /// Whether the node's own record lists this address.
     fileprivate var isAtAddressOfRecord: Bool {
         guard let record else { return false }
         return ip.isV4

@@ -1,29 +1,30 @@
 package import Primitives
 
-/// How this node knows a contact, which decides what its address is worth against a known one.
+/// The source of a contact, which determines whether its address may replace a known one.
 ///
-/// Hearsay adds unknown nodes and never changes a known one. Otherwise any peer could redirect a node's address.
+/// Unverified sources can add unknown nodes, but never update known ones. Otherwise any peer could redirect a node's
+/// address.
 package enum ContactSource: Hashable, Sendable {
-    /// A peer has named it (peer exchange). Nothing proves the address.
+    /// Reported by a peer through peer exchange. The address is unverified.
     case hearsay(by: NodeID)
-    /// A node list in DNS has named it. The id is that of the key that signs the list. Nothing proves the address.
+    /// Listed in a DNS node list, identified by the ID of its signing key. The address is unverified.
     case nodeList(NodeID)
-    /// It has announced itself on the local network, where anybody can announce anybody.
+    /// Announced on the local network, where announcements aren't authenticated.
     case localNetwork
-    /// The node itself has answered at the address, in discv4.
+    /// The node responded at the address in discv4.
     case discv4
-    /// The node itself has answered at the address, in discv5.
+    /// The node responded at the address in discv5.
     case discv5
     /// It is a bootnode that doesn't respond in discovery.
     case bootnode
-    /// This node reached it there in an earlier run.
+    /// This node reached it at the address in an earlier run.
     case memory
-    /// The operator has given the address.
+    /// The operator configured the address.
     case `operator`
 
-    /// Who has named the contact, if nothing else is known of it; each has a limited share of the candidates. The local
-    /// network counts as one.
-    var namer: NodeID? {
+    /// Who reported an unverified contact; nil for other sources. Each reporter has a quota of candidates, and the
+    /// local network counts as one reporter.
+    var reporter: NodeID? {
         switch self {
         case .hearsay(let peer): peer
         case .nodeList(let key): key
@@ -35,15 +36,15 @@ package enum ContactSource: Hashable, Sendable {
 
 /// The evidence for a candidate's address, the weakest first.
 enum AddressProof: Comparable, Sendable {
-    case hearsay
-    /// The node has answered a datagram there. A machine in between may have forwarded it.
+    case unverified
+    /// The node responded to a datagram at the address, although an intermediary may have forwarded it.
     case answered
     /// A dial has reached the node there.
     case reached
 
     init(_ source: ContactSource) {
         switch source {
-        case .hearsay, .nodeList, .localNetwork: self = .hearsay
+        case .hearsay, .nodeList, .localNetwork: self = .unverified
         case .discv4, .discv5, .bootnode: self = .answered
         case .memory, .operator: self = .reached
         }

@@ -1,4 +1,4 @@
-/// A set with an order of its own, from which a random element can be drawn deterministically.
+/// A set with a deterministic order, so that random sampling is reproducible.
 ///
 /// - Complexity: O(1) unless noted.
 struct IndexedSet<Element: Hashable & Sendable>: Sendable {

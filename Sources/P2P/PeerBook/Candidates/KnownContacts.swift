@@ -2,14 +2,14 @@ import NodeRecord
 import Primitives
 import SansIO
 
-/// Good peers of this run and earlier ones: with them a restarted node needs no bootnodes.
+/// Good peers from this run and earlier ones, which let a restarted node connect without bootnodes.
 ///
-/// Bounded: of the contacts with the smallest contribution the one that was met longest ago goes first.
+/// When full, it evicts the contact with the lowest contribution, and among those the least recently seen.
 struct KnownContacts: Sendable {
     struct Entry: Sendable {
         var contact: NodeContact
         var lastMet: Instant
-        /// Whether it was a peer for `PeerLimits.rotationAge`. Then the score of its subnet doesn't count against it.
+        /// Whether it stayed connected for `PeerLimits.rotationAge`, which exempts it from its subnet's score.
         var isProven: Bool
         var contribution: Contribution
     }
@@ -18,19 +18,19 @@ struct KnownContacts: Sendable {
     private(set) var entries: [NodeID: Entry] = [:]
     /// The anchors of the last run: peers that are dialed before all others, the most important first.
     private(set) var anchors: [NodeID] = []
-    /// Those of them that this run hasn't dialed yet, the most important last.
+    /// The anchors that haven't been dialed in this run, the most important last.
     private var undialedAnchors: [NodeID] = []
 
     init(capacity: Int) { self.capacity = max(1, capacity) }
 
     func isProven(_ id: NodeID) -> Bool { entries[id]?.isProven ?? false }
 
-    /// The best that the node has contributed in any session.
+    /// The node's best contribution in any session.
     func contribution(of id: NodeID) -> Contribution { entries[id]?.contribution ?? .nothing }
 
-    /// Adds a contact or updates it. A proof and a contribution of earlier sessions stay.
+    /// Adds or updates a contact. `isProven` and the contribution are never downgraded.
     ///
-    /// - Complexity: O(1); O(n) if another contact has to go.
+    /// - Complexity: O(1); O(n) if another contact is evicted.
     mutating func update(_ contact: NodeContact, isProven: Bool, contribution: Contribution, met: Instant) {
         let id = contact.id
         entries[id] = Entry(
@@ -43,7 +43,7 @@ struct KnownContacts: Sendable {
         if let worst { entries[worst.key] = nil }
     }
 
-    /// Forgets what a node has contributed: it was a peer once more and has contributed nothing.
+    /// Clears the contribution of a node that was idle in its latest session.
     mutating func clearContribution(of id: NodeID) { entries[id]?.contribution = .nothing }
 
     mutating func remove(_ id: NodeID) { entries[id] = nil }
@@ -54,6 +54,6 @@ struct KnownContacts: Sendable {
         undialedAnchors = ids.reversed()
     }
 
-    /// Takes the next anchor to dial.
+    /// Removes and returns the next anchor to dial.
     mutating func popAnchor() -> NodeID? { undialedAnchors.popLast() }
 }

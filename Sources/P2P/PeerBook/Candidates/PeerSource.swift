@@ -64,7 +64,7 @@ public struct PeerSource: Hashable, Sendable {
     }
 }
 
-/// What became of the unknown nodes that a source has offered. Each number includes the next.
+/// Counts the unknown nodes that a source has offered. Each count includes the next one.
 struct SourceTally: Hashable, Sendable {
     private(set) var offered = 0
     private(set) var dialable = 0

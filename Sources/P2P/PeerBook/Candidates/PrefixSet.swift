@@ -1,7 +1,7 @@
 import Primitives
 
-/// Nodes by address, from which a random one is drawn: first its network group, then its subnet, then the node. So many
-/// identities in few networks don't dominate the draw.
+/// A set of nodes that is sampled hierarchically: a network group, then a subnet, then a node. Many identities in a few
+/// networks therefore can't dominate the sample.
 ///
 /// All local addresses count as one subnet.
 ///

@@ -2,7 +2,7 @@ import DevP2P
 import Primitives
 import SansIO
 
-/// The node's connections from the first byte to the last, and how many there are of each kind.
+/// All connections, including pending ones, and their counts by kind.
 ///
 /// | phase | entered by | next |
 /// |---|---|---|
@@ -25,13 +25,13 @@ struct ConnectionTable: Sendable {
             case ready
         }
 
-        /// What a pending connection waits for. Each stage has a limit of its own.
+        /// The step that a pending connection is waiting for. Each stage has its own limit.
         enum Stage: Hashable, Sendable {
             /// The key exchange and Hello.
             case handshake
-            /// The handshake of a capability, for instance `eth`'s Status.
+            /// A capability's handshake, for example `eth`'s Status.
             case session
-            /// The key exchange of a connection that stays only if it is from a trusted or static node.
+            /// The key exchange of a connection that is kept only if it is from a trusted or static node.
             case provisional(isExpected: Bool)
             /// Everything until a browser tab's session is open.
             case browser
@@ -47,8 +47,8 @@ struct ConnectionTable: Sendable {
         var since: Instant
         let opened: Instant
         var usefulness = Usefulness()
-        /// Whether it counts as inbound although this node may have opened it, to an address that a peer has named. Then nothing
-        /// is held against that address before a node has proved to be there.
+        /// Whether it may be hole-punched. It counts as inbound, although this node may have dialed an address that a
+        /// peer reported, so the address isn't penalized until a node has authenticated there.
         var isPunched = false
         /// Set while the connection is provisional. It then counts towards no limit other than that of its queue.
         var deferral: ProvisionalAdmission.Deferral?
@@ -62,7 +62,7 @@ struct ConnectionTable: Sendable {
             opened = since
         }
 
-        /// Whether it goes through a relay. Then it has no address, and the relay can delay, change or end it.
+        /// Whether it goes through a relay. It then has no address, and the relay can delay, alter or close it.
         var isRelayed: Bool { endpoint.ip.isUnspecified }
 
         /// Whether it counts only towards the limits for browser tabs.
@@ -90,7 +90,7 @@ struct ConnectionTable: Sendable {
     private var links: [ConnectionID: Link] = [:]
     /// The connections of each node, oldest first: two while both nodes have dialed.
     private var byNode: [NodeID: [ConnectionID]] = [:]
-    /// Hosts that have connected lately; nil if there is no throttle.
+    /// Hosts that have connected recently; nil if there is no throttle.
     private var recentHosts: RecentSet<IPAddress>?
 
     /// All connections by subnet, except provisional ones and browser tabs.
@@ -125,7 +125,7 @@ struct ConnectionTable: Sendable {
     /// The dialed connections in all phases, ordered by connection.
     var dialed: [Link] { links.values.filter { !$0.isInbound }.sorted { $0.connection < $1.connection } }
 
-    /// Whether a connection that this node has dialed goes to the address.
+    /// Whether there is an outbound connection to the address.
     func hasDialed(_ ip: IPAddress) -> Bool { links.values.contains { !$0.isInbound && $0.endpoint.ip == ip } }
 
     /// The connections of a node, oldest first.
@@ -153,15 +153,14 @@ struct ConnectionTable: Sendable {
             .sorted { ($0.opened, $0.connection) < ($1.opened, $1.connection) }
     }
 
-    /// The connections that are from the most crowded network group, in it from the most crowded subnet, and in that
-    /// from the most crowded address. Their order is kept.
+    /// Narrows the connections to the most represented network group, then subnet, then IP address. Keeps their order.
     static func mostCrowded(of links: [Link]) -> [Link] {
         var crowd: [Link] = Self.largestGroup(of: links) { NetworkGroup($0.endpoint.ip) }
         crowd = Self.largestGroup(of: crowd) { Subnet($0.endpoint.ip) }
         return Self.largestGroup(of: crowd) { $0.endpoint.ip }
     }
 
-    /// Of groups of the same size the one with the oldest member.
+    /// On a tie, returns the group with the oldest member.
     private static func largestGroup<Key: Hashable>(of links: [Link], by key: (Link) -> Key) -> [Link] {
         let sizes = Dictionary(links.map { (key($0), 1) }, uniquingKeysWith: +)
         let largest = sizes.values.max()

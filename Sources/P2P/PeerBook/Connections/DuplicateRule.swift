@@ -2,7 +2,7 @@ import DevP2P
 import Primitives
 import SansIO
 
-/// Decides which of two connections to the same node stays.
+/// Decides which of two connections to the same node is kept.
 struct DuplicateRule {
     let limits: PeerLimits
     let localID: NodeID
@@ -25,7 +25,8 @@ struct DuplicateRule {
         return table.links(of: id).contains { isWinner($0, over: link, node: id, now: now) }
     }
 
-    /// Whether a node that connects again must have lost its old session: it has dialed twice, or it has another address.
+    /// Whether a reconnecting node must have lost its old session: both connections are inbound, or its address
+    /// changed.
     func hasMoved(from old: ConnectionTable.Link, to link: ConnectionTable.Link, now: Instant) -> Bool {
         limits.followsMovedPeers && link.isInbound && !link.endpoint.ip.isLAN && !link.isRelayed
             && old.isReady(for: limits.duplicateGrace, now: now)
@@ -34,9 +35,9 @@ struct DuplicateRule {
 
     /// Whether a connection that was just identified replaces another one to the same node.
     ///
-    /// Both ends get the same answer, since it depends on the ids and directions only. Once a session has been open for
-    /// `PeerLimits.duplicateGrace`, it stays: then a duplicate is an error, or the old connection is dead
-    /// (`checkOldSessions`). A dial without a TCP connection (`opening`) neither wins nor loses: it may never connect.
+    /// Both ends reach the same result, because it depends only on the node IDs and directions. A session that has been
+    /// open for `PeerLimits.duplicateGrace` is kept: either the duplicate is an error, or the old connection is dead
+    /// (`checkOldSessions`). A dial that is still `opening` neither wins nor loses, because it may never connect.
     func isWinner(
         _ link: ConnectionTable.Link, over other: ConnectionTable.Link, node id: NodeID, now: Instant
     ) -> Bool {

@@ -7,9 +7,9 @@ import SansIO
 /// the source address may differ from the one in the node's URL. So the refusal is deferred: it is dropped if the id
 /// is that of a trusted or static node, and applied otherwise.
 ///
-/// Such connections wait in two bounded queues (`PendingRoom`). One is for *expected* hosts, where a trusted or static
-/// node is configured or was seen, so that a flood from elsewhere can't displace them. Any other host has a budget of
-/// key exchanges, which takes the place of the throttle in limiting the CPU time that it can use.
+/// Such connections wait in two bounded queues (`PendingCapacity`). One is for *expected* hosts, where a trusted or
+/// static node is configured or was seen, so that a flood from elsewhere can't displace them. Any other host has a
+/// budget of key exchanges, which takes the place of the throttle in limiting the CPU time that it can use.
 struct ProvisionalAdmission: Sendable {
     /// A refusal that waits for the node id.
     struct Deferral: Hashable, Sendable {

@@ -1,18 +1,19 @@
 import Primitives
 import SansIO
 
-/// When a node may be dialed again after a failure: a delay by kind of failure, doubling, with jitter.
+/// Exponential dial backoff with jitter. The initial delay depends on the kind of failure.
 ///
-/// Entries outlive the candidate, so that a node that is found again isn't dialed at once. Bounded: the oldest entries
-/// go.
+/// Entries outlive their candidates, so that a rediscovered node isn't dialed immediately. When full, it evicts the
+/// oldest entry.
 ///
-/// If a dial didn't reach the node, the delay applies to that endpoint only. Otherwise, whoever announces a false
-/// address of a node would keep others from dialing the right one.
+/// If a dial didn't reach the node, the backoff applies only to that endpoint. Otherwise, advertising a false address
+/// for a node would keep others from dialing its real one.
 struct DialBackoff: Sendable {
     private struct Entry: Sendable {
         var failures: Int
         var readyAt: Instant
-        /// Where the node wasn't found; nil if it was reached, so that the delay applies to all its endpoints.
+        /// The unreachable endpoint; nil if the node was reached, in which case the backoff applies to all its
+        /// endpoints.
         var endpoint: Endpoint?
         var failure: DialFailure
         let at: Instant
@@ -27,7 +28,7 @@ struct DialBackoff: Sendable {
 
     init(capacity: Int) { self.capacity = max(1, capacity) }
 
-    /// The number of failures in a row.
+    /// The number of consecutive failures.
     func failures(of id: NodeID) -> Int { entries[id]?.failures ?? 0 }
 
     /// When the node may be dialed at the endpoint; nil if it may be now.
@@ -50,7 +51,7 @@ struct DialBackoff: Sendable {
         let earlier = entries[id].map { $0.applies(to: endpoint) || wasReached ? $0.failures : 0 } ?? 0
         let doubled = first * (1 << min(earlier, 20))
         let delay = min(doubled, limit, failure.isTransient ? maxDelay ?? limit : limit)
-        // Nodes that failed together shall not be dialed together.
+        // Jitter keeps nodes that failed together from being redialed together.
         let readyAt = now + delay + random.duration(below: delay / 8)
         set(
             id,
@@ -68,16 +69,16 @@ struct DialBackoff: Sendable {
     /// Forgets the failures of a node.
     mutating func reset(_ id: NodeID) { entries[id] = nil }
 
-    /// Forgets the failures of a node if the last dial didn't find it at this address; false if it did.
-    mutating func reset(_ id: NodeID, missedAt ip: IPAddress) -> Bool {
+    /// Resets a node's backoff if its last dial failed to reach it at this address. Returns whether it was reset.
+    mutating func reset(_ id: NodeID, unreachableAt ip: IPAddress) -> Bool {
         guard entries[id]?.endpoint?.ip == ip else { return false }
         entries[id] = nil
         return true
     }
 
-    /// Forgets the failures that this machine's network may have caused, and returns their nodes in order.
-    mutating func resetThoseOfNetwork() -> [NodeID] {
-        let ids = entries.filter(\.value.failure.mayBeOfNetwork).keys.sorted()
+    /// Resets the backoffs that a local network outage may have caused, and returns their nodes, sorted.
+    mutating func resetAfterLocalOutage() -> [NodeID] {
+        let ids = entries.filter(\.value.failure.mayBeLocalOutage).keys.sorted()
         for id in ids { entries[id] = nil }
         return ids
     }
@@ -88,7 +89,7 @@ struct DialBackoff: Sendable {
             entries[order[oldest]] = nil
             oldest += 1
         }
-        // Ids of nodes that were reset stay in the order, and may be in it twice.
+        // IDs of nodes that were reset remain in `order`, and may occur twice.
         if order.count > 2 * capacity { compact() }
     }
 

@@ -65,18 +65,18 @@ public enum DialFailure: String, CaseIterable, Hashable, Sendable {
         }
     }
 
-    /// Whether it happens to honest nodes while this machine has no network.
-    var mayBeOfNetwork: Bool { self == .unreachable || self == .badHandshake || self == .closed }
+    /// Whether an outage of this node's own network could cause it.
+    var mayBeLocalOutage: Bool { self == .unreachable || self == .badHandshake || self == .closed }
 
     /// Whether the next dial may well succeed.
-    var isTransient: Bool { mayBeOfNetwork || self == .tooManyPeers }
+    var isTransient: Bool { mayBeLocalOutage || self == .tooManyPeers }
 
     /// The longest delay before a static node is dialed again.
     ///
-    /// It is 5 s after a failure that a restart or the other node's throttle (see `delay`) can explain. A throttled dial
-    /// doesn't prolong the throttle, and Starling exempts its static and trusted nodes from it, so an early dial can only help.
-    /// After a minute of such failures it is 35 s, unless the dials fail at once and so occupy no dial slot, or this node has
-    /// only static peers, like a validator behind sentries.
+    /// It is 5 s after a failure that a restart or the other node's inbound throttle (see `delay`) can explain. A
+    /// throttled dial doesn't extend the throttle, and Starling exempts its static and trusted nodes from it, so an
+    /// early dial can only help. After a minute of such failures it is 35 s, unless the dials fail immediately and so
+    /// occupy no dial slot, or this node has only static peers, like a validator behind sentries.
     func staticDelay(after link: ConnectionTable.Link, _ failures: Int, _ limits: PeerLimits, now: Instant) -> Duration
     {
         let isEager = failures <= 12 || limits.maxPeers == 0
@@ -90,7 +90,7 @@ public enum DialFailure: String, CaseIterable, Hashable, Sendable {
         return isSoon || link.endpoint.ip.isLAN ? .seconds(5) : .seconds(35)
     }
 
-    /// The delay after the first failure, and the limit for its doubling.
+    /// The initial backoff and its maximum.
     ///
     /// On the internet no delay is below 35 s: nodes refuse a second connection from an address within 30 s, and
     /// go-ethereum's dial history adds 5 s. Local addresses are exempt from that throttle, and a local network of a few

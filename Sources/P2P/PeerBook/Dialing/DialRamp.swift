@@ -7,7 +7,7 @@ import SansIO
 struct DialRamp: Sendable {
     private static let interval: Duration = .seconds(1)
 
-    /// The number of outbound connections that may be open or under way; `Int.max` once the ramp has ended.
+    /// The maximum number of open or pending outbound connections; `Int.max` once the ramp has ended.
     private(set) var limit: Int
     /// When the limit rises next; nil before the first dial and after the end.
     private(set) var deadline: Instant?

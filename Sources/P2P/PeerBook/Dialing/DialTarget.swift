@@ -1,12 +1,12 @@
 package import DevP2P
 package import Primitives
 
-/// A node to dial now. The connection counts as a dial under way until its result is reported to the book.
+/// A node to dial now. The dial counts as pending until its result is reported to the book.
 package struct DialTarget: Hashable, Sendable {
     package let connection: ConnectionID
     package let id: NodeID
     package let publicKey: PublicKey
     package let endpoint: Endpoint
-    /// Whether the operator has asked for this peer.
+    /// Whether the node is a static peer.
     package let isStatic: Bool
 }

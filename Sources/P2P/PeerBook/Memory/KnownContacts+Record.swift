@@ -35,7 +35,7 @@ extension KnownContacts.Entry {
             guard let record = try? NodeRecord(encoded: record), record.publicKey == key else { throw .invalidValue }
             entry.contact.record = record
         }
-        // Records of older programs end here.
+        // Records from earlier releases end here.
         if !fields.isAtEnd {
             guard let contribution = Contribution(rawValue: try fields.read(UInt8.self)) else { throw .invalidValue }
             entry.contribution = contribution

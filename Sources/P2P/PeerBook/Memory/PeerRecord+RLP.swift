@@ -35,7 +35,7 @@ extension PeerRecord {
 }
 
 extension Instant {
-    /// Nanoseconds since 1970, as records have them.
+    /// Nanoseconds since the Unix epoch, as stored in records.
     var recorded: UInt64 { UInt64(max(0, nanoseconds)) }
 }
 
@@ -47,6 +47,6 @@ extension RLPReader {
 
     mutating func instant() throws(RLPError) -> Instant { Instant(nanoseconds: try int64()) }
 
-    /// A count that is small enough to be increased without overflow.
+    /// Reads a count, masked so that incrementing it can't overflow.
     mutating func count() throws(RLPError) -> Int { Int(try read(UInt32.self) & 0x3fff_ffff) }
 }

@@ -1,4 +1,4 @@
-/// One entry of what a peer book keeps over a restart: a key and a value for a table on disk.
+/// A key-value entry of the peer book's persistent state.
 package struct PeerRecord: Hashable, Sendable {
     /// A byte for the kind, then the node's id or the address.
     package let key: [UInt8]
@@ -13,7 +13,7 @@ package struct PeerRecord: Hashable, Sendable {
     /// The maximum length of a value. A contact with a node record takes about 450 bytes.
     package static let maxBytes = 4_096
 
-    /// Increases with each change that older programs can't read.
+    /// Incremented for each format change that earlier releases can't read.
     static let version: UInt64 = 1
 
     enum Kind: UInt8 {

@@ -1,14 +1,14 @@
 package import RLP
 
-/// Why a record can't be used.
+/// The reason that a stored record can't be decoded.
 package enum PeerRecordError: Error, Hashable, Sendable {
-    /// Neither the kind nor the subject of the key is known.
+    /// The key's kind or subject is invalid.
     case unknownKey
     /// Longer than `PeerRecord.maxBytes`.
     case tooLarge(bytes: Int)
-    /// Written by another version of the program.
+    /// Written in another format version.
     case otherVersion(UInt64)
-    /// Not the RLP of its kind.
+    /// The value isn't valid RLP for its kind.
     case malformed(RLPError)
 }
 

@@ -30,22 +30,22 @@ extension Standing {
         }
     }
 
-    /// Reads a standing. Scores and bans are limited to what this node could have written by now, in case its clock was
-    /// wrong.
+    /// Decodes a standing. Scores and bans are clamped to their maximums, in case the clock was wrong when they were
+    /// stored.
     init(_ fields: inout RLPReader, _ table: ReputationTable, now: Instant) throws(RLPError) {
         self.init(asOf: min(try fields.instant(), now))
         let wasIgnored = try fields.read(Bool.self)
         let wasExcluded = try fields.read(Bool.self)
         entered = wasExcluded ? .excluded : wasIgnored ? .ignored : .clear
-        var room = table.point.nanoseconds * Int64(table[.maximum])
+        var headroom = table.point.nanoseconds * Int64(table[.maximum])
         marks = try fields.readList(limit: Offence.allCases.count) { (list) throws(RLPError) in
             var list = try list.readList()
             var mark = Mark(
                 offence: try list.offence(), count: try list.count(), last: min(try list.instant(), now),
                 points: try list.count(), left: try list.int64())
             try list.expectEnd()
-            mark.left = min(mark.left, room)
-            room -= mark.left
+            mark.left = min(mark.left, headroom)
+            headroom -= mark.left
             return mark
         }
         var list = try fields.readList()

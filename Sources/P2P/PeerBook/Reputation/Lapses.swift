@@ -3,9 +3,9 @@ import SansIO
 
 /// The timeouts and empty responses on one connection.
 ///
-/// A partition, a slow link or an overloaded host causes them between honest nodes, so they are no offences. They affect
-/// neither the node's score nor its subnet, and are forgotten with the connection. But a connection with many of them is
-/// of no use, and its slot goes to another peer.
+/// A partition, a slow link or an overloaded host causes them between honest nodes, so they aren't offences. They
+/// affect neither the node's score nor its subnet's, and are discarded with the connection. But a connection with many
+/// of them is useless, so it is closed to free its slot.
 struct Lapses: Sendable {
     /// When their points will have decayed to zero.
     private var clearAt: Instant?
@@ -30,7 +30,8 @@ extension ConnectionTable {
 }
 
 extension ReputationTable {
-    /// Whether something counts as one of `Lapses`, and not as an offence. An operator can make it one by the basis `fact`.
+    /// Whether an offence is counted in `Lapses` instead of the score. Setting its basis to `fact` makes it count in
+    /// the score.
     func isLapse(_ offence: Offence) -> Bool {
         switch offence {
         case .requestTimeout, .uselessResponse, .brokenPromise, .handshakeTimeout, .connectionTimeout, .slowReader:

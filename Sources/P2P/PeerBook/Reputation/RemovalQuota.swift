@@ -2,13 +2,13 @@ import DevP2P
 import Primitives
 import SansIO
 
-/// Limits how many peers a rule of judgement removes in a time. If this node's clock, line or view of the chain is
-/// wrong, such a rule finds everybody guilty, and must not empty the peer set.
+/// Limits how many peers a subjective rule can remove per time window. If this node's clock, link or view of the chain
+/// is wrong, such a rule matches every peer, and must not empty the peer set.
 ///
-/// Nodes that are spared for now are reviewed every `reviewInterval`. Several nodes of one subnet count as one removal,
-/// so that an attacker's identities don't use up the quota.
+/// A node whose removal is deferred is *spared*, and reviewed every `reviewInterval`. Nodes in one subnet count as one
+/// removal, so that Sybil identities can't exhaust the quota.
 struct RemovalQuota: Sendable {
-    private enum Party: Hashable, Sendable {
+    private enum Origin: Hashable, Sendable {
         case subnet(Subnet)
         case node(NodeID)
 
@@ -18,12 +18,12 @@ struct RemovalQuota: Sendable {
     }
 
     private struct Removal: Sendable {
-        let party: Party
+        let origin: Origin
         let at: Instant
     }
 
     static let reviewInterval = Duration.seconds(30)
-    /// Removals that are kept for a rule.
+    /// The maximum number of removals remembered per rule.
     private static let maxRemovals = 1_024
 
     /// The share of the peers that a rule may remove within `window`.
@@ -32,7 +32,7 @@ struct RemovalQuota: Sendable {
     private var removals: [Offence: [Removal]] = [:]
     /// Nodes to review, in the order in which they were spared.
     private(set) var spared: [NodeID] = []
-    /// Those of them that the operator has been told of.
+    /// The spared nodes that have been reported to the operator.
     private var reported: Set<NodeID> = []
     /// When to review the spared nodes; nil if there are none.
     private(set) var nextReview: Instant?
@@ -48,14 +48,14 @@ struct RemovalQuota: Sendable {
     /// - Parameter peerCount: the number of peers, the node included.
     func permits(_ rule: Offence, _ id: NodeID, at ip: IPAddress?, peerCount: Int, now: Instant) -> Bool {
         let recent = recentRemovals(by: rule, now: now)
-        let parties = Set(recent.map(\.party))
-        if parties.contains(Party(id, at: ip)) { return true }
+        let origins = Set(recent.map(\.origin))
+        if origins.contains(Origin(id, at: ip)) { return true }
         let share = (peerCount + recent.count) * percent / 100
-        return parties.count < max(1, share)
+        return origins.count < max(1, share)
     }
 
     mutating func recordRemoval(by rule: Offence, of id: NodeID, at ip: IPAddress?, now: Instant) {
-        let removal = Removal(party: Party(id, at: ip), at: now)
+        let removal = Removal(origin: Origin(id, at: ip), at: now)
         removals[rule] = recentRemovals(by: rule, now: now).suffix(Self.maxRemovals - 1) + [removal]
     }
 
@@ -66,10 +66,10 @@ struct RemovalQuota: Sendable {
         return true
     }
 
-    /// Notes a node to be reviewed.
+    /// Schedules a node for review.
     ///
-    /// - Returns: whether to tell the operator: once for each node, and only if it is still there at a review. Many
-    ///   leave before that for another reason.
+    /// - Returns: whether to report it to the operator. Each node is reported once, and only if it is still connected
+    ///   at a review, because many leave earlier for other reasons.
     mutating func spare(_ id: NodeID, now: Instant) -> Bool {
         guard spared.contains(id) else {
             spared.append(id)
@@ -80,13 +80,13 @@ struct RemovalQuota: Sendable {
         return reported.insert(id).inserted
     }
 
-    /// The node is gone, or no longer has to go.
+    /// Cancels the review of a node that has disconnected or no longer needs to be removed.
     mutating func forgetSpared(_ id: NodeID) {
         spared.removeAll { $0 == id }
         reported.remove(id)
     }
 
-    /// Sets the time of the next review, after one.
+    /// Schedules the next review. Call it after each review.
     mutating func scheduleReview(now: Instant) { nextReview = spared.isEmpty ? nil : now + Self.reviewInterval }
 
     private func recentRemovals(by rule: Offence, now: Instant) -> [Removal] {

@@ -105,7 +105,7 @@ extension ReputationTable {
 }
 
 extension Offence {
-    /// The rule of an offence whose report names none.
+    /// The description of the violated rule, for a report that has none.
     package var rule: String { summary.prefix(1).lowercased() + summary.dropFirst().dropLast() }
 
     fileprivate var summary: String {

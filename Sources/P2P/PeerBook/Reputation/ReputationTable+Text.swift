@@ -1,6 +1,6 @@
 import DevP2P
 
-// The table as a file, with a line for each entry that differs from the default:
+// The table's file format has one line for each entry that differs from the default:
 //
 //     # A comment goes from a hash to the end of the line.
 //     offence requestTimeout 4 judgement
@@ -9,7 +9,7 @@ import DevP2P
 extension ReputationTable {
     private static let pointRange = 0...100_000
 
-    /// Reads a table. Entries that it doesn't name have their default values.
+    /// Parses a table. Omitted entries have their default values.
     ///
     /// - Throws: the first problem, with its line.
     public init(text: String) throws(ReputationTableError) {
@@ -69,8 +69,8 @@ extension ReputationTable {
         return number
     }
 
-    /// Pairs of settings of which the first must be smaller, so that each state ends clearly below the score at which
-    /// it was entered.
+    /// Pairs of settings in which the first must be smaller. This gives each state hysteresis: it ends at a lower score
+    /// than it begins.
     private static let order: [(ReputationSetting, ReputationSetting, mayBeEqual: Bool)] = [
         (.serveAgainAt, .ignoreAt, false), (.ignoreAt, .disconnectAt, true), (.readmitAt, .disconnectAt, false),
         (.disconnectAt, .banAt, true), (.banAt, .maximum, true), (.firstBanSeconds, .longestBanSeconds, true),

@@ -53,12 +53,12 @@ public struct ReputationTable: Hashable, Sendable {
         set { settings[setting] = newValue }
     }
 
-    /// With the default thresholds, 100 points disconnect and 200 ban at once. What may happen to an honest peer on a
-    /// bad line has few points, and must be repeated within minutes.
+    /// With the default thresholds, 100 points disconnect and 200 ban immediately. Offences that an honest peer can
+    /// commit on a bad link have few points, so they matter only if repeated within minutes.
     private static func rule(for offence: Offence) -> Rule {
         switch offence {
-        // Facts: false data with proof, and bytes that no implementation accepts. Most likely a bug of the peer, so
-        // most of them disconnect first and ban the second time.
+        // Provable violations: demonstrably false data, and bytes that no implementation accepts. The likely cause is a
+        // bug in the peer, so most of them disconnect the first time and ban the second time.
         case .invalidResponse, .falseCompactBlock: Rule(200, isSubjective: false, .subprotocolError)
         case .malformedMessage: Rule(100, isSubjective: false, .protocolBreach)
         case .unknownMessageID, .oversizedMessage, .protocolBreach:
@@ -68,22 +68,22 @@ public struct ReputationTable: Hashable, Sendable {
         // No honest node sends these. But a node that has missed a fork finds all blocks invalid.
         case .invalidBlock, .invalidHeader: Rule(200, isSubjective: true, .subprotocolError)
         case .wrongFork: Rule(100, isSubjective: true, .uselessPeer)
-        // Honest nodes validate before they relay. But the owner of a topic may be wrong, like this node.
+        // Honest nodes validate before they forward. But the topic's validator may be wrong, on either node.
         case .invalidMessage: Rule(40, isSubjective: true, .subprotocolError)
         // Like a timeout, and the announcement was false as well.
         case .brokenPromise: Rule(10, isSubjective: true, .uselessPeer)
-        // The mesh refuses it anyway, and messages that have crossed on the wire can look like it.
+        // The mesh refuses the graft anyway, and messages that cross in flight can look like a breach.
         case .backoffBreach: Rule(10, isSubjective: true, .subprotocolError)
         // Measured by this node's clock against this node's limits.
         case .spam: Rule(100, isSubjective: true, .subprotocolError)
         // go-ethereum never disconnects for an invalid transaction: a peer relays what its own rules allow.
         case .invalidTransaction: Rule(2, isSubjective: true, .subprotocolError)
-        // Late, slow, pruned or badly connected. besu takes 1 of 100, reth 8 of 100.
+        // The peer is slow, pruned or badly connected. Besu's penalty is 1 of 100, and reth's 8 of 100.
         case .requestTimeout: Rule(8, isSubjective: true, .uselessPeer)
         case .uselessResponse: Rule(5, isSubjective: true, .uselessPeer)
         case .connectionTimeout: Rule(5, isSubjective: true, .networkError)
         case .slowReader: Rule(10, isSubjective: true, .networkError)
-        // The node is no peer yet: the back-off of dials is the main consequence.
+        // The node isn't a peer yet, so dial backoff is the main consequence.
         case .badHandshake: Rule(10, isSubjective: false, .protocolBreach)
         case .handshakeTimeout: Rule(5, isSubjective: true, .networkError)
         case .unreachable: Rule(0, isSubjective: true, .networkError)

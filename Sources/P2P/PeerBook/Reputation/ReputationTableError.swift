@@ -1,4 +1,4 @@
-/// Why a reputation table can't be read.
+/// An error in a reputation table file.
 public struct ReputationTableError: Error, Hashable, Sendable {
     /// What is wrong with a line, or with the table.
     public enum Problem: Hashable, Sendable {
@@ -18,7 +18,7 @@ public struct ReputationTableError: Error, Hashable, Sendable {
         case outOfOrder(ReputationSetting, ReputationSetting, mayBeEqual: Bool)
     }
 
-    /// The line, from 1 on; nil if settings of several lines contradict each other.
+    /// The line number, starting at 1; nil if settings on several lines contradict each other.
     public let line: Int?
     /// What is wrong.
     public let problem: Problem

@@ -1,26 +1,26 @@
 import DevP2P
 import SansIO
 
-/// The offences of one node, and how it is treated for them.
+/// A node's penalty score, and the restrictions that follow from it.
 ///
-/// The score is stored as a duration, `ReputationSetting.pointSeconds` for a point, so it decays by itself. The
-/// offences decay one after the other, first the kind that was added to longest ago.
+/// The score is stored as a duration of `ReputationSetting.pointSeconds` per point, so it decays without a timer. The
+/// kinds of offence decay one at a time, starting with the least recently committed.
 struct Standing: Hashable, Sendable {
-    /// How a node is treated. Each state has a way back that is clearly below the score at which it was entered.
+    /// The restrictions on a node. Each state has hysteresis: it ends at a much lower score than it begins.
     ///
     /// - **clear**: no restriction.
-    /// - **ignored**: its gossip is dropped, and its requests are answered sparingly. Entered by `charge`, at
-    ///   `ignoreAt`. Ends at `serveAgainAt`, or by `heed`.
+    /// - **ignored**: its gossip is dropped, and its requests are throttled. Entered by `penalize`, at `ignoreAt`. Ends
+    ///   at `serveAgainAt`, or by `stopIgnoring`.
     /// - **excluded**: it is disconnected, and neither dialed nor admitted. Entered by `exclude`, at `disconnectAt`. At
     ///   `readmitAt` it becomes ignored.
-    /// - **banned**: like excluded, whatever the score, and it counts towards a ban of its address. Entered by `ban`,
-    ///   at `banAt`. At `Ban.until` it becomes clear.
+    /// - **banned**: like excluded, regardless of the score, and it counts towards a ban of its address. Entered by
+    ///   `ban`, at `banAt`. At `Ban.until` it becomes clear.
     ///
     /// `clear` ends all but a ban. Trusted peers are never restricted; static ones are disconnected, but neither
     /// excluded nor banned.
     enum State: Comparable, Sendable {
         case clear, ignored, excluded
-        /// Stored as `Standing.ban`, since the number of bans and their time outlive it.
+        /// Stored in `Standing.ban`, because the number of bans and the last expiry outlive the state.
         case banned
     }
 
@@ -31,7 +31,7 @@ struct Standing: Hashable, Sendable {
         var last: Instant
         /// The points that were added.
         var points: Int
-        /// What was left of them at `asOf`, in nanoseconds.
+        /// The points remaining at `asOf`, in nanoseconds.
         var left: Int64
     }
 
@@ -41,7 +41,7 @@ struct Standing: Hashable, Sendable {
         var offence: Offence
     }
 
-    /// As of `asOf`, first the kind that was added to longest ago.
+    /// The marks at `asOf`, the least recently updated first.
     var marks: [Mark] = []
     var asOf: Instant
     /// The state that was entered by the score; it may have ended since. Never `banned`.
@@ -59,7 +59,7 @@ struct Standing: Hashable, Sendable {
         return Int(max(0, left - elapsed(now)) / table.point.nanoseconds)
     }
 
-    /// The marks of which something is left.
+    /// The marks that haven't fully decayed.
     func marks(now: Instant) -> [Mark] {
         var decayed = elapsed(now)
         return marks.compactMap { mark in
@@ -78,7 +78,7 @@ struct Standing: Hashable, Sendable {
         return entered != .clear && score > table[.serveAgainAt] ? .ignored : .clear
     }
 
-    /// The present state.
+    /// The current state.
     func state(_ table: ReputationTable, now: Instant) -> State {
         isBanned(now: now) ? .banned : stateByScore(table, now: now)
     }
@@ -88,22 +88,22 @@ struct Standing: Hashable, Sendable {
 
     func isBanned(now: Instant) -> Bool { ban.map { $0.until > now } ?? false }
 
-    /// Whether nothing has to be remembered. The number of bans is for seven times the longest ban.
-    func isForgotten(_ table: ReputationTable, now: Instant) -> Bool {
+    /// Whether the entry can be discarded. The number of bans is kept for seven times the longest ban duration.
+    func isExpired(_ table: ReputationTable, now: Instant) -> Bool {
         guard score(table, now: now) == 0, !isBanned(now: now) else { return false }
         return ban.map { now - $0.until > .seconds(7 * table[.longestBanSeconds]) } ?? true
     }
 
     /// Adds the points of an offence. At `ignoreAt` the node is ignored.
-    mutating func charge(_ points: Int, for offence: Offence, _ table: ReputationTable, now: Instant) {
+    mutating func penalize(_ points: Int, for offence: Offence, _ table: ReputationTable, now: Instant) {
         let state = stateByScore(table, now: now)
         marks = marks(now: now)
         asOf = now
         var mark = Mark(offence: offence, count: 0, last: now, points: 0, left: 0)
         if let index = marks.firstIndex(where: { $0.offence == offence }) { mark = marks.remove(at: index) }
         let point = table.point.nanoseconds
-        let room = point * Int64(table[.maximum]) - marks.reduce(mark.left) { $0 + $1.left }
-        mark.left += min(point * Int64(points), max(0, room))
+        let headroom = point * Int64(table[.maximum]) - marks.reduce(mark.left) { $0 + $1.left }
+        mark.left += min(point * Int64(points), max(0, headroom))
         mark.points += min(points, 1 << 30 - mark.points)
         mark.count += 1
         mark.last = now
@@ -125,14 +125,14 @@ struct Standing: Hashable, Sendable {
         entered = .clear
     }
 
-    /// The rule of judgement that has contributed most to reaching a threshold; nil if the facts alone reach it.
-    func decisiveJudgement(for threshold: ReputationSetting, _ table: ReputationTable, now: Instant) -> Offence? {
+    /// The subjective rule that contributed most to reaching a threshold; nil if provable violations alone reach it.
+    func decisiveSubjectiveRule(for threshold: ReputationSetting, _ table: ReputationTable, now: Instant) -> Offence? {
         let marks = marks(now: now)
-        let facts = marks.filter { !table[$0.offence].isSubjective }.reduce(0) { $0 + $1.left }
-        guard facts < Int64(table[threshold]) * table.point.nanoseconds else { return nil }
-        let judgements = marks.filter { table[$0.offence].isSubjective }
-        let largest = judgements.map(\.left).max()
-        return judgements.first { $0.left == largest }?.offence
+        let provable = marks.filter { !table[$0.offence].isSubjective }.reduce(0) { $0 + $1.left }
+        guard provable < Int64(table[threshold]) * table.point.nanoseconds else { return nil }
+        let subjective = marks.filter { table[$0.offence].isSubjective }
+        let largest = subjective.map(\.left).max()
+        return subjective.first { $0.left == largest }?.offence
     }
 
     /// Nanoseconds since `asOf`.

@@ -4,9 +4,9 @@ import SansIO
 
 /// The scores and bans of nodes and addresses. They outlive the connection.
 ///
-/// Bounded: of a few old entries without a ban the one with the lowest score goes first.
+/// When full, it evicts the lowest score among the oldest few entries, and prefers nodes that aren't banned.
 struct Standings: Sendable {
-    /// An address is banned once `bannedNodesPerAddress` nodes on it are.
+    /// An address is banned once `bannedNodesPerAddress` of its nodes are banned.
     struct AddressBan: Hashable, Sendable {
         var nodes: [NodeID]
         var until: Instant
@@ -22,7 +22,7 @@ struct Standings: Sendable {
 
     subscript(_ id: NodeID) -> Standing? { nodes[id] }
 
-    /// The present ban of a node.
+    /// A node's active ban.
     func ban(of id: NodeID, now: Instant) -> Standing.Ban? {
         guard let standing = nodes[id], standing.isBanned(now: now) else { return nil }
         return standing.ban
@@ -36,18 +36,18 @@ struct Standings: Sendable {
     // MARK: Transitions (see `Standing.State`)
 
     /// Adds the points of an offence, and returns the standing afterwards.
-    mutating func charge(
+    mutating func penalize(
         _ points: Int, to id: NodeID, for offence: Offence, _ table: ReputationTable, now: Instant
     ) -> Standing {
         var standing = nodes[id] ?? Standing(asOf: now)
         guard points > 0 else { return standing }
-        standing.charge(points, for: offence, table, now: now)
+        standing.penalize(points, for: offence, table, now: now)
         store(standing, for: id, table, now: now)
         return standing
     }
 
-    /// Ends the state `ignored` before its time.
-    mutating func heed(_ id: NodeID) { nodes[id]?.entered = .clear }
+    /// Ends the `ignored` state early.
+    mutating func stopIgnoring(_ id: NodeID) { nodes[id]?.entered = .clear }
 
     /// Excludes a node that is disconnected for its score.
     mutating func exclude(_ id: NodeID) { nodes[id]?.entered = .excluded }
@@ -76,14 +76,14 @@ struct Standings: Sendable {
 
     // MARK: Storage
 
-    /// Takes the standing of a node from an earlier run, unless there is one of this run.
+    /// Restores a node's standing from an earlier run, unless this run has one.
     mutating func restore(_ standing: Standing, of id: NodeID, _ table: ReputationTable, now: Instant) {
         guard nodes[id] == nil, nodes.count < capacity else { return }
         store(standing, for: id, table, now: now)
     }
 
-    /// Takes the ban of an address from an earlier run, unless there is one of this run. Private addresses are never
-    /// banned, but earlier releases stored bans for 100.64.0.0/10.
+    /// Restores an address ban from an earlier run, unless this run has one. Private addresses are never banned, but
+    /// earlier releases stored bans for 100.64.0.0/10.
     mutating func restore(_ ban: AddressBan, of ip: IPAddress) {
         guard !ip.isLAN, addresses[ip] == nil, addresses.count < capacity else { return }
         addresses[ip] = ban
@@ -106,7 +106,7 @@ struct Standings: Sendable {
         let sample = order.prefix(16).indices.filter {
             order[$0] != id && nodes[order[$0]]?.isBanned(now: now) != true
         }
-        // A flood of small offences must not hide a great one.
+        // A flood of minor offences must not evict a serious one.
         let scores = sample.map { ($0, nodes[order[$0]]?.score(table, now: now) ?? 0) }
         let index = scores.min { $0.1 < $1.1 }?.0 ?? order.startIndex
         nodes[order.remove(at: index)] = nil

@@ -1,11 +1,10 @@
 import Primitives
 import SansIO
 
-/// The scores of subnets: the offences of all their nodes together, which decay like those of one node.
+/// The penalty scores of subnets. Each accumulates the offences of all its nodes, and decays like a node's score.
 ///
-/// Identities are free and addresses aren't, so a score costs new nodes of the subnet their slots. Connected peers
-/// don't pay for it. Local networks have no score. Bounded: of a few old entries the one with the lowest score goes
-/// first.
+/// Node IDs are free and IP addresses aren't, so a subnet's score reduces the slots for its new nodes. Connected peers
+/// are unaffected. Local networks have no score. When full, it evicts the lowest score among the oldest few entries.
 struct SubnetScores: Sendable {
     struct Entry: Hashable, Sendable {
         /// When the score reaches zero.
@@ -30,8 +29,8 @@ struct SubnetScores: Sendable {
         return isClosed(entry, table, now: now)
     }
 
-    /// The maximum number of connections in the subnet of an address: `limit` up to a score of `subnetTightenAt`, then
-    /// less and less, 0 if the subnet is closed.
+    /// The connection limit for an address's subnet: `limit` up to a score of `subnetTightenAt`, then decreasing
+    /// linearly, and 0 if the subnet is closed.
     func maxPeers(of limit: Int, at ip: IPAddress, _ table: ReputationTable, now: Instant) -> Int {
         guard let entry = entries[Subnet(ip)] else { return limit }
         if isClosed(entry, table, now: now) { return 0 }
@@ -44,7 +43,7 @@ struct SubnetScores: Sendable {
     /// Adds the subnet's part of an offence's points.
     ///
     /// - Returns: whether that has closed the subnet.
-    mutating func charge(_ points: Int, to ip: IPAddress, _ table: ReputationTable, now: Instant) -> Bool {
+    mutating func penalize(_ points: Int, to ip: IPAddress, _ table: ReputationTable, now: Instant) -> Bool {
         let part = points * table[.subnetPercent] / 100
         guard part > 0, !ip.isLAN else { return false }
         let subnet = Subnet(ip)
@@ -62,7 +61,7 @@ struct SubnetScores: Sendable {
         for subnet in order where matches(subnet.first) { entries[subnet] = Entry(clearAt: now) }
     }
 
-    /// Takes an entry of an earlier run, unless there is one of this run. Private subnets have no score, but earlier
+    /// Restores an entry from an earlier run, unless this run has one. Private subnets have no score, but earlier
     /// releases stored scores for 100.64.0.0/10.
     mutating func restore(_ entry: Entry, of subnet: Subnet, _ table: ReputationTable, now: Instant) {
         guard !subnet.first.isLAN, entries[subnet] == nil, entries.count < capacity else { return }

@@ -1,12 +1,12 @@
 /// The most valuable kind of data that a peer has contributed, the best last.
 ///
-/// The order is what it costs to pretend: transactions cost fees; new valid blocks need a position in the network where
-/// they arrive early.
+/// The kinds are ordered by how costly they are to fake: transactions cost fees, and delivering valid blocks first
+/// needs a network position where they arrive early.
 enum Contribution: UInt8, Comparable, Sendable {
     case nothing
-    /// Transactions that were new here, or answers to requests.
+    /// Transactions that this node hadn't seen, or responses to requests.
     case gossip
-    /// Blocks that were new here and valid.
+    /// Valid blocks that this node hadn't seen.
     case blocks
 
     static func < (left: Contribution, right: Contribution) -> Bool { left.rawValue < right.rawValue }

@@ -1,9 +1,9 @@
 import Primitives
 import SansIO
 
-// Which inbound peer gives way when a node dials this one and all inbound slots are taken. A slot goes to a node that
-// has contributed more, or that is from a network group with fewer peers. Neither can go round in circles, so neither
-// needs a budget. Otherwise an idle or unhelpful peer gives way, within a budget, or a guest.
+// Chooses the inbound peer to evict for a new connection when all inbound slots are taken. A slot goes to a node that
+// has contributed more, or that is from a less represented network group. Neither rule can cycle, so neither needs a
+// budget. Otherwise an idle or unhelpful peer is evicted, within a budget, or else a guest.
 extension Rotation {
     /// A node that has dialed this one and needs a slot.
     struct Newcomer: Sendable {
@@ -11,31 +11,30 @@ extension Rotation {
         let ip: IPAddress
         /// What it contributed in earlier sessions.
         let contribution: Contribution
-        /// Whether its chain ends well below this node's.
+        /// Whether its head is well below this node's.
         let isBehind: Bool
     }
 
-    /// The peer that gives way to a newcomer, and whether that costs a token.
+    /// The peer to evict for a newcomer, and whether that costs a token.
     struct Replacement: Sendable {
         let peer: SlotHolder
         let isBudgeted: Bool
     }
 
-    /// The peer that would give way to a newcomer; nil if none would.
+    /// Returns the peer that would be evicted for a newcomer; nil if there is none.
     ///
-    /// Of several it is the one that has contributed least, then one of the most crowded network group, then the
-    /// oldest.
+    /// It prefers the lowest contribution, then the most represented network group, then the oldest connection.
     ///
     /// - Complexity: O(n log n) in the number of peers.
     func replacement(for newcomer: Newcomer, among peers: [SlotHolder], now: Instant) -> Replacement? {
         let inbound = replaceable(by: newcomer, among: peers, now: now)
         var groups = PrefixCounter<NetworkGroup>()
         for peer in inbound { groups.add(peer.ip) }
-        let (ip, crowd) = (newcomer.ip, groups.count(of: newcomer.ip))
-        let ranked = inbound.map { (peer: $0, crowd: groups.count(of: $0.ip)) }
+        let (ip, groupSize) = (newcomer.ip, groups.count(of: newcomer.ip))
+        let ranked = inbound.map { (peer: $0, groupSize: groups.count(of: $0.ip)) }
             .sorted {
-                ($0.peer.contribution, $1.crowd, $0.peer.since, $0.peer.connection) < (
-                    $1.peer.contribution, $0.crowd, $1.peer.since, $1.peer.connection
+                ($0.peer.contribution, $1.groupSize, $0.peer.since, $0.peer.connection) < (
+                    $1.peer.contribution, $0.groupSize, $1.peer.since, $1.peer.connection
                 )
             }
         if let worst = ranked.first?.peer, worst.contribution < newcomer.contribution {
@@ -43,7 +42,7 @@ extension Rotation {
         }
         if !ip.isLAN,
             let crowded = ranked.first(where: {
-                $0.peer.contribution <= newcomer.contribution && $0.crowd > crowd + 1
+                $0.peer.contribution <= newcomer.contribution && $0.groupSize > groupSize + 1
             })
         {
             return Replacement(peer: crowded.peer, isBudgeted: false)
@@ -52,7 +51,7 @@ extension Rotation {
         let idler = ranked.first { entry in
             let other = entry.peer.ip
             return (isUnhelpful(entry.peer, now: now) || !isSyncing && isIdle(entry.peer, for: age, now: now))
-                && (ip.isLAN || other.isLAN || entry.crowd > crowd || NetworkGroup(other) == NetworkGroup(ip))
+                && (ip.isLAN || other.isLAN || entry.groupSize > groupSize || NetworkGroup(other) == NetworkGroup(ip))
         }
         if let idler, ip.isLAN || !idledSubnets.contains(Subnet(ip)) {
             return Replacement(peer: idler.peer, isBudgeted: true)
@@ -60,8 +59,8 @@ extension Rotation {
         return guest(among: inbound, for: newcomer, now: now).map { Replacement(peer: $0, isBudgeted: false) }
     }
 
-    /// The peer that gives way to a newcomer now: `replacement`, paid for if it needs a token. If there is no token, a
-    /// guest gives way instead.
+    /// Returns the `replacement` to evict now, and spends a token if it needs one. Without a token, it returns a guest
+    /// instead.
     mutating func takeReplacement(for newcomer: Newcomer, among peers: [SlotHolder], now: Instant) -> SlotHolder? {
         guard let replacement = replacement(for: newcomer, among: peers, now: now) else { return nil }
         if !replacement.isBudgeted || spendInboundBudget(peers, now: now) { return replacement.peer }
@@ -75,15 +74,14 @@ extension Rotation {
         }
     }
 
-    /// The guest that gives way: the oldest of the newest inbound peers without a contribution, once it has had
+    /// The guest to evict: of the newest inbound peers without a contribution, the oldest that has been connected for
     /// `guestAge`.
     ///
-    /// A node that is surrounded by hostile peers has nothing to contribute and looks hostile itself. As a guest it
-    /// gets the time to fetch the blocks that it lacks. A newcomer from a subnet that has idled only takes the slot of
-    /// a guest from such a subnet.
+    /// An eclipsed node has nothing to contribute, and so looks hostile itself. A guest slot gives it time to fetch the
+    /// blocks that it lacks. A newcomer from one of the `idledSubnets` can evict only a guest from such a subnet.
     ///
-    /// In a local network, where dials are repeated soon, only a newcomer that is behind gets a guest's slot: otherwise
-    /// slots would go round in circles where nothing happens.
+    /// On a local network, where nodes redial quickly, only a newcomer that is behind can evict a guest. Otherwise
+    /// slots would churn endlessly on a quiet network.
     private func guest(among inbound: [SlotHolder], for newcomer: Newcomer, now: Instant) -> SlotHolder? {
         let isBehind = newcomer.isBehind
         guard isBehind || !newcomer.ip.isLAN, !isSyncing else { return nil }

@@ -2,22 +2,21 @@ import DevP2P
 import Primitives
 import SansIO
 
-/// Decides which peers lose their slots to other nodes, so that nobody keeps a slot by just having come first.
+/// Decides which peers are evicted in favour of other nodes, so that connecting first doesn't secure a slot.
 ///
-/// Each peer with a slot is in one of these states. None of them is stored: they follow from its age and from what it
-/// has contributed.
+/// Each peer with a slot is in one of these states. They aren't stored, but derived from its age and contributions.
 ///
 /// - **exempt**: trusted and static peers. They never lose their slots.
-/// - **guest**: of the inbound peers without a contribution the newest `maxGuests`. After `guestAge` a guest gives way
-///   to a newcomer (`guest`).
-/// - **trial**: of the dialed peers the newest `maxTrials`, while no peer delivers blocks or the chain is held up.
-///   After `trialAge` another candidate gets the slot (`endingTrials`).
-/// - **idle**: a peer that has contributed nothing for `idleAge`. An inbound one gives way to a newcomer
-///   (`replacement`); of the dialed ones a quarter is replaced at each check (`takeDialedIdlers`). Both have a budget.
-/// - **unhelpful**: a peer that can't serve the current sync stage. After `trialAge` it gives way to a newcomer
-///   (`replacement`) or to a candidate (`unhelpfulDialed`).
-/// - **protected**: the best peers by each criterion of usefulness (`protected`). Like exempt ones, they make room for
-///   nobody, except as trials while the chain is held up.
+/// - **guest**: the newest `maxGuests` inbound peers without a contribution. After `guestAge`, a newcomer can evict one
+///   (`guest`).
+/// - **trial**: the newest `maxTrials` outbound peers, while no peer delivers blocks or the chain is stalled. After
+///   `trialAge`, another candidate gets the slot (`endingTrials`).
+/// - **idle**: a peer that has contributed nothing for `idleAge`. A newcomer can evict an inbound one (`replacement`),
+///   and each check replaces a quarter of the outbound ones (`takeDialedIdlers`). Both are rate-limited.
+/// - **unhelpful**: a peer that can't serve the current sync stage. After `trialAge`, it can be evicted for a newcomer
+///   (`replacement`) or a candidate (`unhelpfulDialed`).
+/// - **protected**: the best peers by each usefulness criterion (`protected`). They aren't evicted, except as trials
+///   while the chain is stalled.
 /// - **regular**: all others. They lose their slots to a newcomer that has contributed more or is from a network group
 ///   with fewer peers (`replacement`), and at random after `rotationAge` (`drawRotated`).
 ///
@@ -27,25 +26,25 @@ struct Rotation: Sendable {
     let limits: PeerLimits
     private let table: ReputationTable
 
-    /// While the node syncs, peers have nothing new to deliver. Then none counts as idle.
+    /// While the node syncs, peers have nothing new to deliver, so none counts as idle.
     var isSyncing = false
     /// The peers that can't serve the current sync stage.
     var unhelpful: Set<ConnectionID> = []
-    /// Peers announce blocks, but the chain doesn't advance.
+    /// Whether the chain is stalled although peers announce blocks.
     private(set) var isHeldUp = false
-    /// False where a consensus client delivers the blocks.
+    /// False if a consensus client delivers the blocks.
     private var expectsBlocks: Bool = true
 
     /// When the next peer is rotated out at random.
     private(set) var nextRotation = Instant.distantFuture
     /// When dialed peers are next checked for idling; nil while a dialed slot is free.
     private(set) var nextIdlerCheck: Instant?
-    /// How many idle peers may be replaced: inbound and dialed ones while no peer contributes anything, and inbound
-    /// ones while some peer does.
+    /// The rate limits for replacing idle peers: inbound and outbound ones while no peer contributes anything, and
+    /// inbound ones while some peer does.
     private var quietInboundBudget: TokenBucket
     private var quietDialedBudget: TokenBucket
     private var inboundBudget: TokenBucket
-    /// Subnets of peers that were replaced for idling. Idle peers don't give way to newcomers from there.
+    /// The subnets of peers that were evicted for being idle. Newcomers from them can't evict idle peers.
     private(set) var idledSubnets: RecentSet<Subnet>
 
     init(_ limits: PeerLimits, _ table: ReputationTable, random: inout NodeRandom, now: Instant) {
@@ -60,7 +59,7 @@ struct Rotation: Sendable {
         scheduleRotation(random: &random, now: now)
     }
 
-    // MARK: Rotation at random
+    // MARK: Random rotation
 
     /// Sets `nextRotation` to a random moment in `PeerLimits.rotationInterval`.
     mutating func scheduleRotation(random: inout NodeRandom, now: Instant) {
@@ -68,8 +67,8 @@ struct Rotation: Sendable {
         nextRotation = now + interval.lowerBound + random.duration(below: interval.upperBound - interval.lowerBound)
     }
 
-    /// A random peer to rotate out; nil while the node syncs, or if no kind of slot is full (go-ethereum
-    /// eth/dropper.go).
+    /// A random peer to rotate out; nil while the node syncs, or if neither inbound nor outbound slots are full
+    /// (go-ethereum eth/dropper.go).
     func drawRotated(from peers: [SlotHolder], random: inout NodeRandom, now: Instant) -> SlotHolder? {
         guard !isSyncing else { return nil }
         let protected = protected(among: peers, now: now)
@@ -83,11 +82,12 @@ struct Rotation: Sendable {
         .randomElement(using: &random)
     }
 
-    /// The most useful peers: of each kind the best tenth by each criterion, at least one by each, at most half of the
-    /// kind. Of equals the oldest connection counts. Ignored peers are never among them.
+    /// The most useful peers. For inbound and outbound peers separately, each criterion protects the best tenth, and at
+    /// least one, up to half of the peers in total. Ties go to the oldest connection. Ignored peers are never
+    /// protected.
     ///
-    /// By each criterion only one peer of a subnet counts, so that many identities don't share what one connection brings
-    /// in. The rule is go-ethereum's (eth/dropper.go), with blocks and latency as further criteria.
+    /// Each criterion protects at most one peer per subnet, so that Sybil identities can't share one connection's data.
+    /// The rule is go-ethereum's (eth/dropper.go), with blocks and latency as additional criteria.
     func protected(among peers: [SlotHolder], now: Instant) -> Set<ConnectionID> {
         var protected: Set<ConnectionID> = []
         for kind in SlotKind.allCases {
@@ -111,7 +111,7 @@ struct Rotation: Sendable {
 
     // MARK: Dialed peers
 
-    /// Notes whether the chain is held up. If it is, the next check for idle peers comes soon.
+    /// Sets whether the chain is stalled. A stall brings the next check for idle peers forward.
     mutating func setHeldUp(_ value: Bool?, now: Instant) {
         expectsBlocks = value != nil
         let isHeldUp: Bool = value ?? false
@@ -120,7 +120,7 @@ struct Rotation: Sendable {
         if isHeldUp { checkSoon(now: now) }
     }
 
-    /// Brings the next check for idle peers forward, because none of the present ones may deliver blocks.
+    /// Brings the next check for idle peers forward, because it may be that no current peer delivers blocks.
     mutating func checkSoon(now: Instant) {
         nextIdlerCheck = nextIdlerCheck.map { min($0, now + limits.quietIdlerInterval) }
     }
@@ -143,8 +143,8 @@ struct Rotation: Sendable {
     /// A quarter of the idle dialed peers, to be replaced now. Without this, a node whose slots went to hostile nodes
     /// at its start would dial nobody else for minutes.
     ///
-    /// Those of the most crowded network groups come first, then the oldest. Replacing one costs a token, except for as
-    /// many as there are candidates that have delivered blocks before: these are better than an idle peer.
+    /// Peers in the most represented network groups come first, then the oldest. Each replacement costs a token, except
+    /// one per candidate that has delivered blocks before, because such a candidate is better than an idle peer.
     mutating func takeDialedIdlers(from peers: [SlotHolder], usefulCandidates: Int, now: Instant) -> [SlotHolder] {
         guard !isSyncing else { return [] }
         let idlers = dialedIdlers(among: peers, now: now)
@@ -163,17 +163,17 @@ struct Rotation: Sendable {
         var groups = PrefixCounter<NetworkGroup>()
         for idler in idlers { groups.add(idler.ip) }
         return idlers.sorted {
-            let crowds = (groups.count(of: $0.ip), groups.count(of: $1.ip))
-            return (crowds.1, $0.since, $0.connection) < (crowds.0, $1.since, $1.connection)
+            let groupSizes = (groups.count(of: $0.ip), groups.count(of: $1.ip))
+            return (groupSizes.1, $0.since, $0.connection) < (groupSizes.0, $1.since, $1.connection)
         }
     }
 
-    /// The trials that are over: while no peer delivers blocks, a few dialed slots are used to try other candidates, as
-    /// long as there are any (Bitcoin Core dials one more peer when its tip is stale).
+    /// The peers whose trial has ended. While no peer delivers blocks, a few outbound slots are used to try other
+    /// candidates, as long as there are any (Bitcoin Core dials an extra peer when its tip is stale).
     ///
-    /// The same applies while the chain is held up. Then contributions don't count, since a peer that has delivered the
-    /// first block may withhold the others. In a local network that is the only case: nothing may be happening there,
-    /// and dials are repeated soon.
+    /// Trials also run while the chain is stalled. Contributions don't count then, because a peer that delivered one
+    /// block may withhold the next. On a local network only a stall starts trials: the network may just be quiet, and
+    /// nodes redial quickly.
     func endingTrials(among peers: [SlotHolder], readyCandidates: Int, now: Instant) -> [SlotHolder] {
         guard expectsBlocks, isHeldUp || !isSyncing && !peers.contains(where: { $0.contribution == .blocks }) else {
             return []
@@ -184,8 +184,8 @@ struct Rotation: Sendable {
             .filter { $0.isOpen(for: limits.trialAge, now: now) }
     }
 
-    /// The oldest unhelpful dialed peers, for up to a quarter of the slots. They may keep half of the slots, because they
-    /// can serve later stages.
+    /// The oldest unhelpful dialed peers, for up to a quarter of the slots. They may keep half of the slots, because
+    /// they can serve later stages.
     func unhelpfulDialed(among peers: [SlotHolder], now: Instant) -> ArraySlice<SlotHolder> {
         let dialed = peers.filter { $0.kind == .dialed }
         let excess = dialed.count { unhelpful.contains($0.connection) } - dialed.count / 2
@@ -209,7 +209,7 @@ struct Rotation: Sendable {
         peer.isOpen(for: age, now: now) && peer.sessionContribution == .nothing
     }
 
-    /// The time that a peer has for its first contribution.
+    /// The time within which a peer must make its first contribution.
     func idleAge(_ peers: [SlotHolder]) -> Duration { isQuiet(peers) ? limits.quietIdleAge : limits.idleAge }
 
     /// Whether no peer contributes anything. Then an idle peer is no worse than the others, and few are replaced.
@@ -220,12 +220,12 @@ struct Rotation: Sendable {
         isQuiet(peers) ? quietInboundBudget.take(now: now) : inboundBudget.take(now: now)
     }
 
-    /// Notes where a peer was that was replaced for idling.
-    mutating func noteIdled(at ip: IPAddress, now: Instant) {
+    /// Records the subnet of a peer that was evicted for being idle.
+    mutating func recordIdleEviction(at ip: IPAddress, now: Instant) {
         if !ip.isLAN { idledSubnets.insert(Subnet(ip), now: now) }
     }
 
-    /// Forgets the subnets whose time is over.
+    /// Removes the expired entries of `idledSubnets`.
     mutating func expireIdledSubnets(now: Instant) { idledSubnets.expire(now) }
 }
 

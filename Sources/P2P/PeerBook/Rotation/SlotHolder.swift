@@ -2,12 +2,12 @@ import DevP2P
 import Primitives
 import SansIO
 
-/// The two kinds of slots, by who has dialed.
+/// The direction of a slot.
 enum SlotKind: CaseIterable, Sendable {
     case inbound, dialed
 }
 
-/// A peer with a slot, as `Rotation` sees it at one moment.
+/// A snapshot of a peer with a slot, as input to `Rotation`.
 struct SlotHolder: Sendable {
     let connection: ConnectionID
     let id: NodeID
@@ -20,10 +20,10 @@ struct SlotHolder: Sendable {
     /// Whether its gossip is dropped for its score.
     let isIgnored: Bool
     let usefulness: Usefulness
-    /// What it has contributed lately in this session.
+    /// Its recent contribution in this session.
     let sessionContribution: Contribution
-    /// The same, or what it contributed in earlier sessions if that is more and this one is younger than
-    /// `PeerLimits.idleAge`.
+    /// The greater of `sessionContribution` and, until the session is `PeerLimits.idleAge` old, its contribution in
+    /// earlier sessions.
     let contribution: Contribution
 
     /// Whether its session has been open for `age` or longer.

@@ -19,42 +19,43 @@ struct DecayingSum: Hashable, Sendable {
     }
 }
 
-/// What a peer has contributed lately in this session, by criterion. All sums decay (`meritHalfLifeSeconds`).
+/// A peer's recent contributions in this session, by criterion. All sums decay (`meritHalfLifeSeconds`).
 struct Usefulness: Sendable {
-    /// What peers are ranked by. The best peers by each criterion keep their slots. Bytes are none: whoever has a fast line
-    /// could buy a slot by them.
+    /// The criteria for ranking peers. The best peers by each keep their slots. Bytes served isn't one, because
+    /// bandwidth would buy a slot.
     enum Criterion: CaseIterable {
         case blocks, transactions, latency
     }
 
-    /// The latency of fewer answers isn't significant.
-    private static let minAnswers = 3.0
-    /// Without a limit, an hour of answers at full speed would protect a slot for hours.
+    /// With fewer responses, the latency isn't significant.
+    private static let minResponses = 3.0
+    /// Without a limit, an hour of responses at full speed would protect a slot for hours.
     private static let maxBytes = Double(64 << 20)
 
     private var blocks = DecayingSum()
     /// Transactions that blocks have included.
     private var transactions = DecayingSum()
-    /// Transactions that the pool has accepted. They only show that the peer isn't idle, and only for half a half-life if no
-    /// block includes any: such transactions cost nothing.
+    /// Transactions that the pool has accepted. They show only that the peer isn't idle. If no block includes any, they
+    /// count only for half a half-life, because such transactions are free.
     private var gossip = DecayingSum()
-    /// When it brought the first of these since a block has included one.
+    /// When the peer delivered its first transaction after the last included one.
     private var unincludedSince: Instant?
     private var bytes = DecayingSum()
-    private var answers = DecayingSum()
+    private var responses = DecayingSum()
     /// A moving average: each new value has a weight of an eighth.
     private var latency: Duration?
-    /// Until when the peer may owe answers because it has a limit, and has spent it on what it has sent.
-    private var spentUntil: Instant?
-    /// What it has failed to deliver.
+    /// The end of the grace period, during which the peer's upload limit can explain late responses.
+    private var graceUntil: Instant?
+    /// Its timeouts and empty responses.
     var lapses: Lapses = Lapses()
 
-    /// The lowest limit of its upload that an operator can set, in bytes per second. An answer takes a node with this limit so long.
-    private static let lowestLimit = 1_024.0
-    /// However much a peer has sent, it isn't silent for longer without an offence.
-    private static let longestPause = Duration.seconds(300)
-    /// What an answer that is late or empty uses up of that time: about as long as requests wait.
-    private static let pausePerAnswer = Duration.seconds(8)
+    /// The lowest upload limit that an operator can set, in bytes per second. A response earns as much grace as it
+    /// takes to send at this rate.
+    private static let minUploadRate = 1_024.0
+    /// The maximum grace period, however much a peer has sent.
+    private static let maxGrace = Duration.seconds(300)
+    /// The grace that a late or empty response uses up: about one request timeout.
+    private static let gracePerResponse = Duration.seconds(8)
 
     mutating func add(_ merit: Merit, bytes count: Int, latency new: Duration?, _ table: ReputationTable, now: Instant)
     {
@@ -69,19 +70,19 @@ struct Usefulness: Sendable {
             transactions.add(points, limit: limit, halfLife: halfLife, now: now)
             unincludedSince = nil
         case .usefulResponse:
-            answers.add(points, limit: limit, halfLife: halfLife, now: now)
-            let pause = Duration.seconds(Double(max(0, count)) / Self.lowestLimit)
-            spentUntil = min(now + Self.longestPause, max(spentUntil ?? now, now) + pause)
+            responses.add(points, limit: limit, halfLife: halfLife, now: now)
+            let grace = Duration.seconds(Double(max(0, count)) / Self.minUploadRate)
+            graceUntil = min(now + Self.maxGrace, max(graceUntil ?? now, now) + grace)
         }
         bytes.add(Double(max(0, count)), limit: Self.maxBytes, halfLife: halfLife, now: now)
         if let new { latency = latency.map { $0 + (new - $0) / 8 } ?? new }
     }
 
-    /// Whether a limit of the peer's upload may be the reason why an answer is late or empty. Uses up a part of the time for which
-    /// what the peer has sent explains that.
-    mutating func explainsLateness(now: Instant) -> Bool {
-        guard let moment = spentUntil, moment > now else { return false }
-        spentUntil = moment + (.zero - Self.pausePerAnswer)
+    /// Returns whether the peer's upload limit can explain a late or empty response, and if so uses up part of its
+    /// grace.
+    mutating func consumeGrace(now: Instant) -> Bool {
+        guard let moment = graceUntil, moment > now else { return false }
+        graceUntil = moment + (.zero - Self.gracePerResponse)
         return true
     }
 
@@ -92,22 +93,22 @@ struct Usefulness: Sendable {
         case .blocks: return blocks.value(halfLife: halfLife, now: now)
         case .transactions: return transactions.value(halfLife: halfLife, now: now)
         case .latency:
-            guard let latency, answers.value(halfLife: halfLife, now: now) >= Self.minAnswers else { return 0 }
+            guard let latency, responses.value(halfLife: halfLife, now: now) >= Self.minResponses else { return 0 }
             return 1 / max(latency.inSeconds, 1e-6)
         }
     }
 
-    /// The best kind of data contributed lately. Less than half a point no longer counts.
+    /// The most valuable kind of data contributed recently. Less than half a point doesn't count.
     func contribution(_ table: ReputationTable, now: Instant) -> Contribution {
         if rank(by: .blocks, table, now: now) >= 0.5 { return .blocks }
         let halfLife = Duration.seconds(table[.meritHalfLifeSeconds])
-        let isBarren = unincludedSince.map { now - $0 > .nanoseconds(halfLife.nanoseconds / 2) } ?? false
-        let others = [transactions, answers] + (isBarren ? [] : [gossip])
+        let isGossipStale = unincludedSince.map { now - $0 > .nanoseconds(halfLife.nanoseconds / 2) } ?? false
+        let others = [transactions, responses] + (isGossipStale ? [] : [gossip])
         let points = others.reduce(0) { $0 + $1.value(halfLife: halfLife, now: now) }
         return points >= 0.5 ? .gossip : .nothing
     }
 
-    /// The present values, rounded, for the operator.
+    /// The current values, rounded for display.
     func summary(_ table: ReputationTable, now: Instant) -> PeerUsefulness {
         let halfLife = Duration.seconds(table[.meritHalfLifeSeconds])
         func whole(_ sum: DecayingSum) -> Int { Int(sum.value(halfLife: halfLife, now: now).rounded()) }
@@ -116,7 +117,7 @@ struct Usefulness: Sendable {
     }
 }
 
-/// What a peer has contributed lately, by criterion. The values decay; see `ReputationSetting.meritHalfLifeSeconds`.
+/// A peer's recent contributions, by criterion. The values decay; see `ReputationSetting.meritHalfLifeSeconds`.
 public struct PeerUsefulness: Hashable, Sendable {
     /// Points for valid blocks that it delivered first.
     public let blocks: Int

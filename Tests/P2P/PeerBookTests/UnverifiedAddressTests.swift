@@ -6,19 +6,19 @@ import Primitives
 import SansIO
 import Testing
 
-/// What peers say of others adds nodes, and changes nothing that is known of one.
-@Suite("Hearsay")
-struct HearsayTests {
+/// Addresses that peers report can add candidates, but never update a known node.
+@Suite("Unverified peer addresses")
+struct UnverifiedAddressTests {
     private let liar = Node(900).id
     private let falseIP = "35.6.6.6"
 
-    private func named(_ node: Node, by teller: NodeID? = nil, in rounds: inout Rounds) {
+    private func reportFalseAddress(_ node: Node, by reporter: NodeID? = nil, in rounds: inout Rounds) {
         let contact = NodeContact(
             publicKey: node.key.publicKey, ip: IPAddress(falseIP) ?? .loopback, udpPort: 0, tcpPort: 6666)
-        _ = rounds.book.addCandidate(contact, from: .hearsay(by: teller ?? liar), now: rounds.now)
+        _ = rounds.book.addCandidate(contact, from: .hearsay(by: reporter ?? liar), now: rounds.now)
     }
 
-    /// The contact of a node elsewhere, with a record that says so.
+    /// The node's contact at another address, with a record that lists `recordIP` or that address.
     private func moved(_ node: Node, to ip: String, seq: UInt64, recordIP: String? = nil) throws -> NodeContact {
         var draft = NodeRecordDraft()
         draft.setAddress(IPAddress(recordIP ?? ip))
@@ -29,7 +29,7 @@ struct HearsayTests {
             record: record)
     }
 
-    /// Where the node is dialed next, within a day.
+    /// The address at which the node is dialed next, within a day.
     private func dialed(_ node: Node, _ rounds: inout Rounds) -> String? {
         for _ in 0..<1440 {
             if let target = rounds.dials(after: .seconds(60)).first(where: { $0.id == node.id }) {
@@ -43,7 +43,7 @@ struct HearsayTests {
         case operators, found, dialed, remembered, dialing, inbound
     }
 
-    @Test("changes the address of nobody who is known", arguments: Knowledge.allCases)
+    @Test("an unverified address never replaces a known one", arguments: Knowledge.allCases)
     func known(_ knowledge: Knowledge) {
         var rounds = Rounds()
         let node = Node(1)
@@ -58,8 +58,8 @@ struct HearsayTests {
             if knowledge != .dialing { #expect(rounds.complete(target) == nil) }
         case .inbound:
             connection = rounds.accept(node).connection
-            named(node, in: &rounds)
-            #expect(rounds.book.candidateCount == 0, "whoever is a peer is known")
+            reportFalseAddress(node, in: &rounds)
+            #expect(rounds.book.candidateCount == 0, "a connected peer counts as known")
             return
         }
         if knowledge == .remembered {
@@ -69,23 +69,23 @@ struct HearsayTests {
             #expect(next.book.restore(rounds.book.collectRecords(now: rounds.now), now: rounds.now).isEmpty)
             (rounds, connection) = (next, nil)
         }
-        named(node, in: &rounds)
+        reportFalseAddress(node, in: &rounds)
         if let connection { rounds.book.disconnected(connection, .network, now: rounds.now) }
-        named(node, in: &rounds)
+        reportFalseAddress(node, in: &rounds)
         #expect(dialed(node, &rounds) == "34.1.0.1")
     }
 
-    @Test("yields to an answer, an answer to a dial, and a dial only to a newer record of the node")
+    @Test("a discovery response overrides an unverified address, and only a newer record overrides a dialed one")
     func ranks() throws {
         var rounds = Rounds()
         let node = Node(1)
-        named(node, in: &rounds)
+        reportFalseAddress(node, in: &rounds)
         rounds.book.addCandidate(node.contact, now: rounds.now)
         let target = try #require(rounds.dials().first)
         #expect(target.endpoint == node.contact.tcpEndpoint)
         #expect(rounds.complete(target) == nil)
         let old = try moved(node, to: "36.1.1.1", seq: 1)
-        // It answers elsewhere, but its record doesn't say so.
+        // It responds at another address, which its record doesn't list.
         rounds.book.addCandidate(try moved(node, to: "36.1.1.1", seq: 2, recordIP: "36.9.9.9"), now: rounds.now)
         // A record that isn't newer.
         rounds.book.addCandidate(old, now: rounds.now)
@@ -100,7 +100,7 @@ struct HearsayTests {
         #expect(dialed(node, &next) == "36.1.1.1")
     }
 
-    @Test("nothing but the operator moves a static node")
+    @Test("only the operator can change a static node's address")
     func operators() throws {
         var rounds = Rounds()
         let node = Node(1)
@@ -114,12 +114,12 @@ struct HearsayTests {
         #expect(rounds.dials().first?.endpoint == other.tcpEndpoint)
     }
 
-    @Test("a false address costs the true one no time, and is given up at once")
+    @Test("a false address is dropped after one dial, and doesn't delay the real one")
     func falseAddress() throws {
         for cause in [nil, CloseCause.timeout(.handshake), .local(.unexpectedIdentity)] {
             var rounds = Rounds()
             let node = Node(1)
-            named(node, in: &rounds)
+            reportFalseAddress(node, in: &rounds)
             let target = try #require(rounds.dials().first)
             #expect(target.endpoint.ip.description == falseIP)
             if let cause {
@@ -128,14 +128,14 @@ struct HearsayTests {
                 rounds.book.dialFailed(target.connection, now: rounds.now)
             }
             #expect(rounds.book.candidateCount == 0)
-            named(node, in: &rounds)
-            #expect(rounds.dials().isEmpty, "there it isn't dialed again so soon")
+            reportFalseAddress(node, in: &rounds)
+            #expect(rounds.dials().isEmpty, "the false address is in backoff")
             rounds.book.addCandidate(node.contact, now: rounds.now)
             #expect(rounds.dials().first?.endpoint == node.contact.tcpEndpoint)
         }
     }
 
-    @Test("that a dial has proved is worth as much as any other address")
+    @Test("an address that a dial has verified is treated like any other")
     func proved() throws {
         var rounds = Rounds()
         let node = Node(1)
@@ -149,25 +149,25 @@ struct HearsayTests {
         #expect(dialed(node, &rounds) == "34.1.0.1")
     }
 
-    @Test("has a share for each who says it, and one in all; those who say least keep theirs")
+    @Test("there is a quota per reporter and in total, and the largest reporter's entries are evicted first")
     func shares() {
         var limits = PeerLimits()
         (limits.maxCandidates, limits.maxHearsayPerPeer) = (400, 64)
         var rounds = Rounds(limits)
         for number in 1...250 { rounds.book.addCandidate(Node(UInt64(number)).contact, now: rounds.now) }
-        func hear(_ numbers: ClosedRange<UInt64>, by teller: UInt64) -> Int {
+        func report(_ numbers: ClosedRange<UInt64>, by reporter: UInt64) -> Int {
             numbers.count { number in
                 let node = Node(number, ip: "35.\(number / 250).\(number % 250).1")
-                return rounds.book.addCandidate(node.contact, from: .hearsay(by: Node(teller).id), now: rounds.now)
+                return rounds.book.addCandidate(node.contact, from: .hearsay(by: Node(reporter).id), now: rounds.now)
                     == nil
             }
         }
-        #expect(hear(1000...1100, by: 901) == 64)
+        #expect(report(1000...1100, by: 901) == 64)
         #expect(rounds.book.candidateCount == 314)
-        // All together have a hundred; whoever comes later gets as many as the first one.
-        #expect(hear(1200...1300, by: 902) == 50)
+        // The total quota is 100, and the second reporter gets as many as the first one keeps.
+        #expect(report(1200...1300, by: 902) == 50)
         #expect(rounds.book.candidateCount == 350)
-        #expect(hear(1400...1409, by: 903) == 10)
+        #expect(report(1400...1409, by: 903) == 10)
         #expect(rounds.book.candidateCount == 350)
         rounds.collect()
         let lost = rounds.events.compactMap { if case .candidateDropped(let id, .pushedOut) = $0 { id } else { nil } }
@@ -175,19 +175,21 @@ struct HearsayTests {
         #expect(Set(lost).isDisjoint(with: (1...250).map { Node(UInt64($0)).id }))
     }
 
-    @Test("pushes out nobody who is known by more")
+    @Test("an unverified address never evicts a verified candidate")
     func full() {
         var limits = PeerLimits()
         limits.maxCandidates = 40
         var rounds = Rounds(limits)
         for number in 1...40 { rounds.book.addCandidate(Node(UInt64(number)).contact, now: rounds.now) }
-        for number in 50...150 { named(Node(UInt64(number)), by: Node(UInt64(1000 + number)).id, in: &rounds) }
+        for number in 50...150 {
+            reportFalseAddress(Node(UInt64(number)), by: Node(UInt64(1000 + number)).id, in: &rounds)
+        }
         rounds.collect()
         #expect(!rounds.events.contains { if case .candidateDropped = $0 { true } else { false } })
         #expect(rounds.book.candidateCount == 40)
     }
 
-    @Test("about a node that is connected adds nothing, and is no event")
+    @Test("a report of a connected node adds no candidate and emits no event")
     func connected() {
         var rounds = Rounds()
         #expect(rounds.accept(Node(1)).reason == nil)
@@ -197,11 +199,11 @@ struct HearsayTests {
         #expect(rounds.book.candidateCount == 0 && rounds.events.count == count)
     }
 
-    @Test("an address that is hearsay isn't remembered, and neither is one of a special network")
+    @Test("unverified and special-purpose addresses don't survive a restart")
     func memory() {
         var rounds = Rounds()
         let node = Node(1)
-        named(node, in: &rounds)
+        reportFalseAddress(node, in: &rounds)
         _ = rounds.accept(node)
         rounds.now = rounds.now + .seconds(40)
         #expect(rounds.book.collectRecords(now: rounds.now).isEmpty)

@@ -2,15 +2,15 @@ import Primitives
 import SansIO
 
 /// Whether there is capacity for one more pending inbound connection.
-enum PendingRoom {
+enum PendingCapacity {
     case free
     /// Another connection is evicted. Otherwise the newcomer would be refused with this reason.
     case replacing(ConnectionTable.Link, InboundRefusal)
     case none(InboundRefusal)
 
-    /// The oldest pending connection of the most crowded network group is evicted. A newcomer from the same group must
-    /// wait until that connection has had `PeerLimits.handshakeGrace`, so that a burst of honest nodes doesn't evict
-    /// itself.
+    /// The oldest pending connection of the most represented network group is evicted. A newcomer from the same group
+    /// can evict it only after `PeerLimits.handshakeGrace`, so that a burst of honest nodes doesn't evict its own
+    /// members.
     ///
     /// - Parameter isExempt: whether a node is trusted or static. Its connections are never evicted.
     init(
@@ -24,7 +24,7 @@ enum PendingRoom {
             }
         }
         let refusal: InboundRefusal
-        let crowd: [ConnectionTable.Link]
+        let victims: [ConnectionTable.Link]
         let limit: Int = stage == .session ? limits.maxPendingSessions : limits.maxPendingInbound
         let isSubnetFull: Bool =
             switch stage {
@@ -35,18 +35,18 @@ enum PendingRoom {
             }
         if connections.pendingInboundCount(in: stage, from: ip) >= limits.maxPendingInboundPerAddress {
             refusal = .tooManyPendingFromAddress
-            crowd = evictable { $0.stage == stage && $0.endpoint.ip == ip }
+            victims = evictable { $0.stage == stage && $0.endpoint.ip == ip }
         } else if isSubnetFull, !ip.isLAN {
             refusal = .subnetFull
-            crowd = evictable { Subnet($0.endpoint.ip) == Subnet(ip) }
+            victims = evictable { Subnet($0.endpoint.ip) == Subnet(ip) }
         } else if connections.pendingInboundCount(in: stage) >= limit {
             refusal = .tooManyPending
-            crowd = ConnectionTable.mostCrowded(of: evictable { $0.stage == stage })
+            victims = ConnectionTable.mostCrowded(of: evictable { $0.stage == stage })
         } else {
             self = .free
             return
         }
-        guard let victim = crowd.first else {
+        guard let victim = victims.first else {
             self = .none(refusal)
             return
         }
