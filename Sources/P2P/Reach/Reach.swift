@@ -6,19 +6,19 @@ package import PeerBook
 package import Primitives
 package import SansIO
 
-/// Lets a node reach others, and be reached, behind NATs and firewalls: checks, hole punching, relays.
+/// NAT traversal: reachability checks, hole punching and circuit relays.
 ///
-/// After each batch of calls the owner carries out `takeEffects` until there are none.
+/// After each batch of calls, the owner must call `takeEffects` and perform the effects until none are left.
 package struct Reach: Sendable {
-    /// The protocol of TALKREQ for dialing back, and the key of the entry by which a record offers it.
+    /// The TALKREQ protocol name for dial-backs, and the key of the node record entry that offers them.
     package static let talkProtocol = "reach"
-    /// The time for a punch: TCP repeats its SYN after one second and after three.
+    /// The duration of a hole punching attempt. TCP retransmits its SYN after one and three seconds.
     package static let punchTime = Duration.seconds(4)
 
-    /// What the node knows, for one call.
+    /// The node's state, as needed for one call.
     package struct Node {
         let book: PeerBook
-        /// Where it says that it is.
+        /// The node's own record.
         let record: NodeRecord
         /// What its upload limits allow now.
         let availableUploadBytes: Int
@@ -37,7 +37,7 @@ package struct Reach: Sendable {
     private let key: PrivateKey
     private let hello: LocalHello
     private let tunnelLimits: ConnectionLimits
-    /// The families whose address the operator has given.
+    /// The address families whose external address the operator configured.
     let given: AddressFamilies
     var random: NodeRandom
     var out = Outbox<ReachEffect>()
@@ -45,26 +45,26 @@ package struct Reach: Sendable {
     var checks: [ReachCheck]
     var dialBack: DialBack
     var dialBacks = 0
-    /// When this node has dialed an address last.
+    /// When this node last dialed each address.
     var contacted = BoundedMap<IPAddress, Instant>(capacity: 2048)
-    /// The machine's addresses; nil until the driver has told them.
+    /// The local addresses; nil until the driver reports them.
     var addresses: [IPAddress]?
     var families: AddressFamilies
     var forwardings: [Forwarding] = []
-    var losses = LossWatch()
+    var losses = PeerLossDetector()
 
     private var introducer = Introducer()
     private var introductions = 0
-    private var meetings: Meetings?
+    private var holePuncher: HolePuncher?
     private var relay: RelayService?
     private var tunnels = Tunnels()
     private var reservations: Set<Peer> = []
     private var ways: [ConnectionID: Way] = [:]
 
     /// - Parameters:
-    ///   - given: the families whose address the operator has given.
-    ///   - families: those that the machine can reach.
-    ///   - privatePeers: the nodes that it never asks others about.
+    ///   - given: the address families whose external address the operator configured.
+    ///   - families: the address families that this host can reach.
+    ///   - privatePeers: the nodes to which it never requests introductions.
     package init(
         _ options: ReachOptions, key: PrivateKey, hello: LocalHello, isDiscovering: Bool, given: AddressFamilies,
         families: AddressFamilies, privatePeers: Set<NodeID> = [], timeoutScale: Int = 1, random: NodeRandom,
@@ -75,46 +75,48 @@ package struct Reach: Sendable {
         tunnelLimits = ConnectionLimits.standard.scaled(by: timeoutScale)
         checks = [.v4, .v6].map { ReachCheck($0, timeoutScale: timeoutScale) }
         if options.punchesHoles {
-            meetings = Meetings(meetsStrangers: isDiscovering, privatePeers: privatePeers, timeoutScale: timeoutScale)
+            holePuncher = HolePuncher(
+                isDiscovering: isDiscovering, privatePeers: privatePeers, timeoutScale: timeoutScale)
         }
         relay = options.relays ? RelayService(now: now) : nil
     }
 
-    /// Whether a dial comes from the listening port. Then peers see at which port a NAT shows it, and can tell others.
+    /// Whether a dial uses the listening port as its source port, so that peers can observe its NAT mapping and report
+    /// it to others.
     package static func dialsFromListeningPort(to ip: IPAddress) -> Bool { !ip.isLAN }
 
-    /// Whether strangers can dial this node; nil while that isn't known.
+    /// Whether this node is publicly reachable; nil while that isn't known.
     package var isReachable: Bool? { checks.map(\.verdict).isReachable }
 
     package var status: ReachStatus {
         ReachStatus(
             families: checks.map(\.verdict).filter { families.contains($0.family) }, forwardings: forwardings,
             ways: ways,
-            reservations: meetings?.isWaiting == true ? reservations.count : 0,
+            reservations: holePuncher?.isWaiting == true ? reservations.count : 0,
             served: (dialBacks, introductions, relay?.circuitCount ?? 0, relay?.relayedBytes ?? 0))
     }
 
     package var deadline: Instant? {
         .earliest(
-            .earliest(checks[0].deadline, checks[1].deadline), .earliest(meetings?.deadline, relay?.deadline),
+            .earliest(checks[0].deadline, checks[1].deadline), .earliest(holePuncher?.deadline, relay?.deadline),
             tunnels.deadline)
     }
 
-    /// Whether a connection with this endpoint may be one that the node has punched.
-    package func isPunching(_ endpoint: Endpoint) -> Bool { meetings?.isPunching(endpoint) ?? false }
+    /// Whether a connection with this endpoint may be hole-punched.
+    package func isPunching(_ endpoint: Endpoint) -> Bool { holePuncher?.isPunching(endpoint) ?? false }
 
     package var hasTunnels: Bool { !tunnels.all.isEmpty }
 
-    /// Removes and returns the effects to carry out, in order.
+    /// Removes and returns the effects to perform, in order.
     package mutating func takeEffects(now: Instant) -> [ReachEffect] {
-        if hasTunnels { tunnels.settle(&out, now: now) }
+        if hasTunnels { tunnels.drainEffects(&out, now: now) }
         return out.drain()
     }
 
     package mutating func deadlineReached(_ node: Node, now: Instant) {
         advanceChecks(node, now: now)
         let isReachable = isReachable
-        meetings?.deadlineReached(node.book, isReachable: isReachable, random: &random, &out, now: now)
+        holePuncher?.deadlineReached(node.book, isReachable: isReachable, random: &random, &out, now: now)
         relay?.deadlineReached(&out, now: now)
         for tunnel in tunnels.all { tunnel.deadlineReached(now: now) }
     }
@@ -130,24 +132,24 @@ package struct Reach: Sendable {
                 ways[peer.connection] = way
                 out.append(.event(.met(peer.id, way)))
             }
-            // A private peer is introduced to nobody.
+            // A private peer is never introduced.
             guard peer.mayUseReach, !peer.traits.isPrivate else { return }
             introducer.peerJoined(peer, now: now)
-            meetings?.peerJoined(peer, &out, now: now)
+            holePuncher?.peerJoined(peer, &out, now: now)
         case .received(let message, let peer):
             if peer.mayUseReach { received(message, from: peer, node, now: now) }
         case .left(let peer):
             ways[peer.connection] = nil
             reservations.remove(peer)
             introducer.peerLeft(peer)
-            meetings?.peerLeft(peer)
+            holePuncher?.peerLeft(peer)
             relay?.peerLeft(peer, &out)
             for tunnel in tunnels.all where tunnel.relay == peer { tunnel.close(now: now) }
         }
     }
 
     private func way(of peer: Peer) -> Way? {
-        peer.connection.isRelayed ? .relay : meetings?.isMeeting(peer.id) == true ? .holePunching : nil
+        peer.connection.isRelayed ? .relay : holePuncher?.hasAttempt(peer.id) == true ? .holePunching : nil
     }
 
     private mutating func received(_ message: ReachMessage, from peer: Peer, _ node: Node, now: Instant) {
@@ -161,7 +163,7 @@ package struct Reach: Sendable {
             introduce(other, to: peer, node)
             introduce(peer, to: other, node)
         case .meet(let other):
-            meetings?.introduced(other, by: peer, node.book, &out, now: now)
+            holePuncher?.introduced(other, by: peer, node.book, &out, now: now)
         case .reserved: reservations.insert(peer)
         case .open(let id):
             guard relay != nil, let other = introducer.find(id, for: peer, random: &random, now: now) else { return }
@@ -169,7 +171,8 @@ package struct Reach: Sendable {
         case .opened(let circuit, let key): opened(circuit, of: peer, to: key, node, now: now)
         case .data(let circuit, let bytes):
             if let tunnel = tunnels[circuit, of: peer] { return tunnel.receive(bytes, now: now) }
-            relay?.pass(bytes, on: circuit, from: peer, availableUploadBytes: node.availableUploadBytes, &out, now: now)
+            relay?.forward(
+                bytes, on: circuit, from: peer, availableUploadBytes: node.availableUploadBytes, &out, now: now)
         case .credit(let circuit, let count):
             if let tunnel = tunnels[circuit, of: peer] { return tunnel.credited(count) }
             relay?.credit(count, on: circuit, from: peer, &out)
@@ -186,10 +189,11 @@ package struct Reach: Sendable {
         out.append(.send(.meet(introduction), to: peer.connection))
     }
 
-    /// Both ends begin the key exchange as initiators, so each knows that the other one has the key that the relay has named.
+    /// Both ends start the key exchange as initiators, so each verifies that the other holds the key that the relay
+    /// announced.
     private mutating func opened(_ circuit: UInt64, of peer: Peer, to other: PublicKey, _ node: Node, now: Instant) {
         let (key, hello, limits, random) = (key, hello, tunnelLimits, random.fork())
-        guard meetings?.admits(other.nodeID, by: peer, node.book) == true,
+        guard holePuncher?.admits(other.nodeID, by: peer, node.book) == true,
             let id = tunnels.open(
                 circuit, of: peer, to: other.nodeID, now: now,
                 {
@@ -202,6 +206,6 @@ package struct Reach: Sendable {
 }
 
 extension Peer {
-    /// Nothing is relayed twice, and browser tabs must not use up the capacity for nodes.
+    /// Circuits can't be nested, and browser tabs must not use up the capacity for nodes.
     fileprivate var mayUseReach: Bool { !connection.isRelayed && !connection.isBrowser }
 }

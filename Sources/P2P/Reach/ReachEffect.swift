@@ -11,37 +11,37 @@ package enum ReachEffect: Sendable {
     case ping(NodeContact)
     /// A circuit is open: treat it as an accepted connection.
     case accept(ConnectionID)
-    /// The events of such a connection.
+    /// The events of a relayed connection.
     case connection(ConnectionID, [ConnectionEvent])
     case congested(ConnectionID, Bool)
-    /// Pass this on to the driver.
+    /// Forward this command to the driver.
     case order(ReachOrder)
     case event(ReachEvent)
     /// Nodes in two subnets have dialed this node back at the address.
     case addressConfirmed(IPAddress)
 }
 
-/// What a driver does for `Reach`.
+/// A NAT traversal command for the driver.
 package enum ReachOrder: Hashable, Sendable {
     /// Connect from any port but the listening one, and close at once.
     case dialBack(Endpoint)
-    /// Connect from the listening port within `Reach.punchTime`, and begin the RLPx handshake with the holder of the key. Report
-    /// the connection as an accepted one, and a failure not at all.
+    /// Connect from the listening port within `Reach.punchTime`, and start the RLPx handshake with the key's owner.
+    /// Report the connection as an accepted one. Don't report a failure.
     case punch(Endpoint, PublicKey)
 }
 
-/// What a driver tells `Reach`.
+/// A notification from the driver to `Reach`.
 package enum ReachInput: Hashable, Sendable {
-    /// The addresses of the machine, at the start and after each change, and the families that its sockets can reach.
+    /// The local addresses, at startup and after each change, and the address families that the sockets can reach.
     case addresses([IPAddress], reachable: AddressFamilies)
-    /// The machine has slept.
+    /// The host has woken from sleep.
     case woke
     case forwarded(Forwarding)
-    /// The port isn't forwarded, or no longer; the text says why, and what to do.
+    /// Port forwarding failed or has ended. The text has the cause and the remedy.
     case notForwarded(AddressFamilies, String)
 }
 
-/// What the operator wants to know.
+/// A NAT traversal event to report to the operator.
 package enum ReachEvent: Hashable, Sendable, CustomStringConvertible {
     case judged(Reachability)
     case forwarded(Forwarding)
@@ -49,7 +49,7 @@ package enum ReachEvent: Hashable, Sendable, CustomStringConvertible {
     case met(NodeID, Way)
     /// A connection can't be made; the text has the cause and the remedy.
     case cannotConnect(String)
-    /// The node checks its peers, and dials again.
+    /// The node probes its peers and redials.
     case networkChanged(Change)
 
     package enum Change: String, Sendable {
@@ -70,13 +70,13 @@ package enum ReachEvent: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// How a connection came about that neither node could dial.
+/// The NAT traversal method that established a connection.
 package enum Way: String, Sendable, CaseIterable {
     case holePunching = "hole-punching"
     case relay
 }
 
-/// The address at which a router says that it forwards this node's ports, or that a STUN server has seen.
+/// An external address, from a router's port mapping or as observed by a STUN server.
 package struct Forwarding: Hashable, Sendable, CustomStringConvertible {
     package enum Method: String, Sendable {
         case upnp = "UPnP"

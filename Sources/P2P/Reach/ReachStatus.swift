@@ -1,21 +1,21 @@
 package import DevP2P
 
-/// What `Reach` knows at one moment: a part of a node's snapshot.
+/// The NAT traversal part of a node's snapshot.
 package struct ReachStatus: Sendable {
-    /// For each family of addresses that the node can use.
+    /// The reachability in each address family that the node can use.
     package let families: [Reachability]
     package let forwardings: [Forwarding]
-    /// How the peers are connected that nobody has dialed.
+    /// The traversal method of each peer that isn't connected directly.
     package let ways: [ConnectionID: Way]
     /// The number of peers that would relay to this node.
     package let reservations: Int
-    /// What this node does for others: since the start, but for the circuits that are open.
+    /// Services provided to other nodes. `circuits` is the number currently open; the others are totals since startup.
     package let served: (dialBacks: Int, introductions: Int, circuits: Int, relayedBytes: Int)
 
-    /// Whether strangers can dial the node in any family; nil while that isn't known.
+    /// Whether the node is publicly reachable in any address family; nil while that isn't known.
     package var isReachable: Bool? { families.isReachable }
 
-    /// The same for people.
+    /// The reachability as human-readable text.
     package var sentence: String {
         let known = families.filter { $0.isReachable != nil }
         guard known.isEmpty else { return known.map(\.description).joined(separator: "; ") }

@@ -7,12 +7,12 @@ import Testing
 
 @testable import Reach
 
-@Suite("Dialing back")
+@Suite("Reachability checks")
 struct CheckTests {
-    private static let outer = address(99)
+    private static let externalIP = address(99)
 
-    /// A node that has just asked three others.
-    private func asking() throws -> Bench {
+    /// A node that has just sent dial-back requests to three others.
+    private func probing() throws -> Bench {
         var bench = try Bench()
         for number in 1...3 {
             var draft = NodeRecordDraft()
@@ -26,9 +26,9 @@ struct CheckTests {
         return bench
     }
 
-    private func promise(by numbers: [Int], to bench: inout Bench) {
+    private func respond(by numbers: [Int], to bench: inout Bench) {
         var server = DialBack(now: start)
-        let response = server.answer(DialBack.request(port: 30303), from: Self.outer, now: start).response
+        let response = server.answer(DialBack.request(port: 30303), from: Self.externalIP, now: start).response
         for number in numbers { bench.reach.checkAnswered(response, by: peer(number).id) }
     }
 
@@ -36,16 +36,16 @@ struct CheckTests {
         bench.reach.accepted(from: Endpoint(ip: address(number), port: port), bench.node, now: bench.now)
     }
 
-    @Test func onlyTheAskersOwnAddressIsDialedAndNoServicePort() throws {
+    @Test func onlyTheRequestersAddressAndAnUnprivilegedPortAreDialed() throws {
         var bench = try Bench()
-        // What follows the port is ignored, be it an address.
+        // Fields after the port are ignored, even if they hold an address.
         _ = bench.reach.checkRequested([0xc8, 0x82, 0x76, 0x5f, 0x84, 1, 2, 3, 4], from: address(1), now: start)
         _ = bench.reach.checkRequested(DialBack.request(port: 22), from: address(2), now: start)
         #expect(bench.reach.checkRequested([0xff], from: address(3), now: start).isEmpty)
         #expect(bench.wait(0).orders == [.dialBack(Endpoint(ip: address(1), port: 30303))])
     }
 
-    @Test func aSubnetAndAllTogetherHaveAShare() throws {
+    @Test func dialBacksAreRateLimitedPerSubnetAndInTotal() throws {
         var bench = try Bench()
         let request = DialBack.request(port: 30303)
         for host in UInt32(1)...100 {
@@ -56,10 +56,10 @@ struct CheckTests {
         #expect(bench.wait(0).orders.count == 28)
     }
 
-    @Test func oneArrivalOutweighsAllThatIsSaid() throws {
-        var bench = try asking()
-        promise(by: [1, 2, 3], to: &bench)
-        #expect(!arrives(from: 1, port: 30303, at: &bench), "that is a node that wants to be a peer")
+    @Test func oneDialBackProvesReachability() throws {
+        var bench = try probing()
+        respond(by: [1, 2, 3], to: &bench)
+        #expect(!arrives(from: 1, port: 30303, at: &bench), "a peer connection, not a dial-back")
         #expect(!arrives(from: 1, port: 40303, at: &bench), "the same behind a NAT")
         #expect(arrives(from: 1, at: &bench))
         _ = bench.wait(4)
@@ -67,25 +67,26 @@ struct CheckTests {
     }
 
     @Test(arguments: [([1], nil), ([1, 2], false)] as [([Int], Bool?)])
-    func oneNodeCanNotMakeItUnreachable(promising: [Int], verdict: Bool?) throws {
-        var bench = try asking()
-        promise(by: promising, to: &bench)
+    func oneResponderCannotMakeTheNodeUnreachable(responders: [Int], verdict: Bool?) throws {
+        var bench = try probing()
+        respond(by: responders, to: &bench)
         _ = bench.wait(4)
         #expect(bench.reach.isReachable == verdict)
     }
 
-    /// An address-restricted NAT lets in whom the node has dialed.
-    @Test(arguments: [false, true]) func whoWasDialedProvesNothingBehindANAT(isOwnAddress: Bool) throws {
-        var bench = try asking()
-        _ = bench.reach.handle(.addresses([isOwnAddress ? Self.outer : .v4(0x0a00_0002)], reachable: .v4), now: start)
+    /// An address-restricted NAT admits any address that the node has dialed.
+    @Test(arguments: [false, true]) func aDialBackFromADialedAddressProvesNothingBehindANAT(isOwnAddress: Bool) throws {
+        var bench = try probing()
+        _ = bench.reach.handle(
+            .addresses([isOwnAddress ? Self.externalIP : .v4(0x0a00_0002)], reachable: .v4), now: start)
         bench.reach.dialed(address(1), now: start)
-        promise(by: [1, 2, 3], to: &bench)
+        respond(by: [1, 2, 3], to: &bench)
         #expect(arrives(from: 1, at: &bench))
         _ = bench.wait(4)
         #expect(bench.reach.isReachable == (isOwnAddress ? true : nil))
     }
 
-    @Test func aStrangerThatConnectsProvesIt() throws {
+    @Test func anUnsolicitedConnectionProvesReachability() throws {
         var bench = try Bench()
         bench.reach.dialed(address(1), now: start)
         #expect(!arrives(from: 1, at: &bench) && bench.reach.isReachable == nil)

@@ -14,7 +14,7 @@ func key(_ number: Int) -> PrivateKey {
     return PrivateKey.generate(using: &random)
 }
 
-/// Each in a subnet of its own.
+/// Each number has its own subnet.
 func address(_ number: Int) -> IPAddress { .v4(0x2200_0001 + UInt32(number) << 16) }
 
 func peer(_ number: Int, at ip: IPAddress? = nil) -> Peer {
@@ -24,7 +24,7 @@ func peer(_ number: Int, at ip: IPAddress? = nil) -> Peer {
         clientID: "test", endpoint: Endpoint(ip: ip ?? address(number), port: 40_000))
 }
 
-/// `Reach` of the node with a number, and what it knows.
+/// A test harness with the `Reach`, peer book and clock of a numbered node.
 struct Bench {
     var reach: Reach
     var book: PeerBook

@@ -22,7 +22,7 @@ struct MessageTests {
         return writer.bytes
     }
 
-    @Test(arguments: all) func comesBackAsItWasSent(message: ReachMessage) throws {
+    @Test(arguments: all) func roundTrips(message: ReachMessage) throws {
         #expect(try ReachMessage(id: message.id, payload: payload(message)[...]) == message)
     }
 
@@ -31,7 +31,7 @@ struct MessageTests {
         #expect(payload(.data(circuit: 5, [0xaa, 0xbb])) == [0xc4, 0x05, 0x82, 0xaa, 0xbb])
     }
 
-    @Test(arguments: all) func whatIsCutIsRefused(message: ReachMessage) {
+    @Test(arguments: all) func truncatedMessagesAreRejected(message: ReachMessage) {
         let bytes = payload(message)
         for count in bytes.indices {
             #expect(throws: WireError.self) { try ReachMessage(id: message.id, payload: bytes[..<count]) }

@@ -24,7 +24,7 @@ struct RelayTests {
         return (bench, circuit)
     }
 
-    @Test func nobodyRelaysUnlessToldSo() throws {
+    @Test func relayingIsOffByDefault() throws {
         var bench = try Bench(peers: [first, second])
         #expect((bench.receive(.wait(.named), from: second) + bench.receive(.open(second.id), from: first)).isEmpty)
     }
@@ -41,14 +41,14 @@ struct RelayTests {
         let (made, circuit) = try relay()
         var bench = made
         #expect(bench.receive(.open(third.id), from: first).isEmpty)
-        #expect(bench.receive(.open(second.id), from: first).isEmpty, "they have one")
+        #expect(bench.receive(.open(second.id), from: first).isEmpty, "they already have a circuit")
         #expect(
             (bench.receive(.data(circuit: circuit, part), from: third)
                 + bench.receive(.close(circuit: circuit), from: third)).isEmpty)
         #expect(bench.reach.status.served.circuits == 1)
     }
 
-    /// Otherwise the relay would blame the receiver for reading too slowly.
+    /// Otherwise the relay would penalize the receiver for reading too slowly.
     @Test func aSenderCanNotFillTheReceiversConnection() throws {
         var (bench, circuit) = try relay()
         let sent = (0..<100).flatMap { _ in bench.receive(.data(circuit: circuit, part), from: first) }.messages(
@@ -60,7 +60,7 @@ struct RelayTests {
         #expect(credited.messages(to: second) == [.close(circuit: circuit)], "only the receiver gives credit")
     }
 
-    @Test func aCircuitEndsWithItsBytesItsTimeOrTheUploadLimit() throws {
+    @Test func aCircuitClosesAtItsByteLimitItsTimeLimitOrTheUploadLimit() throws {
         var (bench, circuit) = try relay()
         for _ in 0..<5000 {
             bench.receive(.data(circuit: circuit, part), from: first)
@@ -77,7 +77,7 @@ struct RelayTests {
         )
     }
 
-    @Test func newCircuitsDoNotRenewTheShareOfASubnet() throws {
+    @Test func newCircuitsDoNotResetTheSubnetsTrafficLimit() throws {
         var (bench, circuit) = try relay()
         for _ in 0..<6 {
             while bench.reach.status.served.circuits == 1 {
@@ -113,7 +113,7 @@ struct RelayTests {
         return (events, seen)
     }
 
-    @Test func aSessionOfItsOwnGoesThroughWhichTheRelayCanNotRead() throws {
+    @Test func aCircuitCarriesASessionThatTheRelayCannotRead() throws {
         var nodes = try [
             Bench(0, relays: true, peers: [first, second]), Bench(1, peers: [peer(0)]), Bench(2, peers: [peer(0)]),
         ]
@@ -124,7 +124,7 @@ struct RelayTests {
             Issue.record("no session: \(opening.events)")
             return
         }
-        // Many windows, and more than makes a connection congested.
+        // Many windows of data, and enough to congest a connection.
         var random = NodeRandom(seed: 1)
         let payloads = (0..<200).map { _ in random.bytes(16_000) }
         let messages = payloads.map { OutboundMessage(capability: 0, id: 6, compressing: $0) }
@@ -134,7 +134,7 @@ struct RelayTests {
         #expect(seen.count > 3_200_000 && seen.prefix(100_000).firstRange(of: payloads[0][100..<132]) == nil)
     }
 
-    @Test func eightPeersComeThroughRelaysAndFourThroughOne() throws {
+    @Test func tunnelsAreLimitedToEightInTotalAndFourPerRelay() throws {
         var bench = try Bench(peers: [first, second, third])
         let accepted = [first, second, third].enumerated().map { index, relay in
             (10..<20).flatMap {
@@ -145,7 +145,7 @@ struct RelayTests {
         #expect(accepted == [4, 4, 0])
     }
 
-    @Test func nothingIsRelayedTwice() throws {
+    @Test func circuitsCannotBeNested() throws {
         let relayed = Peer(
             connection: ConnectionID(relayed: 1), id: third.id, publicKey: third.publicKey, isInbound: true,
             clientID: "",

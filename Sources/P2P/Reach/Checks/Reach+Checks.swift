@@ -5,18 +5,18 @@ import PeerBook
 package import Primitives
 package import SansIO
 
-// Where this node is, and whether it can be reached there.
+// Reachability checks and network change detection.
 extension Reach {
-    /// How long a NAT may admit an address that its node has dialed.
+    /// How long a NAT may keep admitting connections from an address that the node has dialed.
     private static var natMemory: Duration { .seconds(600) }
 
-    /// Discovery has found a node.
+    /// Registers a discovered node as a dial-back responder, if its record offers that.
     package mutating func found(_ contact: NodeContact, now: Instant) {
         guard contact.record?.value(of: Self.talkProtocol) != nil else { return }
         checks[Self.index(of: contact.ip)].add(contact, now: now)
     }
 
-    /// The node dials an address, or punches a hole for it.
+    /// Records a dial or hole punch to an address.
     package mutating func dialed(_ ip: IPAddress, now: Instant) { contacted[ip] = now }
 
     /// Returns the response to a TALKREQ.
@@ -30,18 +30,18 @@ extension Reach {
     }
 
     package mutating func checkAnswered(_ response: [UInt8], by id: NodeID) {
-        for index in checks.indices { checks[index].answered(by: id, promising: DialBack.promise(in: response)) }
+        for index in checks.indices { checks[index].answered(by: id, reporting: DialBack.reportedIP(in: response)) }
     }
 
-    /// Notes an accepted connection.
+    /// Handles an inbound connection.
     ///
-    /// - Returns: whether it is a dial back, which is to be closed.
+    /// - Returns: whether it is a dial-back, which the caller must close.
     package mutating func accepted(from source: Endpoint, _ node: Node, now: Instant) -> Bool {
         let index = Self.index(of: source.ip)
-        let facts = facts(index, node, now: now)
+        let local = localState(index, node, now: now)
         let announced = (source.ip.isV4 ? node.record.ip : node.record.ip6)
-            .flatMap { $0.isLAN ? nil : Endpoint(ip: $0, port: facts.port) }
-        return telling(index) { check, _ in check.accepted(from: source, announced: announced, facts, now: now) }
+            .flatMap { $0.isLAN ? nil : Endpoint(ip: $0, port: local.port) }
+        return updateCheck(index) { check, _ in check.accepted(from: source, announced: announced, local, now: now) }
     }
 
     /// - Returns: whether the network has changed.
@@ -81,9 +81,9 @@ extension Reach {
 
     mutating func advanceChecks(_ node: Node, now: Instant) {
         for index in checks.indices where checks[index].deadline ?? .distantFuture <= now {
-            let facts = facts(index, node, now: now)
-            for helper in telling(index, { $0.deadlineReached(facts, random: &$1, now: now) }) {
-                out.append(.talk(DialBack.request(port: facts.port), to: helper))
+            let local = localState(index, node, now: now)
+            for responder in updateCheck(index, { $0.deadlineReached(local, random: &$1, now: now) }) {
+                out.append(.talk(DialBack.request(port: local.port), to: responder))
             }
             if let ip = checks[index].confirmed.take() { out.append(.addressConfirmed(ip)) }
         }
@@ -93,12 +93,12 @@ extension Reach {
 
     private mutating func networkChanged(_ change: ReachEvent.Change, now: Instant) {
         for index in checks.indices { checks[index].restart(now: now) }
-        losses.explained(now: now)
+        losses.suppress(now: now)
         out.append(.event(.networkChanged(change)))
     }
 
-    /// Changes a check, and tells the operator of a new verdict.
-    private mutating func telling<Result>(_ index: Int, _ body: (inout ReachCheck, inout NodeRandom) -> Result)
+    /// Updates a check, and emits an event if its verdict changes.
+    private mutating func updateCheck<Result>(_ index: Int, _ body: (inout ReachCheck, inout NodeRandom) -> Result)
         -> Result
     {
         let before = checks[index].verdict
@@ -107,10 +107,10 @@ extension Reach {
         return result
     }
 
-    private func facts(_ index: Int, _ node: Node, now: Instant) -> ReachCheck.Facts {
+    private func localState(_ index: Int, _ node: Node, now: Instant) -> ReachCheck.LocalState {
         let (record, contacted, book) = (node.record, contacted, node.book)
         let own = (addresses ?? []) + forwardings.filter { $0.method != .stun }.map(\.endpoint.ip)
-        return ReachCheck.Facts(
+        return ReachCheck.LocalState(
             port: (index == 0 ? record.tcp : record.tcp6 ?? record.tcp) ?? 0,
             hasContacted: { contacted[$0].map { now - $0 < Self.natMemory } == true || book.hasDialed($0) },
             isOwn: { [given] in own.contains($0) || given.contains($0) })

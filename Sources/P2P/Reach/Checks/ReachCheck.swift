@@ -2,130 +2,130 @@ import NodeRecord
 import Primitives
 import SansIO
 
-/// Finds out whether strangers can dial this node, in one family of addresses.
+/// Checks whether this node is publicly reachable in one address family.
 ///
-/// Only a connection that arrives proves it. What others say can make the node believe no more than that it is unreachable, which
-/// makes it dial more.
+/// Only an inbound connection proves reachability. Responses alone can at most convince the node that it is
+/// unreachable, which makes it dial more peers.
 struct ReachCheck: Sendable {
-    /// What the node knows without asking.
-    struct Facts {
+    /// The local information that a check needs.
+    struct LocalState {
         /// The TCP port that it announces.
         let port: UInt16
-        /// Whether it has connected to an address lately. Some NATs let such an address in, and no other.
+        /// Whether it has dialed an address recently. Some NATs admit only such addresses.
         let hasContacted: (IPAddress) -> Bool
-        /// Whether an address is the machine's own, or was given by the operator or the router.
+        /// Whether an address belongs to this host, or was supplied by the operator or the router.
         let isOwn: (IPAddress) -> Bool
     }
 
-    private struct Question: Sendable {
-        let helper: NodeContact
-        /// The address that it has promised to dial.
-        var promise: IPAddress?
+    private struct Probe: Sendable {
+        let responder: NodeContact
+        /// The address that the responder says it will dial.
+        var reportedIP: IPAddress?
         var hasArrived = false
     }
 
-    private static let maxHelpers = 16
-    private static let questionsAtOnce = 3
+    private static let maxResponders = 16
+    private static let probesPerRound = 3
     private static let interval = Duration.seconds(600)
 
-    private let patience: Duration
+    private let timeout: Duration
     private(set) var verdict: Reachability
-    /// An address on which two dial-backs agree, until the owner takes it. A single helper could name any address.
+    /// An address on which two dial-backs agree, until the owner takes it. A single responder could report any address.
     var confirmed: IPAddress?
     private var hasConfirmed: Bool = false
-    /// The nodes that dial back, the latest last, one of each subnet.
-    private var helpers: [NodeContact] = []
-    private var questions: [Question] = []
-    /// The end of the questions, or the time for the next ones.
+    /// The nodes that offer dial-backs, one per subnet, the newest last.
+    private var responders: [NodeContact] = []
+    private var probes: [Probe] = []
+    /// When the current round of probes times out, or the next one starts.
     private var due: Instant?
-    /// The number of rounds in a row without a verdict.
+    /// The number of consecutive rounds without a verdict.
     private var failures = 0
 
     init(_ family: AddressFamilies, timeoutScale: Int = 1) {
         verdict = Reachability(family: family)
-        patience = .seconds(4) * timeoutScale
+        timeout = .seconds(4) * timeoutScale
     }
 
-    var deadline: Instant? { helpers.isEmpty ? nil : due }
+    var deadline: Instant? { responders.isEmpty ? nil : due }
 
-    mutating func add(_ helper: NodeContact, now: Instant) {
-        guard !helper.ip.isLAN else { return }
-        helpers.removeAll { Subnet($0.ip) == Subnet(helper.ip) }
-        helpers = helpers.suffix(Self.maxHelpers - 1) + [helper]
-        // More are found in that second.
+    mutating func add(_ responder: NodeContact, now: Instant) {
+        guard !responder.ip.isLAN else { return }
+        responders.removeAll { Subnet($0.ip) == Subnet(responder.ip) }
+        responders = responders.suffix(Self.maxResponders - 1) + [responder]
+        // Wait a second for discovery to find more responders.
         if due == nil { due = now + .seconds(1) }
     }
 
-    /// The node may be elsewhere now.
+    /// Discards the verdict and checks again, because the node's address may have changed.
     mutating func restart(now: Instant) {
-        (verdict, questions, failures) = (Reachability(family: verdict.family), [], 0)
+        (verdict, probes, failures) = (Reachability(family: verdict.family), [], 0)
         hasConfirmed = false
         due = now + .seconds(1)
     }
 
-    /// Ends the questions, or begins new ones.
+    /// Concludes the current round of probes, or starts a new one.
     ///
-    /// - Returns: whom to ask.
-    mutating func deadlineReached(_ facts: Facts, random: inout NodeRandom, now: Instant) -> [NodeContact] {
+    /// - Returns: the nodes to send a dial-back request to.
+    mutating func deadlineReached(_ local: LocalState, random: inout NodeRandom, now: Instant) -> [NodeContact] {
         guard let deadline, deadline <= now else { return [] }
-        guard questions.isEmpty else {
-            conclude(facts, now: now)
+        guard probes.isEmpty else {
+            conclude(local, now: now)
             return []
         }
-        let shuffled = helpers.shuffled(using: &random)
-        let asked = shuffled.filter { !facts.hasContacted($0.ip) } + shuffled.filter { facts.hasContacted($0.ip) }
-        questions = asked.prefix(Self.questionsAtOnce).map { Question(helper: $0) }
-        due = now + patience
-        return questions.map(\.helper)
+        let shuffled = responders.shuffled(using: &random)
+        let ordered = shuffled.filter { !local.hasContacted($0.ip) } + shuffled.filter { local.hasContacted($0.ip) }
+        probes = ordered.prefix(Self.probesPerRound).map { Probe(responder: $0) }
+        due = now + timeout
+        return probes.map(\.responder)
     }
 
-    mutating func answered(by id: NodeID, promising ip: IPAddress?) {
-        guard let index = questions.firstIndex(where: { $0.helper.id == id }), let ip,
-            verdict.family.contains(ip), RelayRules.mayRelay(ip, from: questions[index].helper.ip)
+    mutating func answered(by id: NodeID, reporting ip: IPAddress?) {
+        guard let index = probes.firstIndex(where: { $0.responder.id == id }), let ip,
+            verdict.family.contains(ip), RelayRules.mayRelay(ip, from: probes[index].responder.ip)
         else { return }
-        questions[index].promise = ip
+        probes[index].reportedIP = ip
     }
 
-    /// Notes an accepted connection.
+    /// Handles an inbound connection.
     ///
-    /// - Parameter announced: where this node says that it is.
-    /// - Returns: whether it is a dial back, and no node that wants to be a peer. These dial from their listening ports, which
-    ///   a NAT may show as it does in discovery.
-    mutating func accepted(from source: Endpoint, announced: Endpoint?, _ facts: Facts, now: Instant) -> Bool {
-        if let index = questions.firstIndex(where: {
-            $0.helper.ip == source.ip && ![$0.helper.tcpPort, $0.helper.udpPort].contains(source.port)
+    /// - Parameter announced: the endpoint in this node's record.
+    /// - Returns: whether it is a dial-back rather than a peer connection. Peers dial from their listening port, which
+    ///   a NAT may map to the same port as in discovery.
+    mutating func accepted(from source: Endpoint, announced: Endpoint?, _ local: LocalState, now: Instant) -> Bool {
+        if let index = probes.firstIndex(where: {
+            $0.responder.ip == source.ip && ![$0.responder.tcpPort, $0.responder.udpPort].contains(source.port)
         }),
-            !questions[index].hasArrived
+            !probes[index].hasArrived
         {
-            questions[index].hasArrived = true
+            probes[index].hasArrived = true
             return true
         }
-        guard questions.isEmpty, !source.ip.isLAN, !facts.hasContacted(source.ip) else { return false }
+        guard probes.isEmpty, !source.ip.isLAN, !local.hasContacted(source.ip) else { return false }
         verdict.isReachable = true
         verdict.endpoint = announced ?? verdict.endpoint
-        // Only dial-backs confirm the address, so connections must not postpone them for ever.
+        // Only dial-backs confirm the address, so inbound connections must not postpone them indefinitely.
         due = min(hasConfirmed ? .distantFuture : due ?? .distantFuture, now + Self.interval)
         return false
     }
 
-    private mutating func conclude(_ facts: Facts, now: Instant) {
-        defer { questions = [] }
-        let arrivals = questions.filter(\.hasArrived).compactMap(\.promise)
+    private mutating func conclude(_ local: LocalState, now: Instant) {
+        defer { probes = [] }
+        let arrivals = probes.filter(\.hasArrived).compactMap(\.reportedIP)
         confirmed = arrivals.first { ip in arrivals.count { $0 == ip } > 1 }
         hasConfirmed = confirmed != nil
-        let promises = questions.compactMap(\.promise)
-        let proof = questions.first { question in
-            question.hasArrived
-                && (!facts.hasContacted(question.helper.ip) || question.promise.map(facts.isOwn) == true)
+        let reportedIPs = probes.compactMap(\.reportedIP)
+        let proof = probes.first { probe in
+            probe.hasArrived
+                && (!local.hasContacted(probe.responder.ip) || probe.reportedIP.map(local.isOwn) == true)
         }
-        let hasFailed = !questions.contains(where: \.hasArrived) && promises.count >= min(2, questions.count)
+        let hasFailed = !probes.contains(where: \.hasArrived) && reportedIPs.count >= min(2, probes.count)
         guard proof != nil || hasFailed else {
             due = now + min(.seconds(15 << min(failures, 6)), Self.interval)
             failures += 1
             return
         }
         verdict.isReachable = proof != nil
-        verdict.endpoint = (proof?.promise ?? promises.first).map { Endpoint(ip: $0, port: facts.port) }
+        verdict.endpoint = (proof?.reportedIP ?? reportedIPs.first).map { Endpoint(ip: $0, port: local.port) }
         (due, failures) = (now + Self.interval, 0)
     }
 }

@@ -1,11 +1,11 @@
 package import Primitives
 
-/// Whether strangers can dial this node, in one family of addresses.
+/// Whether this node is publicly reachable in one address family.
 package struct Reachability: Hashable, Sendable, CustomStringConvertible {
     package let family: AddressFamilies
     /// Nil while it isn't known.
     package internal(set) var isReachable: Bool?
-    /// Where it was tried; nil if that isn't known.
+    /// The endpoint that was tested; nil if it isn't known.
     package internal(set) var endpoint: Endpoint?
 
     /// `ipv4` or `ipv6`.

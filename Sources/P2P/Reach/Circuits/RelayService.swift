@@ -2,19 +2,20 @@ import DevP2P
 import Primitives
 import SansIO
 
-/// Passes bytes between two peers that can't connect. It can't read them: they are an RLPx session of their own.
+/// A circuit relay, which forwards bytes between two peers that can't connect directly. It can't read them, because
+/// they are a separate RLPx session.
 ///
-/// It queues nothing. Each direction of a circuit has a window, which only its receiver refills, so no peer can fill the connection of
-/// another one.
+/// It buffers nothing. Each direction of a circuit has a flow control window that only the receiver refills, so no peer
+/// can congest another's connection.
 struct RelayService: Sendable {
     static let maxReservations = 32
     static let maxReservationsPerSubnet = 4
     static let maxCircuits = 16
-    /// With full windows that is less than makes a connection congested.
+    /// Even with full windows, this many circuits don't congest a connection.
     static let maxCircuitsPerPeer = 4
     static let circuitSeconds = 1800
     static let circuitBytes = 64 << 20
-    /// Of the subnet of a sender, and of all.
+    /// The traffic limits per sender subnet and in total.
     static let bytesPerHour = (subnet: 256 << 20, all: 2 << 30)
 
     private struct Circuit: Sendable {
@@ -22,19 +23,19 @@ struct RelayService: Sendable {
         let ends: [Peer]
         let until: Instant
         var bytes = 0
-        /// What each end has sent and the other one hasn't credited.
-        var unconfirmed = [0, 0]
+        /// The bytes that each end has sent and the other hasn't credited yet.
+        var uncredited = [0, 0]
     }
 
     private var reservations: [Peer] = []
     private var circuits: [Circuit] = []
-    private var subnets: Allowances<Subnet>
+    private var subnets: KeyedRateLimiter<Subnet>
     private var all: TokenBucket
     private(set) var relayedBytes = 0
 
     init(now: Instant) {
         let (subnet, all) = (Double(Self.bytesPerHour.subnet), Double(Self.bytesPerHour.all))
-        subnets = Allowances(burst: subnet, perSecond: subnet / 3600)
+        subnets = KeyedRateLimiter(burst: subnet, perSecond: subnet / 3600)
         self.all = TokenBucket(burst: all, perSecond: all / 3600, now: now)
     }
 
@@ -43,7 +44,7 @@ struct RelayService: Sendable {
 
     func isReserved(for peer: Peer) -> Bool { reservations.contains(peer) }
 
-    /// A peer has a reservation while it waits, if there is room.
+    /// Grants a reservation to a waiting peer if there is capacity, or revokes it when the peer stops waiting.
     mutating func set(_ waiting: Waiting, of peer: Peer, _ out: inout Outbox<ReachEffect>) {
         guard waiting != .nobody else { return reservations.removeAll { $0 == peer } }
         let neighbours = reservations.count { Subnet($0.endpoint.ip) == Subnet(peer.endpoint.ip) }
@@ -60,31 +61,31 @@ struct RelayService: Sendable {
         close(where: { $0.ends.contains(peer) }, &out)
     }
 
-    /// - Parameter number: a random one, because two peers may relay for each other.
+    /// - Parameter number: the circuit ID. It must be random, because two peers may relay for each other.
     mutating func open(
-        _ number: UInt64, from asker: Peer, to peer: Peer, _ out: inout Outbox<ReachEffect>, now: Instant
+        _ number: UInt64, from requester: Peer, to peer: Peer, _ out: inout Outbox<ReachEffect>, now: Instant
     ) {
-        let ends = [asker, peer]
+        let ends = [requester, peer]
         guard isReserved(for: peer), circuits.count < Self.maxCircuits,
             !circuits.contains(where: { $0.ends.allSatisfy(ends.contains) }),
             ends.allSatisfy({ end in circuits.count { $0.ends.contains(end) } < Self.maxCircuitsPerPeer })
         else { return }
         circuits.append(Circuit(number: number, ends: ends, until: now + .seconds(Self.circuitSeconds)))
-        out.append(.send(.opened(circuit: number, peer.publicKey), to: asker.connection))
-        out.append(.send(.opened(circuit: number, asker.publicKey), to: peer.connection))
+        out.append(.send(.opened(circuit: number, peer.publicKey), to: requester.connection))
+        out.append(.send(.opened(circuit: number, requester.publicKey), to: peer.connection))
     }
 
     /// - Parameter availableUploadBytes: what the node's upload limits allow now.
-    mutating func pass(
+    mutating func forward(
         _ bytes: ArraySlice<UInt8>, on number: UInt64, from peer: Peer, availableUploadBytes: Int,
         _ out: inout Outbox<ReachEffect>, now: Instant
     ) {
         guard let (index, end) = find(number, peer) else { return }
-        // Short messages cost their frames.
+        // A minimum cost accounts for the framing overhead of short messages.
         let cost = max(bytes.count, 256)
         circuits[index].bytes += cost
-        circuits[index].unconfirmed[end] += bytes.count
-        guard !bytes.isEmpty, circuits[index].unconfirmed[end] <= ReachMessage.window,
+        circuits[index].uncredited[end] += bytes.count
+        guard !bytes.isEmpty, circuits[index].uncredited[end] <= ReachMessage.window,
             circuits[index].bytes <= Self.circuitBytes, cost <= availableUploadBytes,
             subnets.take(Double(cost), of: Subnet(peer.endpoint.ip), now: now), all.take(Double(cost), now: now)
         else { return close(number, by: peer, &out) }
@@ -94,10 +95,10 @@ struct RelayService: Sendable {
 
     mutating func credit(_ count: UInt32, on number: UInt64, from peer: Peer, _ out: inout Outbox<ReachEffect>) {
         guard let (index, end) = find(number, peer) else { return }
-        guard count >= ReachMessage.maxData, count <= circuits[index].unconfirmed[1 - end] else {
+        guard count >= ReachMessage.maxData, count <= circuits[index].uncredited[1 - end] else {
             return close(number, by: peer, &out)
         }
-        circuits[index].unconfirmed[1 - end] -= Int(count)
+        circuits[index].uncredited[1 - end] -= Int(count)
         out.append(.send(.credit(circuit: number, count), to: circuits[index].ends[1 - end].connection))
     }
 

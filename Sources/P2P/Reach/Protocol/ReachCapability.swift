@@ -1,6 +1,6 @@
 package import DevP2P
 
-/// Negotiates `reach/1` and decodes its messages. `Reach` decides about them, because it needs the peer book.
+/// Negotiates `reach/1` and decodes its messages. `Reach` handles them, because that needs the peer book.
 package struct ReachCapability: Capability {
     package enum Event: Sendable {
         case joined(Peer)

@@ -28,7 +28,7 @@ package enum ReachMessage: CapabilityMessage, Hashable {
 
     /// The maximum number of bytes in Data.
     static let maxData = 16 << 10
-    /// The number of bytes that an end of a circuit may have sent without Credit.
+    /// The flow control window: the number of bytes that one end of a circuit may send without receiving Credit.
     static let window = 256 << 10
 
     package var id: UInt8 {
@@ -99,21 +99,21 @@ package enum ReachMessage: CapabilityMessage, Hashable {
     }
 }
 
-/// To whom a node wants to be introduced.
+/// The introductions that a node accepts.
 package enum Waiting: UInt8, Sendable {
     case nobody
-    /// Nodes that ask for its id.
+    /// Only those requested for its node ID.
     case named
     case anybody
 }
 
-/// Another node, as the peer sees it that introduces it.
+/// A node's key and endpoint, as observed by the introducer.
 package struct Introduction: Hashable, Sendable {
     let key: PublicKey
-    /// Where its connection with that peer comes from.
+    /// The source endpoint of its connection to the introducer.
     let endpoint: Endpoint
     let udpPort: UInt16
-    /// Whether the peer would relay to it.
+    /// Whether the introducer would relay to it.
     let relays: Bool
 }
 

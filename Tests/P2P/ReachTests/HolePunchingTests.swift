@@ -9,7 +9,7 @@ import Testing
 @testable import Reach
 
 @Suite("Introductions and hole punching")
-struct MeetingTests {
+struct HolePunchingTests {
     private let first = peer(1)
     private let second = peer(2)
 
@@ -20,14 +20,14 @@ struct MeetingTests {
         return .meet(Introduction(key: key(number).publicKey, endpoint: endpoint, udpPort: port, relays: relays))
     }
 
-    @Test func bothLearnWhereTheOthersConnectionComesFrom() throws {
+    @Test func bothNodesLearnTheOthersObservedEndpoint() throws {
         var bench = try Bench(peers: [first, second])
         bench.receive(.wait(.named), from: second)
         let effects = bench.receive(.find(second.id), from: first)
         #expect(effects.messages(to: first) == [meet(2)] && effects.messages(to: second) == [meet(1)])
     }
 
-    @Test func nobodyLearnsOfAPeerThatDoesNotWait() throws {
+    @Test func aPeerThatIsNotWaitingIsNeverIntroduced() throws {
         var bench = try Bench(peers: [first, second])
         #expect(bench.receive(.find(second.id), from: first).isEmpty)
         bench.receive(.wait(.named), from: second)
@@ -36,24 +36,24 @@ struct MeetingTests {
         #expect(bench.receive(.find(nil), from: first).count == 2)
     }
 
-    @Test func nobodyLearnsOfTheLocalNetwork() throws {
+    @Test func localAddressesAreNeverRevealed() throws {
         let local = peer(2, at: .v4(0x0a00_0002))
         var bench = try Bench(peers: [first, local])
         bench.receive(.wait(.anybody), from: local)
         #expect(bench.receive(.find(local.id), from: first).isEmpty)
     }
 
-    @Test func manyAskersCanNotMakeAPeerDialWithoutEnd() throws {
-        let askers = (3...20).map { peer($0) }
-        var bench = try Bench(peers: [second] + askers)
+    @Test func introductionsToOnePeerAreRateLimited() throws {
+        let requesters = (3...20).map { peer($0) }
+        var bench = try Bench(peers: [second] + requesters)
         bench.receive(.wait(.named), from: second)
-        #expect(askers.flatMap { bench.receive(.find(second.id), from: $0) }.messages(to: second).count == 8)
+        #expect(requesters.flatMap { bench.receive(.find(second.id), from: $0) }.messages(to: second).count == 8)
     }
 
     @Test(arguments: [
         "127.0.0.1:40000", "192.168.1.1:40000", "169.254.169.254:40000", "224.0.0.1:40000", "34.9.0.1:22",
     ])
-    func aPeerCanNotAimAtLocalAddressesOrServices(target: String) throws {
+    func localAddressesAndPrivilegedPortsAreNeverPunched(target: String) throws {
         var bench = try Bench(peers: [first])
         let endpoint = try #require(Endpoint(target))
         let effects = bench.receive(meet(9, at: endpoint.ip, port: endpoint.port), from: first) + bench.wait(10)
@@ -73,13 +73,13 @@ struct MeetingTests {
         #expect((3...5).contains(effects.orders.count))
     }
 
-    @Test func onePeerHasAShareOfThePunches() throws {
+    @Test func punchesAreRateLimitedPerIntroducer() throws {
         var bench = try Bench(peers: [first, second])
         #expect((10...40).flatMap { bench.receive(meet($0), from: first) }.orders.count == 8)
         #expect(bench.receive(meet(50), from: second).orders.count == 1)
     }
 
-    @Test func withoutDiscoveryOnlyTheOperatorsNodesAreMet() throws {
+    @Test func withoutDiscoveryOnlyIntroductionsToConfiguredNodesAreAccepted() throws {
         var bench = try Bench(isDiscovering: false, peers: [first])
         bench.book.addTrusted(peer(8).id, now: start)
         #expect(bench.receive(meet(9), from: first).isEmpty)
@@ -97,7 +97,7 @@ struct MeetingTests {
         #expect(bench.receive(meet(9), from: first).isEmpty)
     }
 
-    @Test func aRelayIsTheLastWay() throws {
+    @Test func aRelayIsUsedOnlyAfterHolePunchingFails() throws {
         var bench = try Bench(peers: [first])
         #expect((bench.receive(meet(9, relays: true), from: first) + bench.wait(3)).messages(to: first).isEmpty)
         #expect(bench.wait(1).messages(to: first) == [.open(peer(9).id)])

@@ -1,8 +1,8 @@
 import Discovery
 import SansIO
 
-/// A token bucket for each of the latest keys.
-struct Allowances<Key: Hashable & Sendable>: Sendable {
+/// A rate limiter with one token bucket per key. Only the most recent keys are remembered.
+struct KeyedRateLimiter<Key: Hashable & Sendable>: Sendable {
     private let burst: Double
     private let perSecond: Double
     private var buckets = BoundedMap<Key, TokenBucket>(capacity: 1024)

@@ -1,7 +1,8 @@
 import SansIO
 
-/// Notices that the network has changed without a sign on this machine, as when a provider gives the router another address.
-struct LossWatch: Sendable {
+/// Infers a network change from the sudden loss of peers. Some changes aren't visible locally, for example when the ISP
+/// assigns the router a new address.
+struct PeerLossDetector: Sendable {
     /// A little more than the time between two pings.
     private static let window = Duration.seconds(20)
     private static let pause = Duration.seconds(60)
@@ -9,17 +10,17 @@ struct LossWatch: Sendable {
     private var losses: [Instant] = []
     private var quietUntil = Instant(nanoseconds: .min)
 
-    /// Notes that a peer is gone without a word.
+    /// Records a peer that was lost without a Disconnect message.
     ///
-    /// - Returns: whether that has happened to half of them lately.
+    /// - Returns: whether half of the peers were lost recently.
     mutating func lost(remaining: Int, now: Instant) -> Bool {
         guard quietUntil <= now else { return false }
         losses = losses.filter { now - $0 < Self.window } + [now]
         guard losses.count >= max(1, remaining) else { return false }
-        explained(now: now)
+        suppress(now: now)
         return true
     }
 
-    /// The next losses have a known reason.
-    mutating func explained(now: Instant) { (losses, quietUntil) = ([], now + Self.pause) }
+    /// Ignores losses for a while, because their cause is known.
+    mutating func suppress(now: Instant) { (losses, quietUntil) = ([], now + Self.pause) }
 }

@@ -4,7 +4,8 @@ import PeerBook
 import Primitives
 import SansIO
 
-/// Meets nodes that can't be dialed, through a peer that both have: asks for introductions, punches holes, and falls back on a relay.
+/// Connects to nodes that can't be dialed directly, through a common peer: requests introductions, punches holes, and
+/// falls back to a relay.
 ///
 ///     A                    peer                    B
 ///                                 <--  Wait
@@ -13,9 +14,9 @@ import SansIO
 ///     SYN, ping   ------------------------------>        each opens the sender's NAT for the other one
 ///                 <------------------------------  SYN, ping
 ///
-/// Such a connection counts as inbound at both ends: a peer has chosen it, so it must not take a slot of the dialed ones.
-struct Meetings: Sendable {
-    private struct Meeting: Sendable {
+/// Such a connection counts as inbound at both ends: a peer chose it, so it must not take an outbound slot.
+struct HolePuncher: Sendable {
+    private struct Attempt: Sendable {
         let contact: NodeContact
         /// The peer that would relay.
         var relay: Peer?
@@ -29,41 +30,41 @@ struct Meetings: Sendable {
         var count = 0
     }
 
-    private static let maxMeetings = 16
-    /// With fewer peers, a relay is used for strangers too.
+    private static let maxAttempts = 16
+    /// With fewer peers than this, a relay is also used for nodes that aren't static.
     private static let fewPeers = 3
-    /// The time between two requests for a stranger.
+    /// The time between two requests for an introduction to any node.
     private static let interval = Duration.seconds(2)
 
-    /// Whether the node takes part in discovery. Otherwise it meets only the nodes that its operator has named.
-    private let meetsStrangers: Bool
+    /// Whether the node takes part in discovery. Otherwise it accepts introductions only to static and trusted nodes.
+    private let isDiscovering: Bool
     private let privatePeers: Set<NodeID>
     private let punchTime: Duration
     private var introducers: [Peer] = []
     private var waiting = Waiting.nobody
-    private var meetings: [Meeting] = []
-    /// For the static peers that aren't connected.
+    private var attempts: [Attempt] = []
+    /// The Find schedule of each static peer that isn't connected.
     private var searches: [NodeID: Search] = [:]
     private var nextSearch: Instant?
-    private var byIntroducer = Allowances<NodeID>(burst: 8, perSecond: 0.5)
-    private var bySubnet = Allowances<Subnet>(burst: 3, perSecond: 1.0 / 30)
+    private var byIntroducer = KeyedRateLimiter<NodeID>(burst: 8, perSecond: 0.5)
+    private var bySubnet = KeyedRateLimiter<Subnet>(burst: 3, perSecond: 1.0 / 30)
 
-    init(meetsStrangers: Bool, privatePeers: Set<NodeID> = [], timeoutScale: Int = 1) {
-        (self.meetsStrangers, self.privatePeers) = (meetsStrangers, privatePeers)
+    init(isDiscovering: Bool, privatePeers: Set<NodeID> = [], timeoutScale: Int = 1) {
+        (self.isDiscovering, self.privatePeers) = (isDiscovering, privatePeers)
         punchTime = Reach.punchTime * timeoutScale
     }
 
-    var deadline: Instant? { meetings.reduce(nextSearch) { .earliest($0, $1.ping ?? $1.end) } }
+    var deadline: Instant? { attempts.reduce(nextSearch) { .earliest($0, $1.ping ?? $1.end) } }
 
     var isWaiting: Bool { waiting != .nobody }
 
-    /// Whether this node punches a hole for another one just now.
-    func isMeeting(_ id: NodeID) -> Bool { meetings.contains { $0.contact.id == id } }
+    /// Whether hole punching to the node is in progress.
+    func hasAttempt(_ id: NodeID) -> Bool { attempts.contains { $0.contact.id == id } }
 
-    func isPunching(_ endpoint: Endpoint) -> Bool { meetings.contains { $0.contact.tcpEndpoint == endpoint } }
+    func isPunching(_ endpoint: Endpoint) -> Bool { attempts.contains { $0.contact.tcpEndpoint == endpoint } }
 
     mutating func peerJoined(_ peer: Peer, _ out: inout Outbox<ReachEffect>, now: Instant) {
-        // What a peer on the local network sees isn't the address outside.
+        // A peer on the local network doesn't see this node's external address.
         guard !peer.endpoint.ip.isLAN else { return }
         introducers.append(peer)
         if isWaiting { out.append(.send(.wait(waiting), to: peer.connection)) }
@@ -76,10 +77,10 @@ struct Meetings: Sendable {
         if introducers.isEmpty { nextSearch = nil }
     }
 
-    /// Whether this node connects to another one that a peer has named.
+    /// Whether this node accepts a peer's introduction to another node.
     func admits(_ id: NodeID, by peer: Peer, _ book: PeerBook) -> Bool {
         guard introducers.contains(peer), id != book.localID, !book.isConnected(id) else { return false }
-        return book.isStatic(id) || book.isTrusted(id) || meetsStrangers && isWaiting && book.hasFreeSlot
+        return book.isStatic(id) || book.isTrusted(id) || isDiscovering && isWaiting && book.hasFreeSlot
     }
 
     mutating func introduced(
@@ -88,57 +89,57 @@ struct Meetings: Sendable {
         let (ip, port) = (other.endpoint.ip, other.endpoint.port)
         let contact = NodeContact(publicKey: other.key, ip: ip, udpPort: other.udpPort, tcpPort: port)
         guard admits(contact.id, by: peer, book), book.ban(of: contact.id, now: now) == nil else { return }
-        if let index = meetings.firstIndex(where: { $0.contact.id == contact.id }) {
-            if other.relays, meetings[index].relay == nil { meetings[index].relay = peer }
+        if let index = attempts.firstIndex(where: { $0.contact.id == contact.id }) {
+            if other.relays, attempts[index].relay == nil { attempts[index].relay = peer }
             return
         }
-        guard meetings.count < Self.maxMeetings, byIntroducer.take(of: peer.id, now: now) else { return }
-        var meeting = Meeting(contact: contact, relay: other.relays ? peer : nil, end: now)
+        guard attempts.count < Self.maxAttempts, byIntroducer.take(of: peer.id, now: now) else { return }
+        var attempt = Attempt(contact: contact, relay: other.relays ? peer : nil, end: now)
         if RelayRules.mayName(ip, port: port, from: peer.endpoint.ip), bySubnet.take(of: Subnet(ip), now: now) {
             out.append(.order(.punch(other.endpoint, other.key)))
-            meeting.end = now + punchTime
+            attempt.end = now + punchTime
             if other.udpPort > 1024 {
                 out.append(.ping(contact))
-                meeting.ping = now + .seconds(1)
+                attempt.ping = now + .seconds(1)
             }
         }
-        meetings.append(meeting)
+        attempts.append(attempt)
     }
 
     /// - Parameter isReachable: nil while that isn't known.
     mutating func deadlineReached(
         _ book: PeerBook, isReachable: Bool?, random: inout NodeRandom, _ out: inout Outbox<ReachEffect>, now: Instant
     ) {
-        for index in meetings.indices where meetings[index].ping ?? .distantFuture <= now {
-            meetings[index].ping = nil
-            out.append(.ping(meetings[index].contact))
+        for index in attempts.indices where attempts[index].ping ?? .distantFuture <= now {
+            attempts[index].ping = nil
+            out.append(.ping(attempts[index].contact))
         }
-        for meeting in meetings where meeting.end <= now {
-            let id = meeting.contact.id
-            guard let relay = meeting.relay, !book.isConnected(id), book.isStatic(id) || book.peerCount < Self.fewPeers
+        for attempt in attempts where attempt.end <= now {
+            let id = attempt.contact.id
+            guard let relay = attempt.relay, !book.isConnected(id), book.isStatic(id) || book.peerCount < Self.fewPeers
             else { continue }
             out.append(.send(.open(id), to: relay.connection))
         }
-        meetings.removeAll { $0.end <= now }
+        attempts.removeAll { $0.end <= now }
         guard let due = nextSearch, due <= now else { return }
         nextSearch = now + Self.interval
-        let isLonely = meetsStrangers && isReachable == false && book.lacksPeers
-        let wish: Waiting = isReachable == true ? .nobody : isLonely ? .anybody : .named
-        if wish != waiting { for peer in introducers { out.append(.send(.wait(wish), to: peer.connection)) } }
-        waiting = wish
-        if isLonely, let peer = introducers.randomElement(using: &random) {
+        let needsPeers = isDiscovering && isReachable == false && book.lacksPeers
+        let desired: Waiting = isReachable == true ? .nobody : needsPeers ? .anybody : .named
+        if desired != waiting { for peer in introducers { out.append(.send(.wait(desired), to: peer.connection)) } }
+        waiting = desired
+        if needsPeers, let peer = introducers.randomElement(using: &random) {
             out.append(.send(.find(nil), to: peer.connection))
         }
         searchStaticPeers(book, &out, now: now)
     }
 
-    /// A plain dial has the first seconds.
+    /// Requests introductions to the missing static peers, after giving a direct dial a few seconds to succeed.
     private mutating func searchStaticPeers(_ book: PeerBook, _ out: inout Outbox<ReachEffect>, now: Instant) {
         let former = searches
         searches = [:]
         for id in book.missingStaticPeers where !privatePeers.contains(id) {
             var search = former[id] ?? Search(next: now + Self.interval)
-            if search.next <= now, !isMeeting(id) {
+            if search.next <= now, !hasAttempt(id) {
                 for peer in introducers { out.append(.send(.find(id), to: peer.connection)) }
                 search.next = now + .seconds(min(4 << min(search.count, 4), 60))
                 search.count += 1
