@@ -1,14 +1,14 @@
 package import Chain
 package import Primitives
 
-/// What a contract can read of its block and transaction, and the rules that apply.
+/// The block and transaction context of an execution, and its fork rules.
 package struct Environment: Sendable {
-    /// The fork whose instructions and costs apply.
+    /// The fork that determines the opcodes and gas costs.
     package var fork: Fork
     package var chainID: UInt64
-    /// Whether a store costs what EIP-1283 says: at Constantinople, until Petersburg removed it again.
+    /// Whether SSTORE uses the net gas metering of EIP-1283, which Constantinople added and Petersburg removed.
     package var hasFirstNetStores = false
-    /// Whether Amsterdam's rules are those of the draft of August 2026.
+    /// Whether Amsterdam follows the draft of August 2026.
     package var isAmsterdamDraft: Bool = false
 
     /// The block number.
@@ -20,20 +20,21 @@ package struct Environment: Sendable {
     package var baseFee = UInt256.zero
     /// In wei per unit of blob gas; zero before Cancun.
     package var blobBaseFee = UInt256.zero
-    /// The account that gets the tips: what COINBASE gives.
+    /// The fee recipient, which COINBASE returns.
     package var author = Address.zero
-    /// The difficulty, or from the merge on the randomness (EIP-4399).
+    /// The difficulty, or PREVRANDAO since the merge (EIP-4399).
     package var difficulty = UInt256.zero
     /// The beacon chain's slot, from Amsterdam on (EIP-7843).
     package var slotNumber: UInt64 = 0
-    /// The maximum size of a contract's code in bytes; nil for that of the fork.
+    /// The maximum code size in bytes; nil for the fork's default.
     package var maxCodeSize: Int?
-    /// Precompiled contracts that are elsewhere for this run, by their new address (eth_simulateV1). An address with zero has lost its own.
+    /// The original addresses of relocated precompiles, by new address (eth_simulateV1). Zero marks an address whose
+    /// precompile has moved away.
     package var movedPrecompiles: [Address: Address] = [:]
 
-    /// The account that signed the transaction.
+    /// The sender of the transaction.
     package var origin = Address.zero
-    /// What the transaction pays for a unit of gas, in wei.
+    /// The effective gas price in wei.
     package var gasPrice = UInt256.zero
     /// The versioned hashes of the transaction's blobs (EIP-4844).
     package var blobHashes: [Hash32] = []

@@ -1,6 +1,6 @@
 import Chain
 
-/// What instructions cost beyond the constant part of `InstructionSet`, at one fork.
+/// A fork's dynamic gas costs. The constant costs are in `InstructionSet`.
 struct Costs {
     /// For each byte of EXP's exponent.
     var exponentByte: UInt64 = 10
@@ -9,33 +9,33 @@ struct Costs {
     var coldAccount: UInt64 = 0
     /// For the first SLOAD of a slot in a transaction (EIP-2929: COLD_SLOAD_COST, without the constant part).
     var coldSlot: UInt64 = 0
-    /// For access to the account that a called account delegates to (EIP-7702), if it is warm.
+    /// For a warm access to the callee's delegation target (EIP-7702).
     var warmDelegation: UInt64 = 0
 
     /// For a call that transfers value.
     var callValue: UInt64 = 9000
-    /// For a call or SELFDESTRUCT that brings an account into being.
+    /// For a call or SELFDESTRUCT that creates an account.
     var newAccount: UInt64 = 25000
-    /// For each word of the code that creates a contract (EIP-3860).
+    /// For each word of init code (EIP-3860).
     var initCodeWord: UInt64 = 0
     /// The maximum size of a contract's code (EIP-170).
     var maxCodeSize = Int.max
 
     var store = Store()
 
-    /// The growth of the state that is paid for in gas of its own (EIP-8037).
+    /// The costs that are paid in state gas (EIP-8037).
     var state = State()
 
-    /// The costs of SSTORE, by the names of EIP-2200.
+    /// The costs of SSTORE, named as in EIP-2200.
     struct Store {
-        /// Whether the cost follows from what the transaction has made of the slot as a whole (EIP-1283, EIP-2200).
+        /// Whether net gas metering applies (EIP-1283, EIP-2200).
         var isNet = false
-        /// For a write that changes nothing, or that isn't the first of the slot.
+        /// For a no-op write, or a write to a dirty slot.
         var sload: UInt64 = 5000
         var set: UInt64 = 20000
         var reset: UInt64 = 5000
         var clearsRefund: Int64 = 15000
-        /// In addition, if the slot is cold (EIP-2929).
+        /// The surcharge for a cold slot (EIP-2929).
         var cold: UInt64 = 0
     }
 

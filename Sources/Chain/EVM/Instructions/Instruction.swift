@@ -1,29 +1,31 @@
 import Chain
 
-/// What the interpreter checks before an instruction, in eight bytes.
+/// An opcode's stack requirements and constant gas cost, packed into eight bytes.
 struct Instruction {
     var operation = Operation.undefined
     /// The constant part of the cost.
     var gas: UInt16 = 0
-    /// The size of what the instruction needs on the stack, in bytes.
-    var taken: UInt16 = 0
-    /// How much may be on the stack below that, in bytes, so that 1,024 words aren't exceeded afterwards.
-    var room = UInt16(Instruction.stackLimit * 32)
+    /// The size of the opcode's stack inputs, in bytes.
+    var inputBytes: UInt16 = 0
+    /// The maximum stack size below the inputs, in bytes, that keeps the stack within 1,024 words afterwards.
+    var maxSurplusBytes = UInt16(Instruction.stackLimit * 32)
 
-    /// The number of words that a stack holds (Yellow Paper, section 9.1).
+    /// The maximum stack size in words (Yellow Paper, section 9.1).
     static let stackLimit = 1024
 
-    /// Why the stack doesn't fit. It isn't inlined, so that the loop stays small.
+    /// Returns the error for a failed stack check. Not inlined, to keep the dispatch loop small.
     ///
-    /// - Parameter below: the bytes on the stack beyond those that are `taken`; negative if some lack.
+    /// - Parameter surplus: the stack size minus `inputBytes`; negative on underflow.
     @inline(never)
-    func stackFault(below: Int) -> Halt {
-        below < 0 ? .stackUnderflow(size: UInt16((below + Int(taken)) / 32), required: taken / 32) : .stackOverflow
+    func stackFault(surplus: Int) -> Halt {
+        surplus < 0
+            ? .stackUnderflow(size: UInt16((surplus + Int(inputBytes)) / 32), required: inputBytes / 32)
+            : .stackOverflow
     }
 }
 
-/// The cost of an instruction in each fork: one number, or one from each fork on that changed it. The first fork is the one that
-/// introduced the instruction.
+/// An opcode's constant gas cost: a single number, or one for each fork that changed it. The first fork listed
+/// introduced the opcode.
 struct PriceHistory: ExpressibleByIntegerLiteral, ExpressibleByDictionaryLiteral {
     let prices: [(fork: Fork, gas: UInt16)]
 
@@ -34,11 +36,11 @@ struct PriceHistory: ExpressibleByIntegerLiteral, ExpressibleByDictionaryLiteral
     func price(at fork: Fork) -> UInt16? { prices.last { $0.fork <= fork }?.gas }
 }
 
-/// One row of the table of instructions (Yellow Paper, appendix H.2).
+/// One row of the opcode table (Yellow Paper, appendix H.2).
 struct InstructionRow {
     let code: UInt8
     let operation: Operation
-    /// The words that the instruction removes from the stack, and those that it adds.
+    /// The number of words that the opcode pops and pushes.
     let removed: Int
     let added: Int
     let gas: PriceHistory
@@ -55,7 +57,7 @@ struct InstructionRow {
     func instruction(at fork: Fork) -> Instruction {
         guard let gas = gas.price(at: fork) else { return Instruction() }
         return Instruction(
-            operation: operation, gas: gas, taken: UInt16(removed * 32),
-            room: UInt16((Instruction.stackLimit - added) * 32))
+            operation: operation, gas: gas, inputBytes: UInt16(removed * 32),
+            maxSurplusBytes: UInt16((Instruction.stackLimit - added) * 32))
     }
 }

@@ -1,8 +1,8 @@
 import Chain
 
-/// The instructions of each fork.
+/// The opcode table of each fork.
 enum InstructionSet {
-    /// Code, operation, words removed from the stack, words added, and the constant part of the cost; `Costs` has the rest.
+    /// Opcode, operation, words popped, words pushed and constant gas cost. Dynamic costs are in `Costs`.
     private static let rows: [InstructionRow] =
         [
             .init(0x00, .stop, 0, 0, 0),
@@ -35,12 +35,12 @@ enum InstructionSet {
             .init(0x1e, .clz, 1, 1, [.osaka: 5]),  // EIP-7939
 
             .init(0x20, .keccak256, 2, 1, 30),
-        ] + surroundings + memoryAndStorage + numbered + system
+        ] + environment + memoryAndStorage + numbered + system
 
-    /// What a contract reads of its call, its transaction, its block, and of other accounts.
+    /// Opcodes that read the call, the transaction, the block and other accounts.
     ///
-    /// Reads of other accounts became dearer with EIP-150, EIP-1884 and EIP-2929.
-    private static let surroundings: [InstructionRow] = [
+    /// EIP-150, EIP-1884 and EIP-2929 repriced the reads of other accounts.
+    private static let environment: [InstructionRow] = [
         .init(0x30, .address, 0, 1, 2),
         .init(0x31, .balance, 1, 1, [.frontier: 20, .tangerineWhistle: 400, .istanbul: 700, .berlin: 100]),
         .init(0x32, .origin, 0, 1, 2),
@@ -98,9 +98,9 @@ enum InstructionSet {
         + (1...16).map { .init(0x8f + UInt8($0), .swap, $0 + 1, $0 + 1, 3) }
         + (0...4).map { .init(0xa0 + UInt8($0), .log, $0 + 2, 0, 375) }
 
-    /// Calls, creations, and the ends of both.
+    /// Deep stack access, calls, contract creation and halting opcodes.
     private static let system: [InstructionRow] = [
-        .init(0xe6, .dupn, 1, 2, [.amsterdam: 3]),  // EIP-8024; they check the stack further
+        .init(0xe6, .dupn, 1, 2, [.amsterdam: 3]),  // EIP-8024; further stack checks at run time
         .init(0xe7, .swapn, 2, 2, [.amsterdam: 3]),
         .init(0xe8, .exchange, 2, 2, [.amsterdam: 3]),
 
@@ -115,7 +115,7 @@ enum InstructionSet {
         .init(0xff, .selfdestruct, 1, 0, [.frontier: 0, .tangerineWhistle: 5000]),
     ]
 
-    /// The 256 instructions of each fork, one fork after the other. They are written once and never freed.
+    /// The 256-entry tables of all forks, concatenated. Initialized once and never freed.
     private nonisolated(unsafe) static let tables: UnsafePointer<Instruction> = {
         let forks = Fork.allCases
         let tables = UnsafeMutablePointer<Instruction>.allocate(capacity: 256 * forks.count)
@@ -126,6 +126,6 @@ enum InstructionSet {
         return UnsafePointer(tables)
     }()
 
-    /// The 256 instructions of a fork, by their codes.
+    /// Returns a fork's 256 instructions, indexed by opcode.
     static func at(_ fork: Fork) -> UnsafePointer<Instruction> { tables + 256 * Int(fork.rawValue) }
 }

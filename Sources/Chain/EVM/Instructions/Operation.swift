@@ -1,4 +1,4 @@
-/// What the interpreter does for an instruction. Instructions that differ in a number alone, such as DUP1 ... DUP16, share one.
+/// The dispatch loop's case for an opcode. An opcode family, such as DUP1 ... DUP16, shares one case.
 enum Operation: UInt8 {
     case undefined
 

@@ -1,16 +1,16 @@
 import Primitives
 
-/// Why the interpreter leaves an instruction.
+/// The reason why an instruction aborts.
 enum Stop: Error {
-    /// The frame has failed.
+    /// An exceptional halt of the current call frame.
     case halted(Halt)
-    /// The whole run is given up.
+    /// The whole execution is aborted.
     case interrupted(Interruption)
 }
 
-/// What nearly every instruction changes. The interpreter's loop has a copy of its own, which stays in the processor's registers.
+/// The state that nearly every opcode changes. The dispatch loop works on a local copy, which stays in CPU registers.
 struct Registers {
-    /// The next instruction.
+    /// The program counter.
     var counter: UnsafePointer<UInt8>
     /// The top of the stack, which grows upwards.
     var top: UnsafeMutablePointer<UInt256>
@@ -20,72 +20,73 @@ struct Registers {
     var memorySize: UInt64
 }
 
-/// A part of the memory that all frames share.
+/// A range in `SharedMemory`.
 struct MemoryRange {
     var start = 0
     var count = 0
 }
 
-/// A call or creation. Accounts are known by their places in the journal, too.
+/// The parameters of a message call or contract creation. The `Int` fields are account indices in the journal.
 struct Call {
     var kind = TracedFrame.Kind.call
-    /// What CALLER gives.
+    /// The result of CALLER.
     var caller = Address.zero
-    /// Who pays the value: the caller, unless it is a DELEGATECALL.
+    /// The account that pays the value: the caller, except in a DELEGATECALL.
     var payer = 0
-    /// The account that is used: what ADDRESS gives.
+    /// The account in whose context the code runs: the result of ADDRESS.
     var address = Address.zero
     var account = 0
     /// The account whose code runs.
     var codeAddress = Address.zero
     var codeAccount = 0
-    /// What CALLVALUE gives.
+    /// The result of CALLVALUE.
     var value = UInt256.zero
-    /// Whether the state mustn't change (EIP-214).
+    /// Whether state changes are forbidden (EIP-214).
     var isStatic = false
     var input = MemoryRange()
-    /// Where the caller wants the output.
+    /// The range of the caller's memory that receives the return data.
     var output = MemoryRange()
-    /// Whether the caller has paid for the growth of the state by a new account (EIP-8037), which it gets back if the call fails.
+    /// Whether the caller paid state gas for a new account (EIP-8037). It is refunded if the call fails.
     var hasPaidForAccount = false
 
     var isCreation: Bool { kind == .create || kind == .create2 }
 }
 
-/// A call that is running, or room for one. There are at most 1,025, each with a stack of its own.
+/// A call frame, active or kept for reuse. There are at most 1,025, each with its own stack.
 struct Frame {
     var registers: Registers
-    /// The place below the first word of the stack.
-    let floor: UnsafeMutablePointer<UInt256>
+    /// The slot below the first word of the stack.
+    let stackBase: UnsafeMutablePointer<UInt256>
     /// The frame of the caller.
-    let below: UnsafeMutablePointer<Frame>?
-    /// Room for the next call, once there was one.
-    var above: UnsafeMutablePointer<Frame>?
+    let parent: UnsafeMutablePointer<Frame>?
+    /// The frame for a nested call; allocated on first use.
+    var child: UnsafeMutablePointer<Frame>?
     var call = Call()
-    /// What runs. It is kept for `codeMemory`.
+    /// The running code, retained to keep `codeMemory` valid.
     var code = ContractCode.empty
     var codeMemory = ContractCode.empty.memory
     var stateGas = StateGas()
-    /// Where the frame's memory begins in the memory that all share.
+    /// The offset of the frame's memory in `SharedMemory`.
     var memoryStart = 0
     var input = UnsafeRawBufferPointer(start: nil, count: 0)
-    /// Where the journal was at the beginning.
+    /// The journal checkpoint at entry.
     var checkpoint = 0
-    /// The gas at the beginning.
+    /// The gas at entry.
     var gasLimit: UInt64 = 0
     /// The remaining gas below which the interpreter polls for cancellation; 0 if the run can't be cancelled.
     var pollThreshold: UInt64 = 0
-    /// The gas that the frames below have kept; 0 if the run can't be cancelled.
-    var gasBelow: UInt64 = 0
+    /// The gas retained by all calling frames; 0 if the run can't be cancelled.
+    var ancestorGas: UInt64 = 0
 
-    /// Room for a frame above another one.
-    static func allocate(above below: FramePointer?) -> FramePointer {
-        let floor = UnsafeMutablePointer<UInt256>.allocate(capacity: Instruction.stackLimit + 1)
+    /// Allocates a frame and its stack.
+    static func allocate(parent: FramePointer?) -> FramePointer {
+        let stackBase = UnsafeMutablePointer<UInt256>.allocate(capacity: Instruction.stackLimit + 1)
         let registers = Registers(
-            counter: ContractCode.empty.memory.start, top: floor, gas: 0, memory: UnsafeMutableRawPointer(floor),
+            counter: ContractCode.empty.memory.start, top: stackBase, gas: 0,
+            memory: UnsafeMutableRawPointer(stackBase),
             memorySize: 0)
         let frame = FramePointer.allocate(capacity: 1)
-        frame.initialize(to: Frame(registers: registers, floor: floor, below: below))
+        frame.initialize(to: Frame(registers: registers, stackBase: stackBase, parent: parent))
         return frame
     }
 }
@@ -93,18 +94,18 @@ struct Frame {
 typealias FramePointer = UnsafeMutablePointer<Frame>
 
 extension UnsafeMutablePointer where Pointee == Frame {
-    /// Frees the frame and those above it.
+    /// Frees the frame and its descendants.
     func free() {
         var next: FramePointer? = self
         while let frame = next {
-            next = frame.pointee.above
-            frame.pointee.floor.deallocate()
+            next = frame.pointee.child
+            frame.pointee.stackBase.deallocate()
             frame.deinitialize(count: 1)
             frame.deallocate()
         }
     }
 
-    /// Removes the top of the stack. The table of instructions has made sure that there is one.
+    /// Pops a word. The dispatch loop has already checked for underflow.
     @inline(__always)
     func pop() -> UInt256 {
         let word = pointee.registers.top.pointee
@@ -125,12 +126,12 @@ extension UnsafeMutablePointer where Pointee == Frame {
         pointee.registers.gas = rest
     }
 
-    /// Takes gas for the growth of the state: from what is there for that, and else from the other gas (EIP-8037).
+    /// Charges state gas from the reservoir, and any remainder from execution gas (EIP-8037).
     func chargeState(_ gas: UInt64) throws(Stop) {
         if !pointee.stateGas.charge(gas, orFrom: &pointee.registers.gas) { throw .halted(.outOfGas) }
     }
 
-    /// A frame that mustn't change the state fails (EIP-214).
+    /// Halts in a static call (EIP-214).
     func requireWritable() throws(Stop) {
         if pointee.call.isStatic { throw .halted(.writeProtection) }
     }

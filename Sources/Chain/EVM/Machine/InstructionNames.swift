@@ -1,6 +1,6 @@
-/// The names of the instructions, as traces and errors give them. They are go-ethereum's, with those of EOF, which no fork has.
+/// Opcode mnemonics for traces and errors. They match go-ethereum's, including the EOF opcodes, which no fork enables.
 package enum InstructionNames {
-    /// The names from the first instruction of each group on.
+    /// Runs of consecutive opcodes: the first opcode, and the mnemonics.
     private static let groups: [(first: Int, names: String)] = [
         (0x00, "STOP ADD MUL SUB DIV SDIV MOD SMOD ADDMOD MULMOD EXP SIGNEXTEND"),
         (0x10, "LT GT SLT SGT EQ ISZERO AND OR XOR NOT BYTE SHL SHR SAR CLZ"),
@@ -38,7 +38,7 @@ package enum InstructionNames {
 }
 
 extension Halt: CustomStringConvertible {
-    /// go-ethereum's words, which clients look for.
+    /// go-ethereum's error messages, which clients match on.
     package var description: String {
         switch self {
         case .outOfGas: "out of gas"

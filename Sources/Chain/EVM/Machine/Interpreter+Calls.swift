@@ -2,23 +2,23 @@ import Chain
 import Primitives
 
 extension Interpreter {
-    /// Begins the message itself.
+    /// Starts the top-level call or creation.
     func begin(_ message: Message) throws(Stop) {
         let input = MemoryRange(count: message.input.count)
         guard memory.reserve(input.count, used: 0) else { throw .interrupted(.cancelled) }
         message.input.withUnsafeBytes { memory.start.copyMemory(from: $0) }
         var call = Call(
-            caller: message.caller, payer: journal.place(message.caller), value: message.value, input: input)
+            caller: message.caller, payer: journal.accountIndex(of: message.caller), value: message.value, input: input)
         let stateGas = StateGas(message.stateGas)
         guard let recipient = message.recipient else {
             call.kind = .create
             let nonce = try journal.load(call.payer).pointee.current.nonce
             call.address = Address(ofContractBy: message.caller, nonce: nonce &- 1)
-            call.account = journal.place(call.address)
+            call.account = journal.accountIndex(of: call.address)
             return try beginCreation(call, gas: message.gas, stateGas)
         }
         (call.address, call.codeAddress) = (recipient, recipient)
-        call.account = journal.place(recipient)
+        call.account = journal.accountIndex(of: recipient)
         call.codeAccount = call.account
         if fork >= .prague, let target = try journal.code(call.account).delegation { journal.warm(target) }
         try begin(call, gas: message.gas, stateGas)
@@ -26,57 +26,60 @@ extension Interpreter {
 
     /// CALL, CALLCODE, DELEGATECALL and STATICCALL.
     func call(_ kind: TracedFrame.Kind, _ frame: FramePointer) throws(Stop) {
-        let (wanted, target) = (frame.pop(), Address(frame.pop()))
+        let (requested, target) = (frame.pop(), Address(frame.pop()))
         let value = kind == .call || kind == .callCode ? frame.pop() : .zero
         let (input, output) = ((frame.pop(), frame.pop()), (frame.pop(), frame.pop()))
         if kind == .call, !value.isZero { try frame.requireWritable() }
 
-        let place = journal.place(target)
-        try payAccess(place, frame)
+        let index = journal.accountIndex(of: target)
+        try chargeAccountAccess(index, frame)
         if !value.isZero { try frame.charge(costs.callValue) }
-        let own = frame.pointee.call
+        let current = frame.pointee.call
         var call = Call(
-            kind: kind, caller: own.address, payer: own.account, address: target, account: place, codeAddress: target,
-            codeAccount: place, value: value,
-            isStatic: own.isStatic || kind == .staticCall, input: try expand(frame, input.0, input.1),
+            kind: kind, caller: current.address, payer: current.account, address: target, account: index,
+            codeAddress: target,
+            codeAccount: index, value: value,
+            isStatic: current.isStatic || kind == .staticCall, input: try expand(frame, input.0, input.1),
             output: try expand(frame, output.0, output.1))
-        if kind == .callCode || kind == .delegateCall { (call.address, call.account) = (own.address, own.account) }
-        if kind == .delegateCall {
-            call.caller = own.caller
-            call.value = own.value
+        if kind == .callCode || kind == .delegateCall {
+            (call.address, call.account) = (current.address, current.account)
         }
-        try payDelegation(place, frame)
-        if kind == .call { call.hasPaidForAccount = try payNewAccount(place, value, frame) }
+        if kind == .delegateCall {
+            call.caller = current.caller
+            call.value = current.value
+        }
+        try chargeDelegationAccess(index, frame)
+        if kind == .call { call.hasPaidForAccount = try chargeNewAccount(index, value, frame) }
 
         var gas = frame.pointee.registers.gas
         if fork >= .tangerineWhistle {
-            gas = min(gas - gas / 64, wanted.uint64 ?? .max)  // EIP-150
+            gas = min(gas - gas / 64, requested.uint64 ?? .max)  // EIP-150
         } else {
-            guard let wanted = wanted.uint64, wanted <= gas else { throw .halted(.outOfGas) }
-            gas = wanted
+            guard let requested = requested.uint64, requested <= gas else { throw .halted(.outOfGas) }
+            gas = requested
         }
         frame.pointee.registers.gas -= gas
-        watchCost(of: frame)
+        traceCost(of: frame)
         try begin(
             call, gas: value.isZero ? gas : gas &+ 2300, StateGas(frame.pointee.stateGas.left))
     }
 
-    /// Takes the gas for access to the account whose code runs in place of the called one's (EIP-7702).
-    private func payDelegation(_ place: Int, _ frame: FramePointer) throws(Stop) {
-        guard fork >= .prague, let target = try journal.code(place).delegation else { return }
-        let delegate = journal.place(target)
+    /// Charges for access to the callee's delegation target (EIP-7702).
+    private func chargeDelegationAccess(_ index: Int, _ frame: FramePointer) throws(Stop) {
+        guard fork >= .prague, let target = try journal.code(index).delegation else { return }
+        let delegate = journal.accountIndex(of: target)
         try frame.charge(journal.warm(delegate) ? costs.warmDelegation + costs.coldAccount : costs.warmDelegation)
-        // It counts as read, even if the call doesn't begin (EIP-7928).
+        // The target enters the block access list even if the call doesn't start (EIP-7928).
         if fork >= .amsterdam { _ = try journal.load(delegate) }
     }
 
-    /// Takes the gas for an account that the call brings into being.
+    /// Charges for a new account, if the call creates one.
     ///
-    /// - Returns: whether it was paid in gas for the growth of the state.
-    private func payNewAccount(_ place: Int, _ value: UInt256, _ frame: FramePointer) throws(Stop) -> Bool {
+    /// - Returns: whether the charge was in state gas.
+    private func chargeNewAccount(_ index: Int, _ value: UInt256, _ frame: FramePointer) throws(Stop) -> Bool {
         guard fork < .spuriousDragon || !value.isZero else { return false }
-        let account = try journal.load(place)
-        guard fork < .spuriousDragon ? !account.pointee.marks.contains(.exists) : account.pointee.current.isEmpty else {
+        let account = try journal.load(index)
+        guard fork < .spuriousDragon ? !account.pointee.flags.contains(.exists) : account.pointee.current.isEmpty else {
             return false
         }
         guard fork >= .amsterdam else {
@@ -87,22 +90,22 @@ extension Interpreter {
         return true
     }
 
-    /// Begins a call, whose gas is paid. It is over at once if no code runs.
+    /// Starts a call whose gas is already charged. It completes immediately if there is no bytecode to run.
     private func begin(_ call: Call, gas: UInt64, _ stateGas: StateGas) throws(Stop) {
-        watchEntry(of: call, gas: gas)
+        traceEntry(of: call, gas: gas)
         returnData.clear()
         let movesValue = !call.value.isZero && call.kind != .delegateCall
-        if let halt = try obstacle(to: call, movesValue) {
-            return try finish(call, Ended(.halted(halt), gas: gas, limit: gas, stateGas))
+        if let halt = try precheck(call, movesValue) {
+            return try finish(call, FrameResult(.halted(halt), gas: gas, limit: gas, stateGas))
         }
         let checkpoint = journal.checkpoint()
         let precompile = precompile(at: call.codeAddress)
         switch call.kind {
         case .call:
             if fork >= .spuriousDragon, !movesValue, precompile == nil {
-                // A call of nothing changes nothing (EIP-161).
-                guard try journal.load(call.account).pointee.marks.contains(.exists) else {
-                    return try finish(call, Ended(.returned, gas: gas, limit: gas, stateGas))
+                // A zero-value call to a nonexistent account doesn't create it (EIP-161).
+                guard try journal.load(call.account).pointee.flags.contains(.exists) else {
+                    return try finish(call, FrameResult(.returned, gas: gas, limit: gas, stateGas))
                 }
             }
             try transfer(call.value, from: call.payer, to: call.account)
@@ -111,23 +114,23 @@ extension Interpreter {
         }
         if let precompile { return try run(precompile, call, gas, stateGas, checkpoint) }
         let code = try resolvedCode(call.codeAccount)
-        guard code.count > 0 else { return try finish(call, Ended(.returned, gas: gas, limit: gas, stateGas)) }
+        guard code.count > 0 else { return try finish(call, FrameResult(.returned, gas: gas, limit: gas, stateGas)) }
         try push(call, code, gas: gas, stateGas, checkpoint: checkpoint)
     }
 
-    /// Why a call or creation can't begin. It costs nothing then.
-    func obstacle(to call: Call, _ movesValue: Bool) throws(Stop) -> Halt? {
+    /// Checks the call depth and the balance. Returns the failure, if any, which consumes none of the callee's gas.
+    func precheck(_ call: Call, _ movesValue: Bool) throws(Stop) -> Halt? {
         if depth > 1024 { return .callDepth }
         guard movesValue else { return nil }
         let balance = try journal.load(call.payer).pointee.current.balance
         return balance < call.value ? .insufficientBalance : nil
     }
 
-    /// The code that runs for an account: its own, or that of the account that it delegates to (EIP-7702).
-    private func resolvedCode(_ place: Int) throws(Stop) -> ContractCode {
-        let code = try journal.code(place)
+    /// Returns an account's code, following its delegation (EIP-7702).
+    private func resolvedCode(_ index: Int) throws(Stop) -> ContractCode {
+        let code = try journal.code(index)
         guard fork >= .prague, let target = code.delegation else { return code }
-        return try journal.code(journal.place(target))
+        return try journal.code(journal.accountIndex(of: target))
     }
 
     private func precompile(at address: Address) -> Precompile? {
@@ -136,7 +139,7 @@ extension Interpreter {
                 return original == .zero ? nil : Precompile.at(original, fork)
             }
         }
-        // They have small addresses, so that other calls needn't look them up.
+        // Precompiles have low addresses, so other calls skip the lookup.
         let limbs = UInt256(address).limbs
         return limbs.1 | limbs.2 == 0 && limbs.0 < 0x10000 ? Precompile.at(address, fork) : nil
     }
@@ -145,27 +148,27 @@ extension Interpreter {
         _ precompile: Precompile, _ call: Call, _ gas: UInt64, _ stateGas: StateGas, _ checkpoint: Int
     ) throws(Stop) {
         let input = memory[call.input]
-        var ended = Ended(.returned, gas: 0, limit: gas, stateGas)
+        var result = FrameResult(.returned, gas: 0, limit: gas, stateGas)
         if let cost = precompile.gas(input), cost <= gas {
             guard cost <= maxPrecompileGas else { throw .interrupted(.cancelled) }
-            // It counts as read once it is paid (EIP-7928).
+            // The precompile enters the block access list once its gas is covered (EIP-7928).
             if fork >= .amsterdam { _ = try journal.load(call.codeAccount) }
-            let isCancellable = cost > Self.maxGasAtOnce && callersGas &+ (gas - cost) <= cancellableGas
+            let isCancellable = cost > Self.maxGasWithoutPolling && callersGas &+ (gas - cost) <= cancellableGas
             if let output = isCancellable ? try runInSteps(precompile, input) : precompile.run(input) {
                 output.withUnsafeBytes { returnData.replace(with: $0) }
-                ended.gas = gas - cost
+                result.gas = gas - cost
             } else {
-                ended.ending = .halted(.precompileFailed)
+                result.ending = .halted(.precompileFailed)
             }
         } else {
-            ended.ending = .halted(.outOfGas)
+            result.ending = .halted(.outOfGas)
         }
-        if ended.ending != .returned { journal.roll(backTo: checkpoint) }
-        try finish(call, ended)
+        if result.ending != .returned { journal.roll(backTo: checkpoint) }
+        try finish(call, result)
     }
 
     /// The maximum gas of a precompile that a cancellable run computes without polling.
-    private static let maxGasAtOnce: UInt64 = 2_000_000
+    private static let maxGasWithoutPolling: UInt64 = 2_000_000
 
     @inline(never)
     private func runInSteps(_ precompile: Precompile, _ input: UnsafeRawBufferPointer) throws(Stop) -> [UInt8]? {

@@ -1,10 +1,10 @@
 import Primitives
 
-/// What is left when a call or creation is over.
-struct Ended {
+/// The status and remaining gas of a completed call or creation.
+struct FrameResult {
     var ending: Outcome.Ending
     var gas: UInt64
-    /// The gas that it had.
+    /// The gas at entry.
     var limit: UInt64
     var stateGas: StateGas
 
@@ -17,45 +17,46 @@ struct Ended {
 }
 
 extension Interpreter {
-    /// Ends the running frame, with its output.
+    /// Exits the current frame with the given output.
     func end(_ ending: Outcome.Ending, _ output: UnsafeRawBufferPointer) throws(Stop) {
-        watchCost(of: frame)
+        traceCost(of: frame)
         returnData.replace(with: output)
         try end(ending)
     }
 
-    /// Ends the running frame, whose output is `returnData` unless it was halted.
+    /// Exits the current frame. Its output is `returnData`, except after an exceptional halt.
     func end(_ ending: Outcome.Ending) throws(Stop) {
         let frame = frame
         let call = frame.pointee.call
-        var ended = Ended(
+        var result = FrameResult(
             ending, gas: frame.pointee.registers.gas, limit: frame.pointee.gasLimit, frame.pointee.stateGas)
-        if call.isCreation, ending == .returned { try store(call, &ended) }
-        if ended.ending != .returned {
+        if call.isCreation, ending == .returned { try depositCode(call, &result) }
+        if result.ending != .returned {
             journal.roll(backTo: frame.pointee.checkpoint)
-            ended.stateGas.undo(to: &ended.gas)
+            result.stateGas.undo(to: &result.gas)
         }
-        if case .halted = ended.ending {
-            ended.gas = 0
+        if case .halted = result.ending {
+            result.gas = 0
             returnData.clear()
         }
         pop()
-        try finish(call, ended)
+        try finish(call, result)
     }
 
-    /// Hands the result of a call or creation to the frame that made it, or to whoever sent the message.
-    func finish(_ call: Call, _ ended: Ended) throws(Stop) {
-        let hasSucceeded = ended.ending == .returned
+    /// Passes the result of a call or creation to the calling frame, or stores it as the outcome of the top-level
+    /// message.
+    func finish(_ call: Call, _ result: FrameResult) throws(Stop) {
+        let hasSucceeded = result.ending == .returned
         if depth == 0 || tracer != nil {
-            var outcome = Outcome(ended.ending, output: [UInt8](returnData.bytes), gasLeft: ended.gas)
-            outcome.stateGas = ended.stateGas
+            var outcome = Outcome(result.ending, output: [UInt8](returnData.bytes), gasLeft: result.gas)
+            outcome.stateGas = result.stateGas
             if call.isCreation { outcome.created = call.address }
-            tracer?.left(outcome, gasUsed: ended.limit - min(ended.gas, ended.limit))
+            tracer?.left(outcome, gasUsed: result.limit - min(result.gas, result.limit))
             if depth == 0 { return self.outcome = outcome }
         }
         let frame = frame
-        frame.pointee.registers.gas &+= ended.gas
-        frame.pointee.stateGas.absorb(ended.stateGas)
+        frame.pointee.registers.gas &+= result.gas
+        frame.pointee.stateGas.absorb(result.stateGas)
         if hasSucceeded, !environment.isAmsterdamDraft {
             frame.pointee.stateGas.repaySpill(to: &frame.pointee.registers.gas)
         }

@@ -1,9 +1,9 @@
 import Primitives
 
 extension Interpreter {
-    /// Makes a part of the frame's memory usable, and takes the gas for it (Yellow Paper, equations 326 to 329).
+    /// Expands the frame's memory to cover a range, and charges for the expansion (Yellow Paper, equations 326 to 329).
     ///
-    /// - Returns: where the part is in the memory that all frames share.
+    /// - Returns: the range in `SharedMemory`.
     func expand(_ frame: FramePointer, _ offset: UInt256, _ size: UInt256) throws(Stop) -> MemoryRange {
         guard !size.isZero else { return MemoryRange() }
         guard let end = offset.adding(size)?.uint64, end <= UInt64(SharedMemory.limit) else {
@@ -18,18 +18,18 @@ extension Interpreter {
         try frame.charge(cost(of: size) - cost(of: before))
         let start = frame.pointee.memoryStart
         guard memory.reserve(start + Int(size), used: start + Int(before)) else { throw .halted(.outOfGas) }
-        place(frame)
+        refreshPointers(frame)
         (frame.pointee.registers.memory + Int(before)).initializeMemory(
             as: UInt8.self, repeating: 0, count: Int(size - before))
         frame.pointee.registers.memorySize = size
     }
 
-    /// What memory of a size costs in all.
+    /// The total gas cost of memory of this size.
     private func cost(of size: UInt64) -> UInt64 {
         let words = size / 32
         return 3 * words + words * words / 512
     }
 
-    /// The number of words that a size fills; for sizes that no memory has, one that nobody can pay for.
+    /// Rounds a size up to words. Huge sizes are clamped to a count whose gas is still unaffordable.
     func words(_ size: UInt256) -> UInt64 { (min(size.uint64 ?? .max, 1 << 56) + 31) / 32 }
 }

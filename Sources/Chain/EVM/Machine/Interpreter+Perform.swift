@@ -2,12 +2,13 @@ import EthCrypto
 import Primitives
 
 extension Interpreter {
-    /// Does what the loop leaves. The constant part of the cost is paid, and the counter is behind the instruction.
+    /// Executes an opcode that the dispatch loop doesn't inline. Its constant gas is already charged, and the program
+    /// counter is past it.
     func perform(_ operation: Operation, _ code: UInt8, _ frame: FramePointer) throws(Stop) {
         let gas: UInt64 = frame.pointee.registers.gas
         if _slowPath(gas < frame.pointee.pollThreshold) { try poll(frame, gas: gas) }
         switch operation {
-        case .stop: try end(.returned, nothing)
+        case .stop: try end(.returned, emptyOutput)
         case .return: try end(.returned, popOutput(frame))
         case .revert: try end(.reverted, popOutput(frame))
         case .call: try call(.call, frame)
@@ -21,9 +22,9 @@ extension Interpreter {
         case .mload, .mstore, .mstore8, .mcopy, .keccak256, .exp: try compute(operation, frame)
         case .calldataload, .calldatacopy, .codecopy, .extcodecopy, .returndatacopy: try copy(operation, frame)
         case .balance, .selfbalance, .extcodesize, .extcodehash: try readAccount(operation, frame)
-        case .sload, .sstore, .tload, .tstore: try useStorage(operation, frame)
+        case .sload, .sstore, .tload, .tstore: try accessStorage(operation, frame)
         case .log: try log(topics: Int(code) - 0xa0, frame)
-        case .dupn, .swapn, .exchange: try reachDeep(operation, frame)
+        case .dupn, .swapn, .exchange: try accessDeepStack(operation, frame)
         case .blockhash: frame.push(try blockHash(frame.pop()))
         case .blobhash:
             let index = frame.pop().uint64 ?? .max
@@ -31,20 +32,20 @@ extension Interpreter {
             frame.push(index < UInt64(hashes.count) ? UInt256(bigEndian: hashes[Int(index)]) : .zero)
         case .returndatasize: frame.push(UInt256(UInt64(returnData.count)))
         default:
-            guard let word = surroundings(operation) else { throw .halted(.invalidInstruction(code)) }
+            guard let word = contextValue(operation) else { throw .halted(.invalidInstruction(code)) }
             frame.push(word)
         }
     }
 
-    private var nothing: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: nil, count: 0) }
+    private var emptyOutput: UnsafeRawBufferPointer { UnsafeRawBufferPointer(start: nil, count: 0) }
 
     private func popOutput(_ frame: FramePointer) throws(Stop) -> UnsafeRawBufferPointer {
         let (offset, size) = (frame.pop(), frame.pop())
         return memory[try expand(frame, offset, size)]
     }
 
-    /// What is the same for the whole transaction; nil for an instruction that isn't in this list.
-    private func surroundings(_ operation: Operation) -> UInt256? {
+    /// Returns the value of a block or transaction context opcode; nil for any other opcode.
+    private func contextValue(_ operation: Operation) -> UInt256? {
         switch operation {
         case .origin: UInt256(environment.origin)
         case .gasprice: environment.gasPrice
@@ -104,29 +105,29 @@ extension Interpreter {
             withUnsafeMutableBytes(of: &word) { $0.fill(from: frame.pointee.input, at: offset) }
             return frame.push(UInt256(loading: word))
         }
-        let account = operation == .extcodecopy ? journal.place(Address(frame.pop())) : 0
+        let account = operation == .extcodecopy ? journal.accountIndex(of: Address(frame.pop())) : 0
         let (to, from, size) = (frame.pop(), frame.pop(), frame.pop())
         try frame.charge(words(size) * 3)
         let target = try expand(frame, to, size)
-        let place = UnsafeMutableRawBufferPointer(start: memory.start + target.start, count: target.count)
+        let destination = UnsafeMutableRawBufferPointer(start: memory.start + target.start, count: target.count)
         switch operation {
-        case .calldatacopy: place.fill(from: frame.pointee.input, at: from)
-        case .codecopy: place.fill(from: UnsafeRawBufferPointer(frame.pointee.codeMemory.bytes), at: from)
+        case .calldatacopy: destination.fill(from: frame.pointee.input, at: from)
+        case .codecopy: destination.fill(from: UnsafeRawBufferPointer(frame.pointee.codeMemory.bytes), at: from)
         case .extcodecopy:
-            try payAccess(account, frame)
+            try chargeAccountAccess(account, frame)
             let code = try journal.code(account)
-            withExtendedLifetime(code) { place.fill(from: UnsafeRawBufferPointer(code.memory.bytes), at: from) }
+            withExtendedLifetime(code) { destination.fill(from: UnsafeRawBufferPointer(code.memory.bytes), at: from) }
         default:
-            // EIP-211: reading beyond the end is an error here, not zeros.
+            // EIP-211: an out-of-bounds read halts instead of zero-padding.
             guard let end = from.adding(size)?.uint64, end <= UInt64(returnData.count) else {
                 throw .halted(.returnDataOutOfBounds)
             }
-            place.fill(from: returnData.bytes, at: from)
+            destination.fill(from: returnData.bytes, at: from)
         }
     }
 
-    /// EIP-8024: the byte after the instruction says which words.
-    private func reachDeep(_ operation: Operation, _ frame: FramePointer) throws(Stop) {
+    /// DUPN, SWAPN and EXCHANGE (EIP-8024). The immediate byte encodes the stack positions.
+    private func accessDeepStack(_ operation: Operation, _ frame: FramePointer) throws(Stop) {
         let operand = Int(frame.pointee.registers.counter.pointee)
         let forbidden = operation == .exchange ? 82...127 : 91...127
         if forbidden ~= operand {
@@ -140,7 +141,7 @@ extension Interpreter {
             (first, second) = row < column ? (row + 1, column + 1) : (column + 1, 29 - row)
         }
         let top = frame.pointee.registers.top
-        let (size, required) = (UInt16(top - frame.pointee.floor), UInt16(max(first, second) + 1))
+        let (size, required) = (UInt16(top - frame.pointee.stackBase), UInt16(max(first, second) + 1))
         guard size >= required else { throw .halted(.stackUnderflow(size: size, required: required)) }
         if operation == .dupn { return frame.push(top[-second]) }
         (top[-first], top[-second]) = (top[-second], top[-first])
@@ -148,21 +149,21 @@ extension Interpreter {
 }
 
 extension UInt256 {
-    /// The number whose bytes in memory are those of `word`, the most significant first.
+    /// Reinterprets the in-memory bytes of `word` as big-endian.
     fileprivate init(loading word: UInt256) {
         self = withUnsafeBytes(of: word) { UInt256(loading: $0.baseAddress.unsafelyUnwrapped) }
     }
 }
 
 extension UnsafeMutableRawPointer {
-    /// Copies bytes to a place that may overlap theirs.
+    /// Copies between ranges that may overlap.
     fileprivate func copyWithin(from source: Int, to target: Int, count: Int) {
         (self + target).copyMemory(from: self + source, byteCount: count)
     }
 }
 
 extension UnsafeMutableRawBufferPointer {
-    /// Fills the buffer with data from an offset on, and with zeros beyond its end.
+    /// Fills the buffer from `data` at an offset, zero-padding past the end of `data`.
     func fill(from data: UnsafeRawBufferPointer, at offset: UInt256) {
         guard !isEmpty else { return }
         let start = Int(Swift.min(offset.uint64 ?? .max, UInt64(data.count)))

@@ -3,8 +3,8 @@ import EthCrypto
 import Primitives
 
 extension Interpreter {
-    /// Takes the gas for the first access to an account in the transaction (EIP-2929).
-    func payAccess(_ account: Int, _ frame: FramePointer) throws(Stop) {
+    /// Warms an account, and charges for the access if it was cold (EIP-2929).
+    func chargeAccountAccess(_ account: Int, _ frame: FramePointer) throws(Stop) {
         guard fork >= .berlin, journal.warm(account) else { return }
         try frame.charge(costs.coldAccount)
     }
@@ -13,23 +13,23 @@ extension Interpreter {
         if operation == .selfbalance {
             return frame.push(try journal.load(frame.pointee.call.account).pointee.current.balance)
         }
-        let place = journal.place(Address(frame.pop()))
-        try payAccess(place, frame)
-        let account = try journal.load(place)
+        let index = journal.accountIndex(of: Address(frame.pop()))
+        try chargeAccountAccess(index, frame)
+        let account = try journal.load(index)
         switch operation {
         case .balance: frame.push(account.pointee.current.balance)
-        case .extcodesize: frame.push(UInt256(UInt64(try journal.code(place).count)))
+        case .extcodesize: frame.push(UInt256(UInt64(try journal.code(index).count)))
         default:
             let isEmpty = account.pointee.current.isEmpty
             frame.push(isEmpty ? .zero : UInt256(bigEndian: account.pointee.current.codeHash))
         }
     }
 
-    func useStorage(_ operation: Operation, _ frame: FramePointer) throws(Stop) {
+    func accessStorage(_ operation: Operation, _ frame: FramePointer) throws(Stop) {
         let account = frame.pointee.call.account
         switch operation {
         case .sload:
-            let slot = journal.slotPlace(frame.pop(), account)
+            let slot = journal.slotIndex(frame.pop(), account)
             if fork >= .berlin, journal.warmSlot(slot) { try frame.charge(costs.coldSlot) }
             frame.push(try journal.loadSlot(slot).pointee.current)
         case .sstore: try store(frame)
@@ -44,25 +44,25 @@ extension Interpreter {
     private func store(_ frame: FramePointer) throws(Stop) {
         try frame.requireWritable()
         let (key, value) = (frame.pop(), frame.pop())
-        // EIP-2200: what a transfer brings with it never pays for a write.
+        // EIP-2200: the call stipend never pays for a write.
         if fork >= .istanbul, frame.pointee.registers.gas <= 2300 { throw .halted(.outOfGas) }
-        let place = journal.slotPlace(key, frame.pointee.call.account)
-        if fork >= .berlin, journal.warmSlot(place) { try frame.charge(costs.store.cold) }
+        let index = journal.slotIndex(key, frame.pointee.call.account)
+        if fork >= .berlin, journal.warmSlot(index) { try frame.charge(costs.store.cold) }
         // From Amsterdam on, a slot is read only after its access is paid (EIP-7928).
         if fork >= .amsterdam, frame.pointee.registers.gas < costs.store.sload { throw .halted(.outOfGas) }
-        let slot = try journal.loadSlot(place)
+        let slot = try journal.loadSlot(index)
         let (original, current) = (slot.pointee.original, slot.pointee.current)
         if costs.store.isNet {
-            try payNetStore(frame, original, current, value)
+            try chargeNetStore(frame, original, current, value)
         } else {
             try frame.charge(current.isZero && !value.isZero ? costs.store.set : costs.store.reset)
             if !current.isZero && value.isZero { journal.changeRefund(by: costs.store.clearsRefund) }
         }
-        if current != value { journal.setSlot(place, to: value) }
+        if current != value { journal.setSlot(index, to: value) }
     }
 
-    /// The cost by what the transaction has made of the slot as a whole (EIP-2200, with EIP-2929, EIP-3529 and EIP-8037).
-    private func payNetStore(
+    /// Net gas metering for SSTORE (EIP-2200, with EIP-2929, EIP-3529 and EIP-8037).
+    private func chargeNetStore(
         _ frame: FramePointer, _ original: UInt256, _ current: UInt256, _ value: UInt256
     ) throws(Stop) {
         let costs = costs.store
@@ -104,42 +104,44 @@ extension Interpreter {
 
     func selfDestruct(_ frame: FramePointer) throws(Stop) {
         try frame.requireWritable()
-        let heir = Address(frame.pop())
-        let (place, account) = (journal.place(heir), frame.pointee.call.account)
-        // Unlike elsewhere, the constant part doesn't contain the access to a warm account.
-        if fork >= .berlin, journal.warm(place) { try frame.charge(costs.coldAccount + 100) }
+        let beneficiary = Address(frame.pop())
+        let (index, account) = (journal.accountIndex(of: beneficiary), frame.pointee.call.account)
+        // Unlike other opcodes, SELFDESTRUCT's constant cost doesn't include a warm access.
+        if fork >= .berlin, journal.warm(index) { try frame.charge(costs.coldAccount + 100) }
         let balance = try journal.load(account).pointee.current.balance
         if fork >= .tangerineWhistle {
-            let marks = try journal.load(place).pointee.marks
-            let isEmpty = journal[place].pointee.current.isEmpty
-            let isNew = fork >= .spuriousDragon ? isEmpty && !balance.isZero : !marks.contains(.exists)
+            let flags = try journal.load(index).pointee.flags
+            let isEmpty = journal[index].pointee.current.isEmpty
+            let isNew = fork >= .spuriousDragon ? isEmpty && !balance.isZero : !flags.contains(.exists)
             if isNew {
                 try frame.charge(costs.newAccount)
                 try frame.chargeState(costs.state.account)
             }
         }
-        if fork < .london, !journal[account].pointee.marks.contains(.isDestroyed) { journal.changeRefund(by: 24000) }
+        if fork < .london, !journal[account].pointee.flags.contains(.isDestroyed) { journal.changeRefund(by: 24000) }
 
-        let isDestroyed = fork < .cancun || journal[account].pointee.marks.contains(.isNew)  // EIP-6780
-        if place != account {
-            try transfer(balance, from: account, to: place)
+        let isDestroyed = fork < .cancun || journal[account].pointee.flags.contains(.isNew)  // EIP-6780
+        if index != account {
+            try transfer(balance, from: account, to: index)
         } else if isDestroyed, fork < .amsterdam {
             try journal.change(account).pointee.current.balance = .zero
         }
         if isDestroyed { journal.destroy(account) }
         if let tracer {
-            watchCost(of: frame)
+            traceCost(of: frame)
             let from = frame.pointee.call.address
             tracer.entered(
                 TracedFrame(
-                    kind: .selfDestruct, depth: depth, from: from, to: heir, input: memory[MemoryRange()], gas: 0,
+                    kind: .selfDestruct, depth: depth, from: from, to: beneficiary, input: memory[MemoryRange()],
+                    gas: 0,
                     value: balance))
             tracer.left(Outcome(.returned, gasLeft: 0), gasUsed: 0)
         }
         try end(.returned, UnsafeRawBufferPointer(start: nil, count: 0))
     }
 
-    /// Moves value that is there. The recipient exists and is touched afterwards, even if the value is 0.
+    /// Transfers value; the sender's balance must cover it. The recipient exists and is touched afterwards, even if the
+    /// value is 0.
     func transfer(_ value: UInt256, from sender: Int, to recipient: Int) throws(Stop) {
         if value.isZero { return try journal.touch(recipient) }
         let payer = try journal.change(sender)
@@ -153,7 +155,7 @@ extension Interpreter {
 }
 
 extension Log {
-    /// What tells of each transfer of ether (EIP-7708).
+    /// Creates the log that each ether transfer emits (EIP-7708).
     init(transferOf value: UInt256, from sender: Address, to recipient: Address) {
         self.init(
             address: .system, topics: [Self.transfer, UInt256(sender).bigEndian, UInt256(recipient).bigEndian],
@@ -165,6 +167,6 @@ extension Log {
 }
 
 extension Address {
-    /// The sender of the calls that no transaction makes (EIP-4788).
+    /// The caller of system calls (EIP-4788).
     static let system = Address(.zero &- 2)
 }

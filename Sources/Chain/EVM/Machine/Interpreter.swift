@@ -1,31 +1,30 @@
 import Chain
 import Primitives
 
-/// Runs one message. Its frames are on a stack of our own, so that the depth of calls needs no stack of the process.
+/// Executes one message. Call frames are on the heap, so call depth uses no native stack.
 final class Interpreter {
     let environment: Environment
     let journal: Journal
     let tracer: (any Tracer)?
     let isOver: (() -> Bool)?
     private let guaranteedGas: UInt64
-    /// The remaining gas of all frames from which on the run may be cancelled.
+    /// The run may be cancelled once the remaining gas of all frames is at or below this value.
     private(set) var cancellableGas: UInt64 = .max
     let maxPrecompileGas: UInt64
     let costs: Costs
     let instructions: UnsafePointer<Instruction>
 
-    /// The lowest frame, once there was one. Those above it are kept for further calls.
+    /// The top-level frame, allocated on first use. Its descendants are kept for reuse.
     private var bottom: FramePointer?
     private var top: FramePointer?
-    /// The number of frames that are running.
+    /// The number of active frames.
     private(set) var depth = 0
-    /// The memory of the running frames, one after the other. The message's input is before them.
+    /// The message's input, followed by the memory of each active frame.
     let memory = SharedMemory()
-    /// What the last call has returned.
     let returnData = ReturnData()
     /// The result of the message.
     var outcome: Outcome?
-    /// The gas before the last instruction and the constant part of its cost, until the tracer knows what it has cost.
+    /// The gas before the last opcode, and its constant cost. Kept until its cost is reported to the tracer.
     var lastStep: (gas: UInt64, cost: UInt64)?
 
     /// The gas between two polls of `isOver`, about a millisecond. Gas is the one measure that every kind of work counts toward.
@@ -45,19 +44,19 @@ final class Interpreter {
 
     var fork: Fork { environment.fork }
 
-    /// The frame that runs. There must be one.
+    /// The current frame, which must exist.
     var frame: FramePointer { top.unsafelyUnwrapped }
 
     func run(_ message: Message) throws(Interruption) -> Outcome {
         if guaranteedGas > 0 { cancellableGas = message.gas - min(message.gas, guaranteedGas) }
-        do throws(Stop) { try begin(message) } catch { try giveUp(error) }
+        do throws(Stop) { try begin(message) } catch { try rethrowInterruption(error) }
         while depth > 0 {
             do throws(Stop) {
-                if let tracer, tracer.watchesSteps { try run(Watched.self) } else { try run(Unwatched.self) }
+                if let tracer, tracer.watchesSteps { try run(StepTracing.self) } else { try run(NoStepTracing.self) }
             } catch {
-                guard case .halted(let halt) = error else { return try giveUp(error) }
-                if let tracer, tracer.watchesSteps { watchEnd(tracer, halt) }
-                do throws(Stop) { try end(.halted(halt)) } catch { try giveUp(error) }
+                guard case .halted(let halt) = error else { return try rethrowInterruption(error) }
+                if let tracer, tracer.watchesSteps { traceHalt(tracer, halt) }
+                do throws(Stop) { try end(.halted(halt)) } catch { try rethrowInterruption(error) }
             }
         }
         guard let outcome else { preconditionFailure("a message that has neither a frame nor an outcome") }
@@ -65,7 +64,7 @@ final class Interpreter {
     }
 
     @discardableResult
-    private func giveUp(_ stop: Stop) throws(Interruption) -> Outcome {
+    private func rethrowInterruption(_ stop: Stop) throws(Interruption) -> Outcome {
         guard case .interrupted(let reason) = stop else { preconditionFailure("only a frame can be halted") }
         throw reason
     }
@@ -75,25 +74,25 @@ final class Interpreter {
     /// - Parameter gas: the frame's remaining gas.
     @inline(never)
     func poll(_ frame: FramePointer, gas: UInt64) throws(Stop) {
-        if let isOver, frame.pointee.gasBelow &+ gas <= cancellableGas, isOver() { throw .interrupted(.cancelled) }
+        if let isOver, frame.pointee.ancestorGas &+ gas <= cancellableGas, isOver() { throw .interrupted(.cancelled) }
         frame.pointee.pollThreshold = gas - min(gas, Self.gasPerPoll)
     }
 
-    /// The gas that the running frames keep during a call.
-    var callersGas: UInt64 { top.map { $0.pointee.gasBelow &+ $0.pointee.registers.gas } ?? 0 }
+    /// The gas that the active frames retain during a call.
+    var callersGas: UInt64 { top.map { $0.pointee.ancestorGas &+ $0.pointee.registers.gas } ?? 0 }
 
-    /// Adds a frame above the running one.
+    /// Enters a new call frame.
     func push(_ call: Call, _ code: ContractCode, gas: UInt64, _ stateGas: StateGas, checkpoint: Int) throws(Stop) {
         let frame = makeFrame()
         // Each frame starts a new interval, so nested calls would otherwise never reach a poll.
         if isOver != nil {
-            frame.pointee.gasBelow = callersGas
+            frame.pointee.ancestorGas = callersGas
             try poll(frame, gas: gas)
         }
         let memoryStart =
             top.map { $0.pointee.memoryStart + Int($0.pointee.registers.memorySize) } ?? call.input.count
         frame.pointee.registers = Registers(
-            counter: code.memory.start, top: frame.pointee.floor, gas: gas, memory: memory.start + memoryStart,
+            counter: code.memory.start, top: frame.pointee.stackBase, gas: gas, memory: memory.start + memoryStart,
             memorySize: 0)
         frame.pointee.call = call
         frame.pointee.code = code
@@ -107,38 +106,39 @@ final class Interpreter {
         depth += 1
     }
 
-    /// Room for a frame above the running one.
+    /// Returns the frame for the next call, allocating it on first use.
     private func makeFrame() -> FramePointer {
         guard let top else {
-            let frame = bottom ?? Frame.allocate(above: nil)
+            let frame = bottom ?? Frame.allocate(parent: nil)
             bottom = frame
             return frame
         }
-        let frame = top.pointee.above ?? Frame.allocate(above: top)
-        top.pointee.above = frame
+        let frame = top.pointee.child ?? Frame.allocate(parent: top)
+        top.pointee.child = frame
         return frame
     }
 
-    /// Removes the running frame. The one below it runs on.
+    /// Leaves the current frame, and resumes its caller.
     func pop() {
         depth -= 1
-        top = frame.pointee.below
-        if let top { place(top) }
+        top = frame.pointee.parent
+        if let top { refreshPointers(top) }
     }
 
-    /// Finds a frame's memory and input again, after the memory may have moved.
-    func place(_ frame: FramePointer) {
+    /// Recomputes a frame's memory and calldata pointers, because the shared memory may have been reallocated.
+    func refreshPointers(_ frame: FramePointer) {
         frame.pointee.registers.memory = memory.start + frame.pointee.memoryStart
         frame.pointee.input = memory[frame.pointee.call.input]
     }
 }
 
-/// The memory of all running frames.
+/// One buffer for the memory of all active frames.
 final class SharedMemory {
     private(set) var start = UnsafeMutableRawPointer.allocate(byteCount: 4096, alignment: 32)
     private var capacity = 4096
 
-    /// More costs more gas than any chain has in a block: a limit so that a machine without a limit of gas fails alike.
+    /// More memory costs more gas than any chain's block gas limit. With this cap, a run with unlimited gas fails the
+    /// same way.
     static let limit = 1 << 32
 
     deinit { start.deallocate() }
@@ -147,9 +147,9 @@ final class SharedMemory {
         UnsafeRawBufferPointer(start: start + range.start, count: range.count)
     }
 
-    /// Makes room for `count` bytes, of which the first `used` are kept.
+    /// Ensures capacity for `count` bytes, preserving the first `used`.
     ///
-    /// - Returns: false beyond the limit.
+    /// - Returns: false if `count` exceeds `limit`.
     func reserve(_ count: Int, used: Int) -> Bool {
         guard count > capacity else { return true }
         guard count <= Self.limit else { return false }
@@ -163,7 +163,7 @@ final class SharedMemory {
     }
 }
 
-/// What the last call has returned.
+/// The return data of the last call (EIP-211).
 final class ReturnData {
     private var start = UnsafeMutableRawPointer.allocate(byteCount: 256, alignment: 32)
     private(set) var count = 0

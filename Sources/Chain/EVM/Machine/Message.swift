@@ -1,17 +1,17 @@
 package import Primitives
 
-/// A call of a contract, or the creation of one, from outside the EVM.
+/// A top-level message call or contract creation.
 package struct Message: Sendable {
     package var caller: Address
-    /// The called account; nil creates a contract, whose address follows from the caller's nonce before the transaction.
+    /// The callee. nil creates a contract, whose address is derived from the caller's nonce before the transaction.
     package var recipient: Address?
-    /// In wei. The caller has it.
+    /// In wei. The caller's balance must cover it.
     package var value: UInt256
-    /// The input of the call, or the code that creates the contract.
+    /// The calldata, or the init code.
     package var input: [UInt8]
-    /// The gas that the message may use: the limit without the intrinsic gas.
+    /// The gas limit minus the intrinsic gas.
     package var gas: UInt64
-    /// The gas for growth of the state, apart from `gas` (EIP-8037); 0 before Amsterdam.
+    /// The state gas reservoir, separate from `gas` (EIP-8037); 0 before Amsterdam.
     package var stateGas: UInt64 = 0
 
     package init(
@@ -25,20 +25,20 @@ package struct Message: Sendable {
     }
 }
 
-/// How a message has ended. Its changes are in the journal, unless it has failed.
+/// The result of a message. Its state changes are in the journal, unless it failed.
 package struct Outcome: Sendable {
     package enum Ending: Hashable, Sendable {
         case returned
-        /// The contract has undone its changes, and `output` says why.
+        /// The contract executed REVERT, and `output` is the revert data.
         case reverted
         case halted(Halt)
     }
 
     package var ending: Ending
-    /// What was returned; for a creation, the code of the new contract.
+    /// The return data; for a creation, the deployed code.
     package var output: [UInt8]
     package var gasLeft: UInt64
-    /// The gas for growth of the state (EIP-8037).
+    /// State gas accounting (EIP-8037).
     package var stateGas = StateGas()
     /// The address of the new contract, even if its creation has failed.
     package var created: Address?
@@ -51,7 +51,7 @@ package struct Outcome: Sendable {
     }
 }
 
-/// Why the execution of a contract was aborted. All of its gas is gone then.
+/// The reason for an exceptional halt, which consumes all of the frame's gas.
 package enum Halt: Error, Hashable, Sendable {
     case outOfGas
     case invalidInstruction(UInt8)
@@ -59,7 +59,7 @@ package enum Halt: Error, Hashable, Sendable {
     case stackUnderflow(size: UInt16, required: UInt16)
     case stackOverflow
     case invalidJump
-    /// An instruction that changes the state, in a call that mustn't (EIP-214).
+    /// A state change in a static call (EIP-214).
     case writeProtection
     /// RETURNDATACOPY beyond the end (EIP-211).
     case returnDataOutOfBounds
@@ -74,15 +74,15 @@ package enum Halt: Error, Hashable, Sendable {
     case invalidCode
     /// Too little gas is left to store the code of a new contract.
     case codeStorageOutOfGas
-    /// A precompiled contract rejects its input.
+    /// A precompile rejected its input.
     case precompileFailed
 }
 
-/// Why a run was given up. Nothing is known about the message then.
+/// The reason why a run was aborted. The message then has no result.
 package enum Interruption: Error, Hashable, Sendable {
-    /// The source of the state has failed; it knows why.
+    /// A read from the `StateSource` failed. The source has the details.
     case stateUnavailable
-    /// Nobody waits for the result any more, or it has taken too long.
+    /// The result is no longer needed, or the run timed out.
     case cancelled
     /// A run that must stay cancellable has called MODEXP with operands so long that a single step would take seconds.
     case uninterruptible

@@ -1,17 +1,18 @@
-/// The gas for growth of the state (EIP-8037). All is zero before Amsterdam.
+/// A frame's state gas, which pays for state growth (EIP-8037). All fields are zero before Amsterdam.
 package struct StateGas: Hashable, Sendable {
-    /// What is left of the gas that is there for growth alone.
+    /// The reservoir: the remaining gas that only state growth can use.
     package var left: UInt64
-    /// What growth has taken, from either gas. It is negative in a call that shrinks the state by more.
+    /// The state gas charged, from the reservoir or from execution gas. Negative if the call freed more state than it
+    /// created.
     package var used: Int64 = 0
-    /// The part of it that came from the execution's gas.
+    /// The part of `used` that came from execution gas.
     package var spilled: UInt64 = 0
 
     package init(_ left: UInt64 = 0) { self.left = left }
 
-    /// Takes gas: first from what is left, then from the execution's.
+    /// Charges the reservoir first, then execution gas.
     ///
-    /// - Returns: false if both together aren't enough; nothing is taken then.
+    /// - Returns: false, without charging anything, if the two together are insufficient.
     package mutating func charge(_ gas: UInt64, orFrom execution: inout UInt64) -> Bool {
         let missing = gas > left ? gas - left : 0
         guard missing <= execution else { return false }
@@ -22,7 +23,7 @@ package struct StateGas: Hashable, Sendable {
         return true
     }
 
-    /// Gives gas back: first what the execution had lent.
+    /// Refunds state gas, repaying spilled execution gas first.
     package mutating func refund(_ gas: UInt64, to execution: inout UInt64) {
         let repaid = min(gas, spilled)
         execution &+= repaid
@@ -31,7 +32,7 @@ package struct StateGas: Hashable, Sendable {
         used &-= Int64(truncatingIfNeeded: gas)
     }
 
-    /// Undoes all, because the changes of the state are undone. The execution gets back what it had lent.
+    /// Undoes all charges when the frame's state changes are reverted. Spilled gas returns to execution gas.
     package mutating func undo(to execution: inout UInt64) {
         execution &+= spilled
         left = UInt64(max(0, Int64(truncatingIfNeeded: left) &+ used &- Int64(truncatingIfNeeded: spilled)))
@@ -39,7 +40,7 @@ package struct StateGas: Hashable, Sendable {
         spilled = 0
     }
 
-    /// Takes over what a call has left and used. It began with all that was left here.
+    /// Merges the state gas of a completed child call, which started with this frame's whole reservoir.
     package mutating func absorb(_ call: StateGas) {
         left = call.left
         used &+= call.used

@@ -5,7 +5,7 @@ enum Blake2 {
     private static let byteCount = 213
     private static let roundsPerStep: UInt32 = 1 << 17
 
-    /// 1 for each round. An input of another length costs nothing, and fails.
+    /// 1 gas per round. An input of the wrong length costs nothing, and fails.
     static func gas(_ input: UnsafeRawBufferPointer) -> UInt64? {
         input.count == byteCount ? UInt64(rounds(input)) : 0
     }
@@ -14,7 +14,7 @@ enum Blake2 {
         UInt32(bigEndian: input.loadUnaligned(fromByteOffset: 0, as: UInt32.self))
     }
 
-    /// Which word of the message goes where in ten rounds, after which they repeat (RFC 7693, section 2.7).
+    /// The message schedule SIGMA, which repeats after ten rounds (RFC 7693, section 2.7).
     private static let schedule: [UInt8] = [
         0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15,
         14, 10, 4, 8, 9, 15, 13, 6, 1, 12, 0, 2, 11, 7, 5, 3,
@@ -42,10 +42,10 @@ enum Blake2 {
         var (v12, v13) = (0x510e_527f_ade6_82d1 ^ word(196), 0x9b05_688c_2b3e_6c1f ^ word(204))
         var v14: UInt64 = last == 1 ? ~0x1f83_d9ab_fb41_bd6b : 0x1f83_d9ab_fb41_bd6b
         var v15: UInt64 = 0x5be0_cd19_137e_2179
-        // The message in the order in which the rounds read it, so that they look nothing up.
+        // Permute the message words in advance, so that the rounds need no table lookups.
         let isComplete: Bool = withUnsafeTemporaryAllocation(of: UInt64.self, capacity: schedule.count) { words in
             guard let first = words.baseAddress else { return false }
-            for (place, index) in schedule.enumerated() { first[place] = word(68 + 8 * Int(index)) }
+            for (position, index) in schedule.enumerated() { first[position] = word(68 + 8 * Int(index)) }
             let end = first + schedule.count
             var m = first
             var roundsLeft: UInt32 = rounds(input)

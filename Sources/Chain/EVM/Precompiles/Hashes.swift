@@ -1,7 +1,7 @@
 import EthCrypto
 import Primitives
 
-/// The hashes of the Yellow Paper's appendix E.
+/// The hash precompiles (Yellow Paper, appendix E).
 enum Hashes {
     static func sha256(_ input: UnsafeRawBufferPointer) -> [UInt8]? { SHA256.hash(input).bytes }
 

@@ -1,13 +1,14 @@
 import EthCrypto
 import Primitives
 
-/// Modular exponentiation, with the prices and limits of an EIP.
+/// The modular exponentiation precompile, parameterized by an EIP's pricing and limits.
 ///
 ///     length of base | length of exponent | length of modulus | base | exponent | modulus
 struct ModExp: Sendable {
-    /// The cost of a multiplication, from the length of the longer of base and modulus in bytes, which has at most 32 bits.
+    /// The multiplication complexity for the byte length of the longer of base and modulus. The length must fit in 32
+    /// bits.
     let complexity: @Sendable (UInt64) -> UInt64
-    /// How much each byte of the exponent counts beyond the first 32.
+    /// The iterations charged for each exponent byte after the first 32.
     let iterationsPerByte: UInt64
     let divisor: UInt64
     let minimum: UInt64
@@ -51,11 +52,11 @@ struct ModExp: Sendable {
         return isTooHigh ? nil : max(cost / divisor, minimum)
     }
 
-    /// How often the base is squared, as far as that is priced. The base has a length of at most 32 bits.
+    /// The iteration count for pricing. The base's length must fit in 32 bits.
     private func iterations(_ input: PrecompileInput, _ lengths: Lengths) -> UInt64 {
         let headLength = min(lengths.exponent, 32)
         let head = UInt256(bigEndian: input[word: Lengths.byteCount + Int(lengths.base)])
-        // The exponent's first bytes; the modulus may follow them.
+        // Count only the exponent's bytes: `head` may extend into the modulus.
         let bits = UInt64(max(0, head.bitWidth - 8 * (32 - Int(headLength))))
         let (rest, isTooHigh) = (lengths.exponent - headLength).multipliedReportingOverflow(by: iterationsPerByte)
         let (sum, overflow) = rest.addingReportingOverflow(max(bits, 1) - 1)
@@ -91,7 +92,7 @@ struct ModExp: Sendable {
         let input = PrecompileInput(bytes)
         let lengths = Lengths(input)
         guard max(lengths.base, lengths.exponent, lengths.modulus) <= maxLength else { return nil }
-        // The exponent costs nothing if the others are empty, so it may have any length then.
+        // The exponent is free if base and modulus are empty, so it may have any length then.
         guard lengths.modulus > 0 else { return [] }
         guard let base = Self.affordable(lengths.base), let exponent = Self.affordable(lengths.exponent),
             let modulus = Self.affordable(lengths.modulus)
@@ -106,10 +107,10 @@ struct ModExp: Sendable {
         }
     }
 
-    /// A length for which anybody could pay the gas.
+    /// Returns nil for a length whose gas is unaffordable.
     private static func affordable(_ length: UInt64) -> Int? { length <= 1 << 26 ? Int(length) : nil }
 
-    /// The lengths of the numbers in bytes. What 64 bits don't hold is as much as they do.
+    /// The operand lengths in bytes, saturated to 64 bits.
     private struct Lengths {
         static let byteCount = 96
 

@@ -1,10 +1,10 @@
-/// The gas for sums of products on BLS12-381 (EIP-2537, "Gas schedule"): many together cost less than one by one.
+/// The gas for BLS12-381 multi-scalar multiplication, with its batch discount (EIP-2537, "Gas schedule").
 struct MultiplicationPrices {
-    /// The size of a point with its number.
+    /// The size of a (point, scalar) pair.
     let pairByteCount: Int
-    /// The gas for a single product.
+    /// The gas for a single multiplication.
     let product: UInt64
-    /// What k products cost of their price, in thousandths, from k = 1 on; the last is for all above.
+    /// The price factor for k pairs in thousandths, starting at k = 1. The last entry applies to all larger k.
     let discounts: [UInt64]
 
     static let g1 = Self(

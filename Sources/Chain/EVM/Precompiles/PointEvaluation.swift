@@ -2,7 +2,7 @@ import Chain
 import Curves
 import Primitives
 
-/// Verifies that a blob's polynomial has a value at a point (EIP-4844).
+/// The KZG point evaluation precompile: verifies the value of a blob's polynomial at a point (EIP-4844).
 ///
 ///     versioned hash | point | value | commitment (48 bytes) | proof (48)
 enum PointEvaluation {
@@ -18,6 +18,6 @@ enum PointEvaluation {
         return result
     }
 
-    /// The number of a blob's values, and the order of the groups.
+    /// FIELD_ELEMENTS_PER_BLOB and BLS_MODULUS.
     private static let result = UInt256(UInt64(KZG.valuesPerBlob)).bigEndian.bytes + KZG.order
 }

@@ -1,16 +1,16 @@
 package import Chain
 package import Primitives
 
-/// A contract that every node computes by itself, without code in the state.
+/// A precompiled contract: implemented natively, without code in the state.
 package struct Precompile: Sendable {
     /// As in EIP-7910.
     package let name: String
-    /// The gas for an input; nil if that is more than 64 bits hold.
+    /// Returns the gas for an input; nil if it overflows 64 bits.
     package let gas: @Sendable (UnsafeRawBufferPointer) -> UInt64?
-    /// The output; nil if the input is invalid, which takes all gas. It is called only if the gas has been paid.
+    /// Returns the output; nil for invalid input, which consumes all gas. Called only after the gas is paid.
     package let run: @Sendable (UnsafeRawBufferPointer) -> [UInt8]?
-    /// Computes the same output as `run` in steps of some milliseconds. Only precompiles have it whose work isn't linear in the size
-    /// of their input, or is slow for each byte.
+    /// Computes the same output as `run` in steps of a few milliseconds. Set only for precompiles whose work is
+    /// superlinear in the input size, or slow per byte.
     let runInSteps: SteppedRun?
 
     /// Polls `isCancelled` between steps, and returns nil once that is true.
@@ -49,10 +49,10 @@ package struct Precompile: Sendable {
         return numbered(number, fork)
     }
 
-    /// The addresses of all precompiled contracts of a fork, which are warm from the beginning (EIP-2929).
+    /// Returns the addresses of a fork's precompiles, which are always warm (EIP-2929).
     package static func addresses(at fork: Fork) -> [Address] { addresses[Int(fork.rawValue)] }
 
-    /// Called for the few addresses that are so low.
+    /// The slow path, reached only for addresses up to `lastNumber`.
     @inline(never)
     private static func numbered(_ number: Int, _ fork: Fork) -> Precompile? {
         contracts[Int(fork.rawValue) * (lastNumber + 1) + number]
@@ -61,7 +61,7 @@ package struct Precompile: Sendable {
     /// The highest address of a precompiled contract.
     static let lastNumber = 0x100
 
-    /// What each fork has at each address up to the last.
+    /// The precompiles, indexed by fork and then by address.
     private static let contracts: [Precompile?] = Fork.allCases.flatMap { fork in
         var contracts = [Precompile?](repeating: nil, count: lastNumber + 1)
         for entry in history where entry.since <= fork { contracts[entry.number] = entry.contract }
@@ -76,7 +76,7 @@ package struct Precompile: Sendable {
 }
 
 extension Address {
-    /// The address as a number, if a precompiled contract can be there.
+    /// The address as an integer, if it is in the precompile range.
     @inline(__always)
     fileprivate var precompileNumber: Int? {
         withUnsafeBytes { bytes in

@@ -1,6 +1,6 @@
 import Primitives
 
-/// The input of a precompiled contract, which goes on with zeros beyond its end.
+/// A precompile's input, implicitly right-padded with zeros.
 struct PrecompileInput {
     let bytes: UnsafeRawBufferPointer
 

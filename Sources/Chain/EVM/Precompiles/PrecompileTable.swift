@@ -2,7 +2,7 @@ import Chain
 import Curves
 
 extension Precompile {
-    /// Every precompiled contract from the fork that brought it, and again from each fork that changed it: the last line counts.
+    /// One entry for each fork that introduced or changed a precompile. The last applicable entry wins.
     static let history: [(number: Int, since: Fork, contract: Precompile)] = [
         // Yellow Paper, appendix E.
         (0x01, .frontier, Precompile("ECREC", gas: price(3_000), run: Signers.recover)),
@@ -49,17 +49,17 @@ extension Precompile {
         (0x100, .osaka, Precompile("P256VERIFY", gas: price(6_900), run: Signers.verifyP256)),
     ]
 
-    /// The same gas for every input.
+    /// A constant price.
     private static func price(_ gas: UInt64) -> @Sendable (UnsafeRawBufferPointer) -> UInt64? { { _ in gas } }
 
-    /// Gas for each word of 32 bytes, the last of which may be incomplete.
+    /// A base price plus a price per 32-byte word, rounded up.
     private static func price(
         _ base: UInt64, perWord gas: UInt64
     ) -> @Sendable (UnsafeRawBufferPointer) -> UInt64? {
         { base + gas * ((UInt64($0.count) + 31) / 32) }
     }
 
-    /// Gas for each element of so many bytes.
+    /// A base price plus a price per complete element of `byteCount` bytes.
     private static func price(
         _ base: UInt64, per byteCount: Int, _ gas: UInt64
     ) -> @Sendable (UnsafeRawBufferPointer) -> UInt64? {

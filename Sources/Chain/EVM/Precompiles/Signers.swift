@@ -1,9 +1,9 @@
 import EthCrypto
 import Primitives
 
-/// Signatures. An invalid one is no error: the output is empty then.
+/// The signature precompiles. An invalid signature yields empty output, not an error.
 enum Signers {
-    /// The address that has signed a hash: `hash | v | r | s` (Yellow Paper, appendix E).
+    /// ECRECOVER: returns the signer's address for `hash | v | r | s` (Yellow Paper, appendix E).
     static func recover(_ input: UnsafeRawBufferPointer) -> [UInt8]? {
         let input = PrecompileInput(input)
         let v = UInt256(bigEndian: input[word: 32])
@@ -13,7 +13,7 @@ enum Signers {
         return [UInt8](repeating: 0, count: 12) + key.address.bytes
     }
 
-    /// 1 if a signature on P-256 is valid: `hash | r | s | x | y` (EIP-7951).
+    /// P256VERIFY: returns 1 if `hash | r | s | x | y` is a valid signature (EIP-7951).
     static func verifyP256(_ input: UnsafeRawBufferPointer) -> [UInt8]? {
         guard input.count == 160 else { return [] }
         let input = PrecompileInput(input)

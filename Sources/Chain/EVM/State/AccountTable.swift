@@ -1,56 +1,56 @@
 import Chain
 import Primitives
 
-/// An account that the transaction has used.
+/// An account that the transaction has accessed.
 struct JournalAccount {
     let address: Address
-    /// Before the transaction; nil if there was none.
+    /// The state before the transaction; nil if the account didn't exist.
     var original: Account?
-    /// Now, with the storage root of `original`; without content if there is none.
+    /// The current state, with the storage root of `original`; empty if the account doesn't exist.
     var current = Account()
-    /// Once it was needed.
+    /// Loaded on first use.
     var code: ContractCode?
-    var marks: Marks = []
+    var flags: Flags = []
 
-    struct Marks: OptionSet {
+    struct Flags: OptionSet {
         let rawValue: UInt8
 
-        /// The source was asked for the account.
-        static let isLoaded = Marks(rawValue: 1)
-        /// There is such an account, even if it is empty.
-        static let exists = Marks(rawValue: 2)
-        /// It was accessed before (EIP-2929).
-        static let isWarm = Marks(rawValue: 4)
-        /// It is deleted at the end if it is empty (EIP-161).
-        static let isTouched = Marks(rawValue: 8)
+        /// The account has been read from the state source.
+        static let isLoaded = Flags(rawValue: 1)
+        /// The account exists, though it may be empty.
+        static let exists = Flags(rawValue: 2)
+        /// The account is in the accessed set (EIP-2929).
+        static let isWarm = Flags(rawValue: 4)
+        /// The account is deleted at the end of the transaction if it is empty (EIP-161).
+        static let isTouched = Flags(rawValue: 8)
         /// Its contract was created in this transaction (EIP-6780).
-        static let isNew = Marks(rawValue: 16)
-        /// It is deleted at the end of the transaction.
-        static let isDestroyed = Marks(rawValue: 32)
+        static let isNew = Flags(rawValue: 16)
+        /// The account has self-destructed, and is deleted at the end of the transaction.
+        static let isDestroyed = Flags(rawValue: 32)
     }
 }
 
 struct AccountTable {
-    private(set) var accounts = Pile<JournalAccount>(capacity: 16)
-    private var index = HashIndex()
+    private(set) var accounts = UnsafeArray<JournalAccount>(capacity: 16)
+    private var lookup = HashIndex()
     private let hash: SeededHash
 
     init(_ hash: SeededHash) { self.hash = hash }
 
-    /// The place of an account; it is added if it is missing.
-    mutating func place(_ address: Address) -> Int {
+    /// Returns the index of an account, adding it if necessary.
+    mutating func index(of address: Address) -> Int {
         let hashed = hash(UInt256(address))
         let accounts = accounts
-        if let place = index.find(hashed, where: { accounts[$0].pointee.address == address }) { return place }
-        let place = accounts.count
+        if let index = lookup.find(hashed, where: { accounts[$0].pointee.address == address }) { return index }
+        let index = accounts.count
         let hash = hash
-        index.insert(place, hashed) { hash(UInt256(accounts[$0].pointee.address)) }
+        lookup.insert(index, hashed) { hash(UInt256(accounts[$0].pointee.address)) }
         self.accounts.append(JournalAccount(address: address))
-        return place
+        return index
     }
 
     func free() {
         accounts.free()
-        index.free()
+        lookup.free()
     }
 }

@@ -1,12 +1,12 @@
 import EthCrypto
 package import Primitives
 
-/// A contract's code, with what the EVM finds out about it once. Keep it from transaction to transaction.
+/// A contract's bytecode with its jump destination analysis. Cache it across transactions.
 package final class ContractCode: Sendable {
     package let hash: Hash32
-    /// It is written once, and freed with this object.
+    /// Initialized once, and freed with this object.
     nonisolated(unsafe) let memory: CodeMemory
-    /// The account whose code runs in place of this one (EIP-7702).
+    /// The delegation target, if the code is a delegation indicator (EIP-7702).
     package let delegation: Address?
 
     /// - Parameter hash: Keccak-256 of the code, if it is known.
@@ -37,16 +37,16 @@ package final class ContractCode: Sendable {
     package var count: Int { memory.count }
 }
 
-/// Code as the interpreter reads it.
+/// Bytecode in the layout that the interpreter executes.
 struct CodeMemory {
-    /// The code with 33 zeros after it, so that the interpreter needn't look for its end: what follows is STOP, and a PUSH reads 32
-    /// bytes.
+    /// The code, padded with 33 zeros so that the interpreter needs no bounds checks: 32 for a trailing PUSH32, and one
+    /// for STOP.
     let start: UnsafePointer<UInt8>
     let count: Int
-    /// One bit for each byte of the code: whether it is a JUMPDEST that isn't data of a PUSH.
+    /// A bitmap of the valid jump destinations: JUMPDEST bytes that aren't PUSH data.
     let jumpDestinations: UnsafePointer<UInt64>
 
-    /// - Parameter start: what `copy` has returned.
+    /// - Parameter start: a buffer returned by `copy`.
     init(_ start: UnsafePointer<UInt8>, _ count: Int) {
         self.start = start
         self.count = count
@@ -61,8 +61,8 @@ struct CodeMemory {
     var bytes: UnsafeBufferPointer<UInt8> { UnsafeBufferPointer(start: start, count: count) }
 
     @inline(__always)
-    func isJumpDestination(_ place: UInt256) -> Bool {
-        let limbs = place.limbs
+    func isJumpDestination(_ offset: UInt256) -> Bool {
+        let limbs = offset.limbs
         guard limbs.1 | limbs.2 | limbs.3 == 0, limbs.0 < UInt64(count) else { return false }
         return jumpDestinations[Int(limbs.0 >> 6)] >> (limbs.0 & 63) & 1 != 0
     }
@@ -78,18 +78,18 @@ struct CodeMemory {
         let words = count / 64 + 1
         let bits = UnsafeMutablePointer<UInt64>.allocate(capacity: words)
         bits.initialize(repeating: 0, count: words)
-        var place = 0
-        while place < count {
-            let instruction = code[place]
-            if instruction == 0x5b { bits[place >> 6] |= 1 << UInt64(place & 63) }
-            place += 0x60...0x7f ~= instruction ? Int(instruction) - 0x5e : 1
+        var offset = 0
+        while offset < count {
+            let instruction = code[offset]
+            if instruction == 0x5b { bits[offset >> 6] |= 1 << UInt64(offset & 63) }
+            offset += 0x60...0x7f ~= instruction ? Int(instruction) - 0x5e : 1
         }
         return UnsafePointer(bits)
     }
 }
 
 extension UnsafeMutableRawPointer {
-    /// Copies a buffer, which may be empty, to the beginning.
+    /// Copies a buffer, which may be empty, to this address.
     func copyMemory(from bytes: UnsafeRawBufferPointer) {
         if let start = bytes.baseAddress { copyMemory(from: start, byteCount: bytes.count) }
     }

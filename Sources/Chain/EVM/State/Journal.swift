@@ -1,16 +1,16 @@
 package import Chain
 import Primitives
 
-/// The accounts and slots that a transaction has read and changed, and how to undo that.
+/// A cache of the accounts and slots that a transaction has accessed, with an undo log.
 ///
-/// Inside of the module, accounts and slots are known by their places in the tables, which they keep for the whole transaction.
+/// Within this module, accounts and slots are identified by table indices, which are stable for the whole transaction.
 package final class Journal {
     let source: any StateSource
     let fork: Fork
     private let tables: UnsafeMutablePointer<JournalTables>
     package private(set) var logs: [Log] = []
 
-    /// Refunds so far, which are limited at the end of the transaction. Within a call it can be negative.
+    /// The refund counter, which is capped at the end of the transaction. It can be negative within a call.
     package var refund: Int64 {
         get { tables.pointee.refund }
         set { tables.pointee.refund = newValue }
@@ -35,21 +35,21 @@ package final class Journal {
     package func roll(backTo checkpoint: Int) {
         while tables.pointee.changes.count > checkpoint {
             switch tables.pointee.changes.removeLast() {
-            case .account(let place):
+            case .account(let index):
                 let former = tables.pointee.formerAccounts.removeLast()
-                let account = self[place]
+                let account = self[index]
                 if account.pointee.current.codeHash != former.account.codeHash { account.pointee.code = nil }
-                // On Mainnet, account 3 was deleted by a touch in a call that had failed: transaction
+                // On Mainnet, a touch in a failed call deleted account 3, in transaction
                 // 0x1237f737031e40bcde4a8b7e717b2d15e3ecadfe49bb1bbc71ee9deb09c6fcf2.
                 let kept =
-                    account.pointee.address == Self.ripemd160 ? account.pointee.marks.intersection(.isTouched) : []
+                    account.pointee.address == Self.ripemd160 ? account.pointee.flags.intersection(.isTouched) : []
                 account.pointee.current = former.account
-                account.pointee.marks = former.marks.union(kept)
-            case .slot(let place, let value): storageSlots[place].pointee.current = value
-            case .transientSlot(let place, let value):
-                tables.pointee.transientStorage.slots[place].pointee.current = value
-            case .warmedAccount(let place): self[place].pointee.marks.remove(.isWarm)
-            case .warmedSlot(let place): storageSlots[place].pointee.isWarm = false
+                account.pointee.flags = former.flags.union(kept)
+            case .slot(let index, let value): storageSlots[index].pointee.current = value
+            case .transientSlot(let index, let value):
+                tables.pointee.transientStorage.slots[index].pointee.current = value
+            case .warmedAccount(let index): self[index].pointee.flags.remove(.isWarm)
+            case .warmedSlot(let index): storageSlots[index].pointee.isWarm = false
             case .refund(let amount): refund = amount
             case .log: logs.removeLast()
             }
@@ -60,31 +60,31 @@ package final class Journal {
 
     // MARK: Accounts
 
-    var accounts: Pile<JournalAccount> { tables.pointee.accounts.accounts }
+    var accounts: UnsafeArray<JournalAccount> { tables.pointee.accounts.accounts }
 
     @inline(__always)
-    subscript(place: Int) -> UnsafeMutablePointer<JournalAccount> { accounts[place] }
+    subscript(index: Int) -> UnsafeMutablePointer<JournalAccount> { accounts[index] }
 
-    /// The place of an account, which isn't read.
-    func place(_ address: Address) -> Int { tables.pointee.accounts.place(address) }
+    /// Returns the index of an account without loading it.
+    func accountIndex(of address: Address) -> Int { tables.pointee.accounts.index(of: address) }
 
-    /// An account as it is now. The pointer is valid until another account is used.
-    func load(_ place: Int) throws(Stop) -> UnsafeMutablePointer<JournalAccount> {
-        let account = self[place]
-        if account.pointee.marks.contains(.isLoaded) { return account }
+    /// Returns an account, loading it on first use. The pointer is valid until another account is accessed.
+    func load(_ index: Int) throws(Stop) -> UnsafeMutablePointer<JournalAccount> {
+        let account = self[index]
+        if account.pointee.flags.contains(.isLoaded) { return account }
         let original: Account?
         do { original = try source.account(account.pointee.address) } catch { throw .interrupted(error) }
         account.pointee.original = original
-        account.pointee.marks.insert(.isLoaded)
+        account.pointee.flags.insert(.isLoaded)
         if let original {
             account.pointee.current = original
-            account.pointee.marks.insert(.exists)
+            account.pointee.flags.insert(.exists)
         }
         return account
     }
 
-    func code(_ place: Int) throws(Stop) -> ContractCode {
-        let account = try load(place)
+    func code(_ index: Int) throws(Stop) -> ContractCode {
+        let account = try load(index)
         if let code = account.pointee.code { return code }
         let hash = account.pointee.current.codeHash
         var code = ContractCode.empty
@@ -95,60 +95,61 @@ package final class Journal {
         return code
     }
 
-    /// An account that is about to change: it exists from now on, and is touched.
-    func change(_ place: Int) throws(Stop) -> UnsafeMutablePointer<JournalAccount> {
-        let account = try load(place)
-        remember(place)
-        account.pointee.marks.formUnion([.exists, .isTouched])
+    /// Returns an account for modification, and marks it as existing and touched.
+    func change(_ index: Int) throws(Stop) -> UnsafeMutablePointer<JournalAccount> {
+        let account = try load(index)
+        saveForUndo(index)
+        account.pointee.flags.formUnion([.exists, .isTouched])
         return account
     }
 
-    /// Makes sure that an account exists, and is deleted at the end if it is empty then (EIP-161).
-    func touch(_ place: Int) throws(Stop) {
-        if try !load(place).pointee.marks.isSuperset(of: [.exists, .isTouched]) { _ = try change(place) }
+    /// Touches an account: it exists, and is deleted at the end of the transaction if it is empty (EIP-161).
+    func touch(_ index: Int) throws(Stop) {
+        if try !load(index).pointee.flags.isSuperset(of: [.exists, .isTouched]) { _ = try change(index) }
     }
 
-    /// Only accounts that were read change, so that they stay read when the change is undone (EIP-7928).
-    private func remember(_ place: Int) {
-        let account = self[place]
-        tables.pointee.formerAccounts.append((account.pointee.current, account.pointee.marks))
-        tables.pointee.changes.append(.account(place))
+    /// Saves an account in the undo log. It must be loaded already, so that it still counts as read after a revert
+    /// (EIP-7928).
+    private func saveForUndo(_ index: Int) {
+        let account = self[index]
+        tables.pointee.formerAccounts.append((account.pointee.current, account.pointee.flags))
+        tables.pointee.changes.append(.account(index))
     }
 
-    /// Marks an account to be deleted at the end.
-    func destroy(_ place: Int) {
-        if self[place].pointee.marks.contains(.isDestroyed) { return }
-        remember(place)
-        self[place].pointee.marks.insert(.isDestroyed)
+    /// Marks an account for deletion at the end of the transaction.
+    func destroy(_ index: Int) {
+        if self[index].pointee.flags.contains(.isDestroyed) { return }
+        saveForUndo(index)
+        self[index].pointee.flags.insert(.isDestroyed)
     }
 
     /// Makes an account warm (EIP-2929).
     ///
     /// - Returns: whether it was cold.
     @discardableResult
-    func warm(_ place: Int) -> Bool {
-        if self[place].pointee.marks.contains(.isWarm) { return false }
-        self[place].pointee.marks.insert(.isWarm)
-        tables.pointee.changes.append(.warmedAccount(place))
+    func warm(_ index: Int) -> Bool {
+        if self[index].pointee.flags.contains(.isWarm) { return false }
+        self[index].pointee.flags.insert(.isWarm)
+        tables.pointee.changes.append(.warmedAccount(index))
         return true
     }
 
-    func setCode(_ code: ContractCode, _ place: Int) throws(Stop) {
-        let account = try change(place)
+    func setCode(_ code: ContractCode, _ index: Int) throws(Stop) {
+        let account = try change(index)
         account.pointee.current.codeHash = code.hash
         account.pointee.code = code
     }
 
     // MARK: Storage
 
-    var storageSlots: Pile<Slot> { tables.pointee.storage.slots }
+    var storageSlots: UnsafeArray<Slot> { tables.pointee.storage.slots }
 
-    /// The place of a slot, which isn't read.
-    func slotPlace(_ key: UInt256, _ account: Int) -> Int { tables.pointee.storage.place(key, of: account) }
+    /// Returns the index of a slot without loading it.
+    func slotIndex(_ key: UInt256, _ account: Int) -> Int { tables.pointee.storage.index(key, of: account) }
 
-    /// A slot as it is now. The pointer is valid until another slot is used.
-    func loadSlot(_ place: Int) throws(Stop) -> UnsafeMutablePointer<Slot> {
-        let slot = storageSlots[place]
+    /// Returns a slot, loading it on first use. The pointer is valid until another slot is accessed.
+    func loadSlot(_ index: Int) throws(Stop) -> UnsafeMutablePointer<Slot> {
+        let slot = storageSlots[index]
         if !slot.pointee.isLoaded { try read(slot) }
         return slot
     }
@@ -169,29 +170,29 @@ package final class Journal {
     /// Makes a slot warm.
     ///
     /// - Returns: whether it was cold.
-    func warmSlot(_ place: Int) -> Bool {
-        let slot = storageSlots[place]
+    func warmSlot(_ index: Int) -> Bool {
+        let slot = storageSlots[index]
         if slot.pointee.isWarm { return false }
         slot.pointee.isWarm = true
-        tables.pointee.changes.append(.warmedSlot(place))
+        tables.pointee.changes.append(.warmedSlot(index))
         return true
     }
 
-    func setSlot(_ place: Int, to value: UInt256) {
-        let slot = storageSlots[place]
-        tables.pointee.changes.append(.slot(place, slot.pointee.current))
+    func setSlot(_ index: Int, to value: UInt256) {
+        let slot = storageSlots[index]
+        tables.pointee.changes.append(.slot(index, slot.pointee.current))
         slot.pointee.current = value
     }
 
     func transientSlot(_ key: UInt256, _ account: Int) -> UInt256 {
-        let place = tables.pointee.transientStorage.place(key, of: account)
-        return tables.pointee.transientStorage.slots[place].pointee.current
+        let index = tables.pointee.transientStorage.index(key, of: account)
+        return tables.pointee.transientStorage.slots[index].pointee.current
     }
 
     func setTransientSlot(_ key: UInt256, _ account: Int, to value: UInt256) {
-        let place = tables.pointee.transientStorage.place(key, of: account)
-        let slot = tables.pointee.transientStorage.slots[place]
-        tables.pointee.changes.append(.transientSlot(place, slot.pointee.current))
+        let index = tables.pointee.transientStorage.index(key, of: account)
+        let slot = tables.pointee.transientStorage.slots[index]
+        tables.pointee.changes.append(.transientSlot(index, slot.pointee.current))
         slot.pointee.current = value
     }
 

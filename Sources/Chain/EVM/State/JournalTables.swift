@@ -1,18 +1,18 @@
 import Chain
 import Primitives
 
-/// What the journal knows. The journal has it behind a pointer: Swift would check each access to a variable of a class.
+/// The journal's storage. It is behind a pointer, because Swift checks exclusivity on each access to a class property.
 struct JournalTables {
     var accounts: AccountTable
     var storage: SlotTable
     /// EIP-1153.
     var transientStorage: SlotTable
-    var changes = Pile<Change>(capacity: 64)
-    /// What accounts were before changes.
-    var formerAccounts = Pile<(account: Account, marks: JournalAccount.Marks)>(capacity: 8)
+    var changes = UnsafeArray<Change>(capacity: 64)
+    /// The earlier account state for each `Change.account`.
+    var formerAccounts = UnsafeArray<(account: Account, flags: JournalAccount.Flags)>(capacity: 8)
     var refund: Int64 = 0
 
-    /// What is undone when a call fails.
+    /// An entry of the undo log.
     enum Change {
         case account(Int)
         case slot(Int, UInt256)

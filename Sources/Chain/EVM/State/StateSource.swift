@@ -1,12 +1,12 @@
 package import Chain
 package import Primitives
 
-/// Where the EVM reads the state as it was before the transaction. Each account and slot is read once.
+/// Provides the state before the transaction. The EVM reads each account and slot once.
 package protocol StateSource: AnyObject {
     /// The account at an address; nil if there is none.
     func account(_ address: Address) throws(Interruption) -> Account?
 
-    /// The code of an account that has one.
+    /// Returns the code of an account that has code.
     func code(_ hash: Hash32, of address: Address) throws(Interruption) -> ContractCode
 
     func slot(_ slot: UInt256, of address: Address) throws(Interruption) -> UInt256

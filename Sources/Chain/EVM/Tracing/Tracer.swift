@@ -1,27 +1,27 @@
 package import Chain
 package import Primitives
 
-/// Watches a run: each call, and each instruction if it wants to.
+/// Observes an execution: each call, and optionally each opcode.
 package protocol Tracer: AnyObject {
-    /// Whether `step` and `stepped` are called. A run takes several times as long then.
+    /// Whether `step` and `stepped` are called. This makes execution several times slower.
     var watchesSteps: Bool { get }
 
-    /// Before each instruction.
+    /// Called before each opcode.
     func step(_ step: TracedStep)
-    /// Once it is known what the last instruction costs: after it, but for a call or creation before `entered`.
+    /// Called once the last opcode's cost is known: after it runs, or before `entered` for a call or creation.
     ///
     /// - Parameters:
-    ///   - cost: all that the instruction takes, with what it passes on in a call.
-    ///   - halt: why it has failed; no instruction of this frame follows.
+    ///   - cost: the opcode's total gas, including gas forwarded to a callee.
+    ///   - halt: the exceptional halt, if any. No further opcode of this frame follows.
     func stepped(cost: UInt64, halt: Halt?)
-    /// A call, a creation, or a SELFDESTRUCT with what it pays out. `left` follows when it is over.
+    /// Called when a call, a creation or the transfer of a SELFDESTRUCT starts. `left` follows when it completes.
     func entered(_ frame: TracedFrame)
     /// - Parameter gasUsed: the gas that the frame has used.
     func left(_ outcome: Outcome, gasUsed: UInt64)
     func logged(_ log: Log)
 }
 
-/// A call as a tracer sees it.
+/// A call frame, as reported to a tracer.
 package struct TracedFrame {
     package enum Kind: String, Sendable {
         case call = "CALL"
@@ -34,10 +34,10 @@ package struct TracedFrame {
     }
 
     package var kind: Kind
-    /// 0 for the transaction's own call.
+    /// 0 for the top-level call.
     package var depth: Int
     package var from: Address
-    /// The called account, the new contract, or the heir.
+    /// The callee, the new contract, or the SELFDESTRUCT beneficiary.
     package var to: Address
     /// Valid only during `entered`. It isn't copied, because a call pays no gas for the size of its input.
     package var input: UnsafeRawBufferPointer
@@ -51,7 +51,7 @@ package struct TracedStep {
     package var instruction: UInt8
     /// The gas before the instruction.
     package var gas: UInt64
-    /// 1 for the transaction's own call, as go-ethereum counts.
+    /// 1 for the top-level call, as in go-ethereum.
     package var depth: Int
     package var refund: Int64
     /// The account whose storage is used.

@@ -14,22 +14,23 @@ import Testing
         ),
         ("0000000000000000000000000000000000000000", "00", "", "e33c0c7f7df4809055c3eba6c09cfe4baf1bd9e0"),
     ])
-    func saltedAddresses(creator: String, salt: String, code: String, address: String) throws {
+    func create2Addresses(creator: String, salt: String, code: String, address: String) throws {
         let found = Address(
             ofContractBy: try #require(Address(hex: creator)), salt: try #require(UInt256("0x" + salt)).bigEndian,
             code: ContractCode(try #require([UInt8](hex: code))).hash)
         #expect(found.hex == address)
     }
 
-    /// The contract calls itself with all gas, and counts in a slot: the message's own call, and 1,024 more.
+    /// The contract calls itself with all its gas, and counts the calls in a slot: the top-level call, and 1,024 nested
+    /// ones.
     @Test func depthIsLimited() throws {
-        // SLOAD(0) + 1 → SSTORE(0), then CALL(GAS, ADDRESS, 0, 0, 0, 0, 0), of which the result is left out.
+        // SLOAD(0) + 1 → SSTORE(0), then CALL(GAS, ADDRESS, 0, 0, 0, 0, 0), whose result is ignored.
         let code = "5f54 6001 01 5f55 5f5f5f5f5f 30 5a f1"
         let run = try TestRun(code, gas: 1 << 50)
         #expect(try run.journal.slot(0, of: Address(UInt256(TestRun.contract))) == 1025)
     }
 
-    /// What a failed call has changed is undone, and its output is there if it was a REVERT.
+    /// A failed call's changes are reverted. It has return data only after REVERT.
     @Test func results() throws {
         let cases: [(callee: String, succeeds: UInt256, slot: UInt256, size: UInt256)] = [
             ("60aa5f52 60015f55 60205ff3", 1, 1, 32), ("60aa5f52 60015f55 60205ffd", 0, 0, 32),
@@ -54,9 +55,9 @@ import Testing
         #expect(try TestRun("5f5f5f5f5f 612000 620186a0 f1", on: state).stack == [1])
     }
 
-    /// A contract that is created in a call, with the code 5b: its code, balance and nonce are there afterwards.
+    /// CREATE deploys the code 5b, with the endowment and nonce 1.
     @Test func creation() throws {
-        // The code that creates it writes 5b to memory and returns it; it is at 24 ... 31 after PUSH8 and MSTORE.
+        // The init code writes 5b to memory and returns it. PUSH8 and MSTORE put it at offsets 24 ... 31.
         let run = try TestRun("67 605b5f5360015ff3 5f52 6008 6018 6001 f0")
         let address = Address(try #require(run.stack.last))
         #expect(address == Address(ofContractBy: Address(UInt256(TestRun.contract)), nonce: 1))

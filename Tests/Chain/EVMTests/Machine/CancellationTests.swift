@@ -61,7 +61,7 @@ struct CancellationTests {
         + "090689d0585ff075ec9e99ad690c3395bc4b313370b38ef355acdadcd122975b"
         + "12c85ea5db8c6deb4aab71808dcb408fe3d1e7690c43d37b4ce6cc0166fa7daa"
 
-    /// An input of more than 2 million gas.
+    /// A precompile call that costs more than 2 million gas.
     private static func expensiveCall(_ name: String) throws -> (address: UInt64, input: [UInt8]) {
         switch name {
         case "blake2f": return (9, [0, 0x1f, 0, 3] + noise(208) + [1])

@@ -3,7 +3,7 @@ import EVM
 import Primitives
 import Testing
 
-/// The examples that the EIPs give.
+/// Test vectors from the EIPs.
 @Suite struct InstructionTests {
     private static let one = String(repeating: "0", count: 63) + "1"
     private static let ones = String(repeating: "f", count: 64)
@@ -63,8 +63,8 @@ import Testing
         #expect(Hex.encode(run.outcome.output) == result.filter { $0 != " " })
     }
 
-    /// The first fork of an instruction that came later.
-    @Test func introductions() throws {
+    /// An opcode is invalid before the fork that introduced it.
+    @Test func opcodesActivateAtTheirForks() throws {
         let cases: [(String, Fork)] = [
             ("5f", .shanghai), ("6000 6000 1b", .constantinople), ("46", .istanbul), ("48", .london), ("4a", .cancun),
             ("6000 1e", .osaka), ("4b", .amsterdam), ("6000 6000 fd", .byzantium), ("3d", .byzantium),
@@ -78,7 +78,7 @@ import Testing
         }
     }
 
-    /// What go-ethereum's `evm` says of ADD, CALL, SWAP16, DUPN twice, SWAPN and EXCHANGE.
+    /// The errors of go-ethereum's `evm` for ADD, CALL, SWAP16, DUPN twice, SWAPN and EXCHANGE.
     @Test(arguments: [
         ("01", "0 <=> 2"), ("5f5f5f f1", "3 <=> 7"), ("5f 9f", "1 <=> 17"), ("e680", "0 <=> 1"),
         ("5f e680", "1 <=> 17"), ("5f5f e780", "2 <=> 18"), ("5f5f e88e", "2 <=> 3"),

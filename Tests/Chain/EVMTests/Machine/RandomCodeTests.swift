@@ -4,8 +4,8 @@ import Primitives
 import Testing
 
 @Suite struct RandomCodeTests {
-    /// No code may trap, and costs are what they are: a second run with the same gas ends alike.
-    @Test func randomCodeEndsAlikeEachTime() throws {
+    /// No code may trap, and execution is deterministic: a second run has the same status and gas.
+    @Test func randomCodeIsDeterministic() throws {
         var random = SplitMix(state: 7)
         for number in 0..<400 {
             let code = Self.code(&random)
@@ -17,7 +17,7 @@ import Testing
         }
     }
 
-    /// Mostly instructions with enough on the stack, and now and then numbers at the edge.
+    /// Generates random opcodes, with enough pushes to avoid most underflows, and occasional boundary values.
     private static func code(_ random: inout SplitMix) -> [UInt8] {
         var code: [UInt8] = []
         for _ in 0..<Int.random(in: 1...60, using: &random) {

@@ -44,7 +44,7 @@ import Testing
         }
     }
 
-    @Test func aTransferDoesNotPayForAWrite() throws {
+    @Test func stipendDoesNotPayForAWrite() throws {
         #expect(try TestRun("6001600055", at: .istanbul, gas: 2306).halt == .outOfGas)
         #expect(try TestRun("6000600055", at: .istanbul, gas: 2307).outcome.ending == .returned)
     }

@@ -27,16 +27,16 @@ final class TestState: StateSource {
     }
 }
 
-/// A message to a contract, and all that is left of it.
+/// Executes a call to a contract, and keeps the results.
 struct TestRun {
     static let contract: UInt64 = 0x1000
     let outcome: Outcome
     let journal: Journal
-    /// Before the last instruction, the top last.
+    /// The stack before the last opcode, with the top last.
     let stack: [UInt256]
     let gasUsed: UInt64
 
-    /// - Parameter code: in hexadecimal; spaces don't count.
+    /// - Parameter code: in hexadecimal; spaces are ignored.
     init(
         _ code: String, at fork: Fork = .osaka, on state: TestState = TestState(), slots: [UInt256: UInt256] = [:],
         input: [UInt8] = [], gas: UInt64 = 1_000_000, isWarm: Bool = false
@@ -46,10 +46,10 @@ struct TestRun {
         let contract = Address(UInt256(Self.contract))
         if isWarm { journal.warm(0, of: contract) }
         var machine = Machine(Environment(fork, chainID: 1), journal)
-        let watcher = StackWatcher()
-        machine.tracer = watcher
+        let tracer = StackTracer()
+        machine.tracer = tracer
         outcome = try machine.run(Message(from: Address(UInt256(0xca11)), to: contract, input: input, gas: gas))
-        stack = watcher.stack
+        stack = tracer.stack
         gasUsed = gas - outcome.gasLeft
     }
 
@@ -60,7 +60,7 @@ struct TestRun {
 }
 
 /// Remembers the stack at the last instruction.
-private final class StackWatcher: Tracer {
+private final class StackTracer: Tracer {
     private(set) var stack: [UInt256] = []
     let watchesSteps = true
 

@@ -64,7 +64,7 @@ struct ModExpTests {
         }
     }
 
-    @Test("lengths that nobody can pay for are refused before anything is allocated")
+    @Test("unaffordable lengths are rejected before any allocation")
     func huge() throws {
         let numbers: [UInt256] = [0, 1, UInt256(UInt64(UInt32.max)), UInt256(.max), .max]
         for fork in [Fork.byzantium, .berlin, .osaka] {
@@ -82,7 +82,7 @@ struct ModExpTests {
                 }
             }
         }
-        // The exponent costs nothing without the others, and isn't looked at.
+        // With an empty base and modulus, the exponent is free and isn't read.
         let free = Self.input([0, .max, 0])
         #expect(try free.withUnsafeBytes(Self.contract(.byzantium).gas) == 0)
         #expect(try free.withUnsafeBytes(Self.contract(.byzantium).run) == [])

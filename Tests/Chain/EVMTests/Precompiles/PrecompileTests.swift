@@ -15,7 +15,7 @@ struct PrecompileTests {
     /// A number as 32 bytes.
     static func word(_ number: UInt64) -> [UInt8] { UInt256(number).bigEndian.bytes }
 
-    // MARK: Which there are
+    // MARK: Addresses
 
     @Test("each fork has the contracts of its EIPs, at their addresses")
     func forks() {
@@ -31,7 +31,7 @@ struct PrecompileTests {
         #expect(Precompile.addresses(at: .osaka).last?.hex == String(repeating: "0", count: 37) + "100")
     }
 
-    @Test("other addresses have none")
+    @Test("other addresses have no precompile")
     func others() throws {
         for hex in ["0", "12", "ff", "101", "1000001", "100000000000000000000000000000001"] {
             let address = try #require(Address(hex: String(repeating: "0", count: 40 - hex.count) + hex))
@@ -42,7 +42,7 @@ struct PrecompileTests {
     // MARK: Prices
 
     @Test(
-        "the gas for an input of a length",
+        "gas cost by input length",
         arguments: [
             (0x01, .frontier, 0, 3_000), (0x02, .frontier, 0, 60), (0x02, .frontier, 33, 84),
             (0x03, .frontier, 32, 720), (0x04, .frontier, 65, 24),
@@ -76,7 +76,7 @@ struct PrecompileTests {
         }
     }
 
-    @Test("the signer of a hash, or nothing")
+    @Test("ECRECOVER returns the signer, or empty output")
     func signer() throws {
         let recover = try Self.contract(1, .frontier).run
         var input = try Self.bytes(
@@ -96,8 +96,8 @@ struct PrecompileTests {
         }
     }
 
-    /// EIP-7951, with the sum of r and the order too, which has the same remainder and isn't valid.
-    @Test("a signature on P-256")
+    /// EIP-7951: a valid signature, then inputs of the wrong length, all zeros, and single-bit corruptions.
+    @Test("P256VERIFY accepts only a valid signature")
     func p256() throws {
         let verify = try Self.contract(0x100, .osaka).run
         let input = try Self.bytes(
@@ -118,7 +118,7 @@ struct PrecompileTests {
 
     /// The vectors of EIP-152 hash "abc".
     @Test(
-        "BLAKE2b's compression",
+        "BLAKE2F matches the vectors of EIP-152",
         arguments: [
             (
                 0,
@@ -146,7 +146,7 @@ struct PrecompileTests {
     }
 
     /// One of go-ethereum's vectors.
-    @Test("the value of a blob at a point")
+    @Test("KZG point evaluation accepts only a valid proof")
     func pointEvaluation() throws {
         let contract = try Self.contract(0x0a, .cancun)
         let input = try Self.bytes(

@@ -1,8 +1,8 @@
 import Primitives
 
-/// A growable list in memory of its own, for what contracts touch with each instruction: an array would check bounds, ownership and
-/// exclusive access each time. Its owner frees it.
-struct Pile<Element> {
+/// A growable array for the interpreter's hot paths, without the bounds, ownership and exclusivity checks of `Array`.
+/// Its owner must call `free`.
+struct UnsafeArray<Element> {
     private(set) var start: UnsafeMutablePointer<Element>
     private(set) var count = 0
     private var capacity: Int
@@ -12,7 +12,7 @@ struct Pile<Element> {
         self.capacity = capacity
     }
 
-    /// The place of an element. It is valid until the next `append`.
+    /// A pointer to an element, valid until the next `append`.
     @inline(__always)
     subscript(index: Int) -> UnsafeMutablePointer<Element> { start + index }
 
@@ -23,7 +23,7 @@ struct Pile<Element> {
         count += 1
     }
 
-    /// Removes the last element, of which there must be one.
+    /// Removes the last element. The array must not be empty.
     @inline(__always)
     mutating func removeLast() -> Element {
         count -= 1
@@ -45,9 +45,10 @@ struct Pile<Element> {
     }
 }
 
-/// Finds the elements of a pile by their hashes: a table with open addressing, at most half full. Its owner frees it.
+/// A hash index into an `UnsafeArray`, with open addressing and a load factor of at most one half. Its owner must call
+/// `free`.
 struct HashIndex {
-    /// An element's place in the pile plus 1, and 0 where there is none.
+    /// An element's index plus 1; 0 for an empty cell.
     private var cells: UnsafeMutablePointer<UInt32>
     private var mask: Int
     private var count = 0
@@ -58,20 +59,20 @@ struct HashIndex {
         cells.initialize(repeating: 0, count: 64)
     }
 
-    /// The place of the element with a hash for which `isWanted` is true.
+    /// Returns the index of the element with this hash that satisfies `isWanted`.
     @inline(__always)
     func find(_ hash: UInt64, where isWanted: (Int) -> Bool) -> Int? {
         var cell = Int(truncatingIfNeeded: hash) & mask
         while true {
-            let place = Int(cells[cell]) - 1
-            if place < 0 { return nil }
-            if isWanted(place) { return place }
+            let index = Int(cells[cell]) - 1
+            if index < 0 { return nil }
+            if isWanted(index) { return index }
             cell = (cell + 1) & mask
         }
     }
 
-    /// - Parameter hashes: the hash of each element that the index has.
-    mutating func insert(_ place: Int, _ hash: UInt64, hashes: (Int) -> UInt64) {
+    /// - Parameter hashes: returns the hash of an existing element, for rehashing.
+    mutating func insert(_ index: Int, _ hash: UInt64, hashes: (Int) -> UInt64) {
         if 2 * (count + 1) > mask {
             let old = count
             cells.deallocate()
@@ -79,27 +80,27 @@ struct HashIndex {
             cells = .allocate(capacity: mask + 1)
             cells.initialize(repeating: 0, count: mask + 1)
             count = 0
-            for place in 0..<old { put(place, hashes(place)) }
+            for index in 0..<old { put(index, hashes(index)) }
         }
-        put(place, hash)
+        put(index, hash)
     }
 
-    private mutating func put(_ place: Int, _ hash: UInt64) {
+    private mutating func put(_ index: Int, _ hash: UInt64) {
         var cell = Int(truncatingIfNeeded: hash) & mask
         while cells[cell] != 0 { cell = (cell + 1) & mask }
-        cells[cell] = UInt32(truncatingIfNeeded: place + 1)
+        cells[cell] = UInt32(truncatingIfNeeded: index + 1)
         count += 1
     }
 
     func free() { cells.deallocate() }
 }
 
-/// A fast hash for keys that contracts choose. What they can't choose is the seed, which is another one in each process.
+/// A fast hash for keys that contracts control. The seed differs in each process, so they can't force collisions.
 struct SeededHash {
     private let seed: (UInt64, UInt64)
 
     init() {
-        // The standard library's hasher has a seed of the process.
+        // The standard library's hasher is seeded per process.
         func part(_ number: Int) -> UInt64 {
             var hasher = Hasher()
             hasher.combine(number)
