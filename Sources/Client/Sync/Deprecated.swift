@@ -7,7 +7,8 @@ public import Chain
 public typealias BlockReference = BlockID
 
 extension DownloadLimits {
-    /// How late a response may be without a further offence. A late one is harmless as long as the downloader remembers its request.
+    /// How late a response may be without a further penalty. A late response is harmless as long as the downloader
+    /// still tracks its request.
     @available(*, deprecated, message: "it has no effect")
     public var lateness: Duration {
         get { .seconds(300) }
@@ -16,7 +17,7 @@ extension DownloadLimits {
 }
 
 extension TrustedHeaders {
-    /// The number of its first request.
+    /// The ID of its first request.
     @available(*, deprecated, message: "Each downloader numbers its requests from 1")
     public static var firstRequestID: UInt64 { 1 }
 }

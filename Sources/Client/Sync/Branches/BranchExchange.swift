@@ -4,8 +4,8 @@ package import Primitives
 import SansIO
 package import Storage
 
-/// Finds the blocks that gossip and the best chain don't bring: peers' side branches, and those that the consensus engine needs
-/// (docs/specs/tips-1.md). `BlockDownloader` fetches them.
+/// Finds the blocks that neither gossip nor block sync delivers: peers' side branches, and blocks that the consensus
+/// engine needs (docs/specs/tips-1.md). `BlockDownloader` fetches them.
 ///
 ///     Tips, or `fetch` -> wanted -> lookup in the store (a job) -> `download` -> imported, or due again
 package struct BranchExchange: Capability {
@@ -15,7 +15,7 @@ package struct BranchExchange: Capability {
     package enum Event: Sendable {
         /// Call `download`.
         case needsDownloader
-        /// The result of a `fetch` that wants one.
+        /// The result of a `fetch` with `replies`.
         case fetched(Hash32, isStored: Bool)
     }
 
@@ -28,14 +28,14 @@ package struct BranchExchange: Capability {
         var attempts: Int = 0
         /// The peers that were asked in the current round.
         var asked: Set<NodeID> = []
-        /// The number of `fetched` events that are owed.
+        /// The number of `fetched` events to emit.
         var replies: Int = 0
 
         /// Returns the most responsive peer that hasn't been asked in this round.
         mutating func nextSource(of downloader: BlockDownloader) -> ConnectionID? {
             let peers = downloader.branchSources.map { entry in
                 let record = downloader.responses(of: entry.peer)
-                // Reconnecting must not gain a peer the first place.
+                // A peer must not get the top rank by reconnecting.
                 return (peer: entry.peer, cost: (1 - (record?.successRate ?? 1), record?.p95 ?? Duration.seconds(1)))
             }
             if peers.allSatisfy({ asked.contains($0.peer.id) }) { asked = [] }
@@ -47,10 +47,10 @@ package struct BranchExchange: Capability {
         }
     }
 
-    /// The downloads for one announcer.
+    /// The download schedule of one announcing peer.
     private struct Turn: Sendable {
         var next: Instant
-        /// Since its last branch that was stored.
+        /// The number of attempts since one of its branches was last stored.
         var attempts: Int = 0
     }
 
@@ -144,8 +144,8 @@ package struct BranchExchange: Capability {
         let fetch = due.first { wanted[$0].source == nil }
         let announced = peers.compactMap { peer -> (turn: Instant, index: Int)? in
             guard let turn = turns[peer.peer.connection]?.next, turn <= now else { return nil }
-            // Gossip or sync brings a better head.
-            let better = peer.promise(over: head, slack: 0) ?? .zero > .zero ? peer.head.hash : nil
+            // A better head is left to gossip or block sync.
+            let better = peer.claimedLead(over: head, slack: 0) ?? .zero > .zero ? peer.head.hash : nil
             return due.first { wanted[$0].source == peer.peer.connection && wanted[$0].hash != better }.map {
                 (turn, $0)
             }
@@ -165,7 +165,7 @@ package struct BranchExchange: Capability {
         wanted.removeAll { $0.source == peer.connection }
     }
 
-    /// The list replaces the peer's previous one, which bounds its share.
+    /// Replaces the peer's previous tips, which bounds the number of entries per peer.
     package mutating func received(_ message: TipsMessage, from peer: Peer, _ node: inout Context) {
         let previous = wanted.filter { $0.source == peer.connection }
         // A branch that keeps growing must not postpone its download.

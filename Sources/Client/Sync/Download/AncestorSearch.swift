@@ -30,7 +30,7 @@ struct AncestorSearch: Sendable {
     /// The lowest number known to differ.
     private var high: UInt64
     private(set) var probe: Probe
-    /// The number of headers that the peer sends at once, as far as is known.
+    /// The peer's limit of headers per response, as far as it is known.
     private var capacity: Int
 
     /// - Parameters:
@@ -60,7 +60,7 @@ struct AncestorSearch: Sendable {
         return true
     }
 
-    /// Continues after a valid response.
+    /// Narrows the search with a valid response.
     ///
     /// - Parameter known: the index of the last header that the local store has; nil for none.
     mutating func narrow(_ headers: [Header], hashes: [Hash32], known: Int?) -> Step {

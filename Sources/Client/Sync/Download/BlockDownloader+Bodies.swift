@@ -6,22 +6,22 @@ import Primitives
 import SansIO
 import Storage
 
-// Bodies from all peers, and the import of complete blocks.
+// Downloads bodies from all peers, and imports complete blocks.
 extension BlockDownloader {
-    /// Requests the first bodies that aren't requested yet from every idle peer, as far as there is room.
+    /// Requests the lowest missing bodies from every idle peer, within the memory limit.
     mutating func requestBodies(_ now: Instant) {
         guard let current = session, case .fetching = current.phase else { return }
         if current.busyUntil > now, !peers.values.contains(where: \.isFetchingBodies) { session?.busyUntil = now }
-        for peer in peers.values.idle(master: current.master) {
+        for peer in peers.values.idle(syncPeer: current.syncPeer) {
             guard let entry = peers[peer.connection],
                 peers.values.count(where: \.isFetchingBodies) < limits.maxBodyRequests
             else { return }
-            let room = limits.maxQueuedBytes - held.bytes - queue.underway * queue.bodyEstimate
-            // The first block's body is requested even without room, because all other blocks wait for it.
+            let room = limits.maxQueuedBytes - held.bytes - queue.inFlightCount * queue.bodyEstimate
+            // The first block's body is requested even at the memory limit, because all other blocks wait for it.
             let least = queue.isFirstMissing && entry.earliest <= queue.firstNumber ?? 0 ? 1 : 0
             let limit = max(least, min(entry.bodiesPerRequest, room / max(1, queue.bodyEstimate)))
             let numbers = queue.missing(
-                limit: limit, from: entry.earliest, upTo: peer == current.master ? nil : entry.head.number)
+                limit: limit, from: entry.earliest, upTo: peer == current.syncPeer ? nil : entry.head.number)
             guard !numbers.isEmpty else { continue }
             let headers = queue.headers(numbers)
             let request = Request.bodies(session: current.id, headers)
@@ -32,15 +32,15 @@ extension BlockDownloader {
             session?.busyUntil = start
             peers[peer.connection]?.fetching = numbers
             peers[peer.connection]?.bodiesDue = start + limits.bodiesPatience + peer.latencyAllowance
-            queue.markUnderway(numbers)
+            queue.markInFlight(numbers)
             outbox.append(.send(.getBlockBodies(requestID: id, headers.map(\.hash)), to: peer))
         }
     }
 
-    /// The first block's body is late. That is no offence, but other peers are asked for all pending bodies of the slow
-    /// peer, which is asked last from now on. Otherwise a few peers that respond at the last moment could hold up the
-    /// download (Gethlighting, Heo et al., NDSS 2023).
-    mutating func loseBodiesPatience(_ now: Instant) {
+    /// If the first block's body is late, requeues all bodies in flight from the slow peer. That peer isn't penalized,
+    /// but is asked last from now on. Otherwise a few peers that respond at the last moment could hold up the download
+    /// (Gethlighting, Heo et al., NDSS 2023).
+    mutating func reassignLateBodies(_ now: Instant) {
         guard let front = session?.front, front.since + limits.bodiesPatience <= now else { return }
         session?.front = nil
         for id in order where peers[id]?.fetching.contains(front.number) == true {
@@ -51,8 +51,8 @@ extension BlockDownloader {
         for id in order where session?.slowSince != nil { peers[id]?.bodiesPerRequest = 1 }
     }
 
-    /// The request may be that of an earlier session, so blocks are identified by their hashes.
-    mutating func takeBodies(
+    /// Handles a response. Its request may belong to an earlier session, so blocks are identified by their hashes.
+    mutating func handleBodies(
         _ bodies: EncodedList<BlockBody>, _ headers: [(header: Header, hash: Hash32)], from peer: Peer, _ now: Instant
     ) {
         let requested = headers.map { BlockID(number: $0.header.number, hash: $0.hash) }
@@ -65,7 +65,7 @@ extension BlockDownloader {
             queue.contains($0) ? queue.lacksBody($0.number) : $0.number > max(local.number, importing?.lastNumber ?? 0)
         }
         guard !answered.isEmpty else { return }
-        queue.markUnderway(queue.lacking(answered))
+        queue.markInFlight(queue.lacking(answered))
         run(.bodies(bodies, headers.map(\.header)), context: .bodies(answered, from: peer))
     }
 
@@ -77,7 +77,7 @@ extension BlockDownloader {
             if !queue.contains(block.id), block.number > local.number { queue.retained.insert(block, bytes: size) }
         }
         queue.markMissing(queue.lacking(answered))
-        // The peer doesn't have the blocks, which is no offence.
+        // The peer doesn't have the blocks, which isn't penalized.
         if blocks.isEmpty, answered.contains(where: queue.contains) { peers[peer.connection]?.lacksBodies = true }
         if !areAllValid { exclude(peer, .invalidResponse) }
     }
@@ -89,7 +89,7 @@ extension BlockDownloader {
             .report(offence, by: peer.violating("the response doesn't match the requested headers", in: "BlockBodies")))
     }
 
-    /// Hands the complete blocks at the front of the queue over, if no import is running.
+    /// Imports the complete blocks at the front of the queue, unless an import is running.
     mutating func importReady() {
         guard importing == nil, let current = session, case .fetching = current.phase else { return }
         guard !importPruned(session: current.id) else { return }
@@ -101,9 +101,9 @@ extension BlockDownloader {
         outbox.append(.importBlocks(ready.blocks, id: id))
     }
 
-    /// New blocks of the followed peer's chain were valid. Whoever has got this far isn't useless, however long the rest takes.
-    mutating func noteValid(_ count: Int) {
-        guard count > 0, let id = session?.master.connection else { return }
+    /// Records valid new blocks from the sync peer. They prove it useful, however long the rest takes.
+    mutating func recordValidBlocks(_ count: Int) {
+        guard count > 0, let id = session?.syncPeer.connection else { return }
         session?.validBlocks += count
         session?.slowSince = nil
         guard let failures = peers[id]?.failures else { return }
@@ -113,7 +113,7 @@ extension BlockDownloader {
 
     /// Reports the progress after an import, unless the download is complete.
     ///
-    /// The rest of the chain is only claimed, by headers that anybody can make. If one or two valid blocks were enough,
+    /// The rest of the chain is only claimed, by headers that anyone can forge. If one or two valid blocks were enough,
     /// a peer could make a signer believe that it is behind; a signer doesn't seal then.
     mutating func announceProgress() {
         guard let current = session else { return }
@@ -126,25 +126,25 @@ extension BlockDownloader {
     }
 
     mutating func importFailed(_ failure: ImportFailure, isCurrent: Bool, _ now: Instant) {
-        guard isCurrent, let master = session?.master else { return }
+        guard isCurrent, let syncPeer = session?.syncPeer else { return }
         switch failure.error.cause {
         case .sender:
-            outbox.append(.report(.invalidBlock, by: master.violating("\(failure.error)", in: "BlockHeaders")))
+            outbox.append(.report(.invalidBlock, by: syncPeer.violating("\(failure.error)", in: "BlockHeaders")))
             end(now, backOff: true)
         case .clock(let until):
-            peers[master.connection]?.notBefore = wall.moment(of: until)
-            peers[master.connection]?.isOfFuture = true
+            peers[syncPeer.connection]?.notBefore = wall.moment(of: until)
+            peers[syncPeer.connection]?.hasFutureBlock = true
             end(now, backOff: false)
         case .local:
             guard case .storage = failure.error.reason else { return end(now, backOff: session?.isBranch == false) }
             // A full disk isn't the peer's fault, and may be freed at any time, so the back-off doesn't grow.
-            peers[master.connection]?.notBefore = now + limits.backOff
+            peers[syncPeer.connection]?.notBefore = now + limits.backOff
             end(now, backOff: false)
         }
     }
 
-    /// Releases what a request was for, so that others can be asked.
-    mutating func giveBack(_ request: Request, _ now: Instant) {
+    /// Releases the work of a failed request, so that other peers can take it.
+    mutating func requeue(_ request: Request, _ now: Instant) {
         switch request {
         case .headers(let owner, _):
             if owner == session?.id { stopHeaders(now) }
@@ -164,6 +164,6 @@ extension BlockDownloader {
                 peers[failed.connection]?.lacksBodies = entry.lacksBodies || entry.timeouts > 0
             }
         }
-        giveBack(failed.pending.pending, now)
+        requeue(failed.pending.pending, now)
     }
 }

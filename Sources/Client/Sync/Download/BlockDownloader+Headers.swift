@@ -5,21 +5,21 @@ import Primitives
 import SansIO
 import Storage
 
-// Headers of the followed peer: the search for the common ancestor, then batches in order.
+// Downloads headers from the sync peer: first the search for the common ancestor, then batches in order.
 extension BlockDownloader {
-    mutating func ask(_ request: HeadersRequest, _ now: Instant) {
+    mutating func sendHeadersRequest(_ request: HeadersRequest, _ now: Instant) {
         guard let current = session else { return }
         let start = max(now, current.busyUntil)
         let id = requests.ask(
-            .headers(session: current.id, request), of: current.master,
-            timeout: (start - now) + limits.headersTimeout + current.master.latencyAllowance, now: now)
+            .headers(session: current.id, request), of: current.syncPeer,
+            timeout: (start - now) + limits.headersTimeout + current.syncPeer.latencyAllowance, now: now)
         guard let id else {
             // The peer still has pending requests of earlier sessions.
             stopHeaders(now)
             return
         }
         session?.awaitHeaders(from: start, limits, now: now)
-        outbox.append(.send(.getBlockHeaders(requestID: id, request), to: current.master))
+        outbox.append(.send(.getBlockHeaders(requestID: id, request), to: current.syncPeer))
     }
 
     /// The peers from which `fetchBranch` can download now. The best chain has priority.
@@ -31,14 +31,15 @@ extension BlockDownloader {
     mutating func fetchBranch(to hash: Hash32, from connection: ConnectionID, now: Instant) {
         guard let peer = peers[connection]?.peer else { return }
         session = DownloadSession(
-            id: nextID(), master: peer, head: PeerHead(hash: hash, number: local.number), local: local, isProbe: true,
+            id: nextID(), syncPeer: peer, head: PeerHead(hash: hash, number: local.number), local: local, isProbe: true,
             now: now)
         session?.phase = .tracing(hash)
         session?.isBranch = true
-        ask(HeadersRequest(from: .hash(hash), limit: UInt64(limits.headersPerRequest), isReverse: true), now)
+        sendHeadersRequest(
+            HeadersRequest(from: .hash(hash), limit: UInt64(limits.headersPerRequest), isReverse: true), now)
     }
 
-    /// Requests the next batch of headers if there is room for it.
+    /// Requests the next batch of headers if the queue has capacity.
     mutating func requestHeaders(_ now: Instant) {
         guard let current = session, case .fetching = current.phase, !current.isExhausted, !current.isAwaitingHeaders
         else { return }
@@ -46,7 +47,7 @@ extension BlockDownloader {
         guard blocks + limits.headersPerRequest <= limits.maxQueuedBlocks, bytes < limits.maxQueuedBytes,
             current.frontier.number < .max
         else { return }
-        ask(
+        sendHeadersRequest(
             HeadersRequest(from: .number(current.frontier.number + 1), limit: UInt64(limits.headersPerRequest)), now)
     }
 
@@ -55,57 +56,57 @@ extension BlockDownloader {
     ) {
         guard let current = session, current.isAwaitingHeaders else { return }
         session?.isAwaitingHeaders = false
-        session?.patience = nil
+        session?.headersCheckAt = nil
         switch current.phase {
         case .checking: break
         case .tracing(let hash):
             guard hashes.last ?? hash == hash,
                 isContinuation(headers.dropFirst(), hashes.dropFirst(), of: reference(headers, hashes))
-            else { return blameMaster(.invalidResponse, now) }
+            else { return penalizeSyncPeer(.invalidResponse, now) }
             session?.phase = .fetching
             session?.isExhausted = true
-            if let known { take(Array(headers.dropFirst(known + 1)), hashes.dropFirst(known + 1)) }
+            if let known { enqueue(Array(headers.dropFirst(known + 1)), hashes.dropFirst(known + 1)) }
         case .searching(var search):
             guard search.accepts(headers, hashes: hashes) else {
-                blameMaster(.invalidResponse, now)
+                penalizeSyncPeer(.invalidResponse, now)
                 return
             }
             switch search.narrow(headers, hashes: hashes, known: known) {
             case .ask(let probe):
                 session?.phase = .searching(search)
-                ask(probe.request, now)
+                sendHeadersRequest(probe.request, now)
             case .found(let ancestor, let followers):
                 session?.phase = .fetching
                 session?.frontier = ancestor
-                take(followers, hashes.suffix(followers.count))
-                let isLast = session?.isLast(headers, of: request, head: head(of: current.master), limits) ?? true
+                enqueue(followers, hashes.suffix(followers.count))
+                let isLast = session?.isLast(headers, of: request, head: head(of: current.syncPeer), limits) ?? true
                 session?.isExhausted = isLast
             }
         case .fetching:
             guard isContinuation(headers, hashes, of: current.frontier) else {
-                // If the first header is on another branch, the peer's chain has reorganized, which is no offence.
+                // If the first header is on another branch, the peer's chain has reorganized, which isn't penalized.
                 let hasMoved = headers.first.map { $0.number == current.frontier.number + 1 } ?? false
                 if hasMoved, isContinuation(headers.dropFirst(), hashes.dropFirst(), of: reference(headers, hashes)) {
                     session?.isExhausted = true
                 } else {
-                    blameMaster(.invalidResponse, now)
+                    penalizeSyncPeer(.invalidResponse, now)
                 }
                 return
             }
-            take(headers, hashes[...])
+            enqueue(headers, hashes[...])
             session?.count(headers, known: known, limits, now: now)
-            let isLast = session?.isLast(headers, of: request, head: head(of: current.master), limits) ?? true
+            let isLast = session?.isLast(headers, of: request, head: head(of: current.syncPeer), limits) ?? true
             session?.isExhausted = isLast
         }
     }
 
-    private mutating func take(_ received: [Header], _ receivedHashes: ArraySlice<Hash32>) {
+    private mutating func enqueue(_ received: [Header], _ receivedHashes: ArraySlice<Hash32>) {
         let headers = received.prefix { $0.number <= limits.lastBlock }
         let hashes = receivedHashes.prefix(headers.count)
         guard let last = headers.last, let lastHash = hashes.last else { return }
         for (header, hash) in zip(headers, hashes) { queue.append(header, hash: hash) }
-        let master = (session?.master).flatMap { peers[$0.connection] }
-        if let announced = master?.head.hash, hashes.contains(announced) { session?.headShown = announced }
+        let syncPeer = (session?.syncPeer).flatMap { peers[$0.connection] }
+        if let announced = syncPeer?.head.hash, hashes.contains(announced) { session?.deliveredHead = announced }
         session?.frontier = BlockID(number: last.number, hash: lastHash)
         let target = max(session?.target ?? 0, last.number)
         session?.target = target

@@ -3,7 +3,7 @@ package import SansIO
 
 // Blocks whose bodies all peers have pruned. If the planner allows it, they join the chain as verified headers.
 extension BlockDownloader {
-    /// The progress with pruned bodies since the last complete download.
+    /// The handling of pruned bodies since the last complete download.
     struct Pruning: Sendable {
         /// The block at which a session ended because no peer offered its body.
         var block: UInt64?
@@ -42,8 +42,8 @@ extension BlockDownloader {
 }
 
 extension Collection<DownloadPeer> {
-    /// The oldest body that is offered by a peer whose chain reaches a block. Other peers, such as new nodes, offer nothing of use.
-    /// Neither does a peer that has an old body by its own claim, but keeps failing to deliver its chain.
+    /// Returns the oldest body offered by a peer whose chain reaches `block`. Ignores other peers, such as new nodes,
+    /// and peers that claim to have an old body but keep failing to deliver their chain.
     fileprivate func oldestOffered(for block: UInt64) -> UInt64 {
         lazy.filter { peer in peer.head.number.map { $0 >= block } ?? !peer.isHeadKnown }
             .filter { $0.failures < 3 || $0.earliest > block }.map(\.earliest).min() ?? 0

@@ -8,12 +8,12 @@ public import Storage
 
 /// Downloads the best chain that peers have.
 ///
-/// It follows one peer at a time, chosen at random among those that claim a better chain. It finds the common ancestor
-/// (`AncestorSearch`), requests that peer's headers in order, requests the bodies from all peers, and hands complete
-/// blocks over for import. It repeats this until no peer has anything unknown. The same code handles an initial sync, a
-/// branch, and a single block that gossip has missed.
+/// It syncs from one peer at a time, the *sync peer*, chosen at random among those that claim a better chain. It finds
+/// the common ancestor (`AncestorSearch`), requests that peer's headers in order, requests the bodies from all peers,
+/// and hands complete blocks over for import. It repeats this until no peer has anything unknown. The same code handles
+/// an initial sync, a branch, and a single block that gossip has missed.
 ///
-///     idle -- peers claimed more and didn't deliver --> searching, with a peer that claims no more
+///     idle -- better chains weren't delivered --> searching, with a peer that claims none
 ///     idle -- a peer claims a better chain --> checking -- head unknown --> searching -- ancestor --> fetching
 ///     checking -- head known --> idle      searching, fetching -- peer left, useless or dishonest --> idle
 ///     fetching -- everything imported, or a body that nobody sends --> idle
@@ -50,11 +50,11 @@ public struct BlockDownloader: Sendable {
     private(set) var limits: DownloadLimits
     var local: ChainHead
     var known: KnownHeads
-    /// When a peer that claims no better chain may be asked whether it has one: not before the local head has been the
-    /// same for a while. Nil until there are peers.
+    /// When a peer that claims no better chain may next be probed for one: only after the local head has been unchanged
+    /// for a while. Nil until there are peers.
     var nextProbe: Instant?
     var random: NodeRandom
-    /// The offset from the node's clock to Unix time, to judge timestamps of blocks.
+    /// The offset from the node's clock to Unix time, for checking block timestamps.
     package internal(set) var wall = WallClock()
     var peers: [ConnectionID: DownloadPeer] = [:]
     /// The keys of `peers`, ascending.
@@ -70,8 +70,9 @@ public struct BlockDownloader: Sendable {
     /// The running import, which may outlive its session.
     var importing: Import?
     var pruning: Pruning = Pruning()
-    /// For how long the followed peer's slow response keeps others from being asked. It grows with each session that ends during one: either
-    /// a peer trickles, and the next one resets this, or the local link is slow, and switching only repeats the transfer.
+    /// How long a slow response from the sync peer may delay requests to other peers. It grows with each session that
+    /// ends during such a response: either the peer trickles, and the next peer resets this, or the local link is slow,
+    /// and switching peers only repeats the transfer.
     var transferAllowance: Duration = .zero
     var lastID: UInt64 = 0
     var outbox = Outbox<DownloadAction>()
@@ -98,10 +99,10 @@ public struct BlockDownloader: Sendable {
         return DownloadProgress(current: local.number, target: max(session.target, local.number))
     }
 
-    /// How far the local chain is behind, by what peers say that have sent valid blocks of it; nil if they have shown all that they
-    /// have announced, or nearly so.
+    /// The progress towards the heads claimed by peers that have sent valid blocks; nil if they have delivered all or
+    /// nearly all that they announced.
     ///
-    /// That is no proof. It is for the operator, who should know of a peer that is slow to send what it has.
+    /// The target is unverified. It shows the operator that a peer is slow to deliver its chain.
     package var claimedProgress: DownloadProgress? {
         let claims = peers.values.filter { $0.validBlocks > 0 && !$0.isHeadKnown }.compactMap(\.head.number)
         guard let target = claims.max(), target > local.number, target - local.number >= limits.graceGap else {
@@ -110,8 +111,8 @@ public struct BlockDownloader: Sendable {
         return DownloadProgress(current: local.number, target: target)
     }
 
-    /// The peer whose chain is being followed.
-    public var followedPeer: Peer? { session?.master }
+    /// The sync peer.
+    public var followedPeer: Peer? { session?.syncPeer }
 
     /// Whether blocks are being downloaded or imported.
     package var isFetching: Bool { session?.hasQueuedBlocks ?? false }
@@ -129,9 +130,9 @@ public struct BlockDownloader: Sendable {
         }
         note(nextStart)
         if let session {
-            note(session.patience)
+            note(session.headersCheckAt)
             note(session.front.map { $0.since + limits.bodiesPatience })
-            note(session.stall?.alarm)
+            note(session.stall?.checkAt)
         }
         return earliest
     }
@@ -154,13 +155,13 @@ public struct BlockDownloader: Sendable {
         proceed(now)
     }
 
-    /// Removes a peer that has disconnected. Others are asked for its pending requests.
+    /// Removes a peer that has disconnected. Its pending requests are reassigned.
     public mutating func peerLeft(_ peer: Peer, now: Instant) {
         guard peers.removeValue(forKey: peer.connection) != nil else { return }
         order.removeAll { $0 == peer.connection }
         polled.removeAll { $0 == peer.connection }
-        for failed in requests.peerLeft(peer) { giveBack(failed.pending.pending, now) }
-        if session?.master == peer { stopHeaders(now) }
+        for failed in requests.peerLeft(peer) { requeue(failed.pending.pending, now) }
+        if session?.syncPeer == peer { stopHeaders(now) }
         proceed(now)
     }
 
@@ -185,13 +186,13 @@ public struct BlockDownloader: Sendable {
             entry.notBefore = max(entry.notBefore, now + grace)
         }
         peers[peer.connection] = entry
-        if let number = head.number, let current = session, current.master == peer {
+        if let number = head.number, let current = session, current.syncPeer == peer {
             session?.target = max(current.target, number)
         }
         proceed(now)
     }
 
-    /// The local head has changed, by gossip or by sealing.
+    /// Records a new local head, from gossip or sealing.
     public mutating func localHeadChanged(_ head: ChainHead, now: Instant) {
         setLocal(head, now)
         proceed(now)
@@ -203,18 +204,18 @@ public struct BlockDownloader: Sendable {
         proceed(now)
     }
 
-    /// The system clock was set. Peers whose blocks were in the future may be followed at once.
+    /// Handles a change of the system clock. Peers that sent future blocks may be retried at once.
     public mutating func clockSet(_ wall: WallClock, now: Instant) {
         self.wall = wall
-        for id in order where peers[id]?.isOfFuture == true {
-            peers[id]?.isOfFuture = false
+        for id in order where peers[id]?.hasFutureBlock == true {
+            peers[id]?.hasFutureBlock = false
             peers[id]?.notBefore = now
         }
         proceed(now)
     }
 
-    /// Returns the request that a response belongs to. Any response that isn't empty is credited to the peer. Its
-    /// validity shows later, and a false one costs more than the credit.
+    /// Returns the request that a response belongs to. Any response that isn't empty is credited to the peer. It is
+    /// validated later, and the penalty for an invalid one exceeds the credit.
     private mutating func answer(
         _ id: UInt64, from peer: Peer, bytes: Int, _ now: Instant
     ) -> RequestTable<Request>.Answer {
@@ -240,13 +241,13 @@ public struct BlockDownloader: Sendable {
         case .expected(.headers(let owner, let request)):
             guard owner == session?.id, session?.isAwaitingHeaders == true else { break }
             guard UInt64(headers.count) <= request.limit else {
-                blameMaster(.protocolBreach, now)
+                penalizeSyncPeer(.protocolBreach, now)
                 break
             }
             run(.headers(headers, isReverse: request.isReverse), context: .headers(request))
         case .expected(let other):
             // A response of the wrong kind.
-            giveBack(other, now)
+            requeue(other, now)
             peers[peer.connection]?.fetching = []
             exclude(peer, .protocolBreach)
         case .late: break
@@ -262,9 +263,9 @@ public struct BlockDownloader: Sendable {
         switch answer(requestID, from: peer, bytes: bodies.payload.count, now) {
         case .expected(.bodies(_, let headers)):
             peers[peer.connection]?.fetching = []
-            takeBodies(bodies, headers, from: peer, now)
+            handleBodies(bodies, headers, from: peer, now)
         case .expected(let other):
-            giveBack(other, now)
+            requeue(other, now)
             outbox.append(.report(.protocolBreach, by: peer))
         case .late: break
         case .unsolicited: outbox.append(.report(.unsolicitedResponse, by: peer))
@@ -281,7 +282,7 @@ public struct BlockDownloader: Sendable {
             headersDecoded(headers, hashes, known: known, request: request, now)
         case (.bodies(let answered, let peer), .blocks(let blocks, let areAllValid)):
             bodiesChecked(blocks, areAllValid: areAllValid, answered, from: peer)
-        case (.headers, .malformed): blameMaster(.malformedMessage, now)
+        case (.headers, .malformed): penalizeSyncPeer(.malformedMessage, now)
         case (.bodies(let answered, let peer), .malformed):
             queue.markMissing(queue.lacking(answered))
             exclude(peer, .malformedMessage)
@@ -298,13 +299,13 @@ public struct BlockDownloader: Sendable {
         if let failure = outcome.failure {
             importFailed(failure, isCurrent: session?.id == done.session, now)
         } else if session?.id == done.session {
-            noteValid(done.count - outcome.knownCount)
+            recordValidBlocks(done.count - outcome.knownCount)
             announceProgress()
         }
         proceed(now)
     }
 
-    /// Allows for responses that are still arriving (`HostContext.transfers`).
+    /// Extends the timeouts of responses that are still arriving (`HostContext.transfers`).
     mutating func extendTimeouts(_ transfers: [ConnectionID: Instant], now: Instant) {
         requests.extendTimeouts(transfers)
         guard transfers.keys.contains(where: { peers[$0].map { requests.count(of: $0.peer) > 0 } == true }) else {
@@ -316,7 +317,7 @@ public struct BlockDownloader: Sendable {
     /// Handles timeouts. Call it when `deadline` is reached.
     public mutating func deadlineReached(now: Instant) {
         while let failed = requests.popTimedOut(now: now) { timedOut(failed, now) }
-        loseBodiesPatience(now)
+        reassignLateBodies(now)
         proceed(now)
     }
 }

@@ -7,8 +7,8 @@ struct BlockQueue: Sendable {
     private enum Body: Sendable {
         case missing
         /// Requested, or received and being checked.
-        case underway
-        case here(Block, bytes: Int)
+        case inFlight
+        case downloaded(Block, bytes: Int)
     }
 
     private struct Slot: Sendable {
@@ -21,12 +21,12 @@ struct BlockQueue: Sendable {
     private var slots: [Slot] = []
     /// The approximate size of the headers and bodies in memory, which equals their encoded size.
     private(set) var bytes = 0
-    /// The recent size of bodies, to reserve room for requested ones.
+    /// The recent size of bodies, to reserve memory for requested ones.
     private(set) var bodyEstimate: Int
     /// The number of blocks whose bodies are requested or being checked.
-    private(set) var underway = 0
+    private(set) var inFlightCount = 0
 
-    /// Checked bodies from ended sessions. The next followed peer probably has the same chain.
+    /// Checked bodies from ended sessions. The next sync peer probably has the same chain.
     var retained: RetainedBodies
 
     init(minBodyEstimate: Int, maxRetainedBytes: Int = 0) {
@@ -46,18 +46,18 @@ struct BlockQueue: Sendable {
     var isFirstMissing: Bool { if case .missing = slots.first?.body { true } else { false } }
 
     /// Whether the body of the first block is requested or being checked.
-    var isFirstUnderway: Bool { if case .underway = slots.first?.body { true } else { false } }
+    var isFirstInFlight: Bool { if case .inFlight = slots.first?.body { true } else { false } }
 
-    /// Whether a block is queued and its body isn't here.
+    /// Whether a block is queued and its body is still needed.
     func lacksBody(_ number: UInt64) -> Bool {
         guard let index = index(number) else { return false }
-        return if case .here = slots[index].body { false } else { true }
+        return if case .downloaded = slots[index].body { false } else { true }
     }
 
     /// Appends a header that follows the last one. If its roots show an empty body, the block is complete.
     mutating func append(_ header: Header, hash: Hash32) {
         var slot = Slot(header: header, hash: hash, body: .missing)
-        if let body = Self.emptyBody(header) { slot.body = .here(Block(header: header, body: body), bytes: 0) }
+        if let body = Self.emptyBody(header) { slot.body = .downloaded(Block(header: header, body: body), bytes: 0) }
         slots.append(slot)
         bytes += header.estimatedSize
         if let (body, size) = retained.remove(hash) { fill(Block(header: header, body: body), bytes: size) }
@@ -67,13 +67,13 @@ struct BlockQueue: Sendable {
     mutating func clear(_ limits: DownloadLimits) {
         var empty = BlockQueue(limits)
         empty.retained = retained
-        for case .here(let block, let size) in slots.reversed().map(\.body) where size > 0 {
+        for case .downloaded(let block, let size) in slots.reversed().map(\.body) where size > 0 {
             empty.retained.insert(block, bytes: size)
         }
         self = empty
     }
 
-    /// The numbers of those blocks that are queued, and whose bodies aren't here.
+    /// The numbers of those blocks that are queued, and whose bodies are still needed.
     func lacking(_ blocks: some Sequence<BlockID>) -> [UInt64] {
         blocks.filter { contains($0) && lacksBody($0.number) }.map(\.number)
     }
@@ -99,20 +99,20 @@ struct BlockQueue: Sendable {
         numbers.compactMap { number in index(number).map { (slots[$0].header, slots[$0].hash) } }
     }
 
-    mutating func markUnderway(_ numbers: [UInt64]) {
+    mutating func markInFlight(_ numbers: [UInt64]) {
         for index in numbers.compactMap(index) {
             guard case .missing = slots[index].body else { continue }
-            slots[index].body = .underway
-            underway += 1
+            slots[index].body = .inFlight
+            inFlightCount += 1
         }
     }
 
-    /// Reverts `markUnderway` for blocks whose body hasn't arrived.
+    /// Reverts `markInFlight` for blocks whose body hasn't arrived.
     mutating func markMissing(_ numbers: some Sequence<UInt64>) {
         for index in numbers.compactMap(index) {
-            guard case .underway = slots[index].body else { continue }
+            guard case .inFlight = slots[index].body else { continue }
             slots[index].body = .missing
-            underway -= 1
+            inFlightCount -= 1
         }
     }
 
@@ -120,13 +120,14 @@ struct BlockQueue: Sendable {
     mutating func fill(_ block: Block, bytes size: Int) {
         guard let index = index(block.number), slots[index].hash == block.hash else { return }
         switch slots[index].body {
-        case .here: return
-        case .underway: underway -= 1
+        case .downloaded: return
+        case .inFlight: inFlightCount -= 1
         case .missing: break
         }
         // The block may have another peer's header, and a hash needn't cover the seals.
         let header = slots[index].header
-        slots[index].body = .here(header == block.header ? block : Block(header: header, body: block.body), bytes: size)
+        slots[index].body = .downloaded(
+            header == block.header ? block : Block(header: header, body: block.body), bytes: size)
         bytes += size
         // The estimate follows larger bodies at once, and smaller ones slowly.
         bodyEstimate = max(size, bodyEstimate - (bodyEstimate - size) / 8)
@@ -137,7 +138,7 @@ struct BlockQueue: Sendable {
         var blocks: [Block] = []
         var taken = 0
         for slot in slots.prefix(maxCount) {
-            guard case .here(let block, let size) = slot.body else { break }
+            guard case .downloaded(let block, let size) = slot.body else { break }
             let more = size + slot.header.estimatedSize
             guard blocks.isEmpty || taken + more <= maxBytes else { break }
             blocks.append(block)
@@ -154,8 +155,8 @@ struct BlockQueue: Sendable {
         var headers: [Header] = []
         for slot in slots.prefix(maxCount) {
             guard slot.header.number < end else { break }
-            if case .underway = slot.body { break }
-            if case .here(_, let size) = slot.body { bytes -= size }
+            if case .inFlight = slot.body { break }
+            if case .downloaded(_, let size) = slot.body { bytes -= size }
             bytes -= slot.header.estimatedSize
             headers.append(slot.header)
         }

@@ -2,7 +2,7 @@ public import Chain
 public import DevP2P
 public import EthWire
 
-/// What the downloader asks its owner to do, in order.
+/// An action for the downloader's owner to perform, in order.
 public enum DownloadAction: Sendable {
     /// Send GetBlockHeaders or GetBlockBodies, in the peer's version of `eth`.
     case send(EthMessage, to: Peer)

@@ -27,17 +27,17 @@ public struct DownloadLimits: Sendable, Hashable {
     public var maxImportBytes = 8 << 20
     /// The timeout of a request for headers.
     public var headersTimeout: Duration = .seconds(5)
-    /// How long a request for headers may take before another peer is followed instead, if there is one: enough for 115
-    /// KB at 1 Mbit/s. It doubles with each consecutive failure of the peer, so that slow lines get their turn, but
-    /// only after peers with fewer failures.
+    /// How long a request for headers may take before the downloader switches to another peer, if there is one: enough
+    /// for 115 KB at 1 Mbit/s. It doubles with each consecutive failure of the peer, so that slow links get their turn,
+    /// but only after peers with fewer failures.
     public var headersPatience: Duration = .milliseconds(1_500)
     /// How long the queue may wait for one body before another peer is asked for it too: enough for 2 MiB, the limit of
     /// a response, at 8 Mbit/s.
     public var bodiesPatience: Duration = .seconds(2)
     /// The timeout of a request for bodies.
     public var bodiesTimeout: Duration = .seconds(8)
-    /// How long the queue may wait for a body that the followed peer doesn't deliver either, before another peer is
-    /// followed instead, if there is one: the followed peer and another one had their turn. It doubles like
+    /// How long the queue may wait for a body that the sync peer doesn't deliver either, before the downloader
+    /// switches to another peer, if there is one: enough to try the sync peer and one other. It doubles like
     /// `headersPatience`.
     public var stallPatience: Duration = .seconds(4)
     /// How long gossip may take to deliver an announced block before it is requested.
@@ -51,32 +51,32 @@ public struct DownloadLimits: Sendable, Hashable {
     /// How many blocks shorter than the local chain a peer's branch may be to be fetched, if the peer sends no total
     /// difficulty.
     public var behindSlack: UInt64 = 128
-    /// How long a useless peer isn't asked again. It doubles with each consecutive failure, up to `maxBackOff`.
+    /// The back-off after a peer's failure. It doubles with each consecutive failure, up to `maxBackOff`.
     public var backOff: Duration = .seconds(5)
     /// The maximum of `backOff`.
     public var maxBackOff: Duration = .seconds(300)
 
-    /// The interval at which peers that claim no better chain are asked for one, after the local head has been the same
-    /// for this long and peers with better claims have failed to deliver. Their claims may be outdated: a peer
-    /// announces each block to some peers only, and dishonest claims may be all that this node hears.
+    /// The interval at which peers that claim no better chain are probed for one, once the local head has been
+    /// unchanged for this long and peers with better claims have failed to deliver. Their claims may be outdated: a
+    /// peer announces each block to some peers only, so this node may receive only false claims.
     public var probeInterval: Duration = .seconds(2)
-    /// The number of local headers that such a request covers. It is small, because most of these requests are in vain.
+    /// The number of local headers that a probe covers. It is small, because most probes find nothing.
     public var probeOverlap: UInt64 = 2
 
     public init() {}
 
-    /// The patience with a peer after `failures` consecutive failures.
+    /// Returns `first`, doubled for each consecutive failure, up to `limit`.
     func patience(_ first: Duration, upTo limit: Duration, failures: Int) -> Duration {
         var patience = first
         for _ in 0..<min(failures, 16) where patience < limit { patience = patience + patience }
         return min(patience, limit)
     }
 
-    /// Returns the extra time for a response that may exceed the 2 MiB for which the waits are made: its transfer at 2 Mbit/s, up to
-    /// 32 s. Asking further peers sooner would only divide the link among copies that all time out.
+    /// Returns the extra time for a response that may exceed the 2 MiB that the timeouts assume: its transfer at 2
+    /// Mbit/s, up to 32 s. Asking further peers sooner would only divide the link among copies that all time out.
     ///
     /// - Parameters:
-    ///   - gas: that of each requested block. A byte of incompressible call data costs at least 16.
+    ///   - gas: the gas used by each requested block. A byte of incompressible call data costs at least 16.
     ///   - limit: the chain's gas limit. It caps the total, because the headers aren't verified yet.
     static func transferTime(gas: [UInt64], limit: UInt64) -> Duration {
         let sizes = gas.map { min($0 / 16, 8 << 20) }
@@ -86,7 +86,7 @@ public struct DownloadLimits: Sendable, Hashable {
         return bytes > 2 << 20 ? .seconds(bytes / (256 << 10)) : .zero
     }
 
-    /// Returns the limits with the waits for peers multiplied by `NodeConfiguration.timeoutScale`.
+    /// Returns the limits with the timeouts multiplied by `NodeConfiguration.timeoutScale`.
     package func scaled(by factor: Int) -> DownloadLimits {
         var limits: DownloadLimits = self
         let waits: [WritableKeyPath<Self, Duration>] = [

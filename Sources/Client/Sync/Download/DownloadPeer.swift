@@ -7,22 +7,22 @@ import Storage
 struct DownloadPeer: Sendable {
     let peer: Peer
     var head: PeerHead
-    /// The lowest block whose body the peer has, as it says.
+    /// The lowest block whose body the peer claims to have.
     var earliest: UInt64 = 0
     /// Whether there is nothing to fetch from the peer until its head changes.
     var isHeadKnown = false
     /// Whether to fetch the head whatever its number: the peer has sent a block whose parent is unknown.
     var isWanted = false
-    /// When the peer may be followed.
+    /// The earliest time at which it may become the sync peer.
     var notBefore: Instant
     /// Whether `notBefore` depends on this node's clock: a block of the peer was in the future.
-    var isOfFuture = false
-    /// The number of consecutive failures as the followed peer.
+    var hasFutureBlock = false
+    /// The number of consecutive failures as the sync peer.
     var failures = 0
-    /// The number of valid blocks that this node has got from it, or by its headers.
+    /// The number of valid blocks imported from it or from its headers.
     var validBlocks = 0
-    /// How many times in a row it announced an unknown head and had nothing to show.
-    var fruitlessRuns = 0
+    /// The number of consecutive sessions in which it delivered nothing for an unknown head that it had announced.
+    var emptySessions = 0
     var bodiesPerRequest: Int
     /// The numbers of the bodies in its pending request.
     var fetching: [UInt64] = []
@@ -43,10 +43,10 @@ struct DownloadPeer: Sendable {
 
     /// How much better than the local chain the peer claims its chain to be: the difference in total difficulty, or in
     /// blocks if that is unknown. Nil if it claims nothing worth fetching.
-    func promise(over local: ChainHead, slack: UInt64) -> UInt256? {
+    func claimedLead(over local: ChainHead, slack: UInt64) -> UInt256? {
         guard !isHeadKnown else { return nil }
-        // A chain of equal difficulty may be preferred, and two halves of a network might wait for each other until it
-        // is known.
+        // A chain of equal difficulty may be preferred, and two halves of a network could deadlock unless they fetch
+        // it.
         if let totalDifficulty = head.totalDifficulty, totalDifficulty >= local.totalDifficulty {
             return totalDifficulty &- local.totalDifficulty
         }
@@ -70,7 +70,7 @@ struct DownloadPeer: Sendable {
         }
     }
 
-    /// Records that the peer was useless as a source. It isn't followed for a while, longer each time.
+    /// Records a failure as the sync peer, and backs off exponentially.
     mutating func fail(_ limits: DownloadLimits, now: Instant) {
         var backOff = limits.backOff
         for _ in 0..<min(failures, 16) where backOff < limits.maxBackOff { backOff = backOff + backOff }
@@ -86,10 +86,10 @@ extension BlockDownloader {
 
     /// Whether a peer claims a better chain than the local one.
     package func claimsBetterChain(_ peer: Peer) -> Bool {
-        peers[peer.connection]?.promise(over: local, slack: 0) ?? .zero > .zero
+        peers[peer.connection]?.claimedLead(over: local, slack: 0) ?? .zero > .zero
     }
 
-    /// Marks a peer that doesn't announce new blocks. It is asked for them whenever the local head stays the same for
+    /// Marks a peer that doesn't announce new blocks. It is polled whenever the local head stays the same for
     /// `DownloadLimits.probeInterval`.
     package mutating func poll(_ peer: Peer) { polled.append(peer.connection) }
 
@@ -98,29 +98,31 @@ extension BlockDownloader {
 }
 
 extension Collection<DownloadPeer> {
-    /// The peers whose heads are unknown, in any order. Only these are copied: they are few, and this is asked often.
+    /// The peers whose heads are unknown, in any order. Only these are copied: they are few, and this is called often.
     var claimants: [DownloadPeer] {
         indices.filter { !self[$0].isHeadKnown }.map { self[$0] }
     }
 
-    /// The peers that may be followed now.
+    /// Returns the peers that may become the sync peer now.
     func candidates(over local: ChainHead, _ limits: DownloadLimits, now: Instant) -> [Peer] {
         let ready = claimants.compactMap { entry -> (peer: Peer, isAhead: Bool)? in
-            guard entry.notBefore <= now, let promise = entry.promise(over: local, slack: limits.behindSlack) else {
+            guard entry.notBefore <= now, let claimedLead = entry.claimedLead(over: local, slack: limits.behindSlack)
+            else {
                 return nil
             }
-            return (entry.peer, promise > .zero || entry.isWanted)
+            return (entry.peer, claimedLead > .zero || entry.isWanted)
         }.sorted { $0.peer.connection < $1.peer.connection }
         let ahead = ready.filter(\.isAhead)
         return (ahead.isEmpty ? ready : ahead).map(\.peer)
     }
 
-    /// Returns the peers that can be asked for bodies: first the followed one, which has just sent the headers, then the fastest ones.
-    func idle(master: Peer) -> [Peer] {
+    /// Returns the peers that can be asked for bodies: first the sync peer, which has just sent the headers, then the
+    /// fastest ones.
+    func idle(syncPeer: Peer) -> [Peer] {
         filter { !$0.isFetchingBodies && !$0.lacksBodies }
             .sorted {
-                ($0.peer == master ? 1 : 0, $0.bodiesPerRequest, $1.peer.connection) > (
-                    $1.peer == master ? 1 : 0, $1.bodiesPerRequest, $0.peer.connection
+                ($0.peer == syncPeer ? 1 : 0, $0.bodiesPerRequest, $1.peer.connection) > (
+                    $1.peer == syncPeer ? 1 : 0, $1.bodiesPerRequest, $0.peer.connection
                 )
             }
             .map(\.peer)

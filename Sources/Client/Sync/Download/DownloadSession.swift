@@ -14,15 +14,15 @@ struct DownloadSession: Sendable {
         case searching(AncestorSearch)
         /// The ancestors of a block on any branch are requested by its hash.
         case tracing(Hash32)
-        /// Headers arrive from the followed peer, bodies from all peers.
+        /// Headers arrive from the sync peer, bodies from all peers.
         case fetching
     }
 
     /// Distinguishes requests and tasks of this session from those of earlier ones.
     let id: UInt64
-    /// The followed peer. It is blamed if one of its headers turns out to be invalid.
-    let master: Peer
-    /// Whether the peer claims no better chain. Then an empty response is no offence.
+    /// The sync peer. It is penalized if one of its headers turns out to be invalid.
+    let syncPeer: Peer
+    /// Whether the peer claims no better chain. Then an empty response isn't penalized.
     let isProbe: Bool
     var phase = Phase.checking
     /// Whether the session began with `tracing`.
@@ -32,20 +32,19 @@ struct DownloadSession: Sendable {
     /// Whether a request for headers is pending or its response is being decoded.
     var isAwaitingHeaders = false
     /// When the wait for the current batch of headers began.
-    var askedAt: Instant
+    var requestedAt: Instant
     /// The number of new headers in an incomplete batch, and the time spent waiting for them.
     /// Short responses and known headers don't restart the wait, or a peer could
     /// keep the session with them.
     var partialBatch: (count: Int, waited: Duration)?
     /// When a slow transfer was first noticed since the last valid block.
     var slowSince: Instant?
-    /// When to check whether to follow another peer, while a request for headers is pending.
-    var patience: Instant?
+    /// When to check whether to switch peers, while a request for headers is pending.
+    var headersCheckAt: Instant?
     /// The first queued block, while its body is requested, and since when the queue has waited for it.
     var front: (number: UInt64, since: Instant)?
-    /// The first queued block, while its body is missing, and since when. At `alarm` the downloader checks whether to
-    /// follow another peer.
-    var stall: (number: UInt64, since: Instant, alarm: Instant?)?
+    /// The first queued block while its body is missing, since when, and when to check whether to switch peers.
+    var stall: (number: UInt64, since: Instant, checkAt: Instant?)?
     /// Until when large requested bodies may occupy the link. Waits for responses count from then.
     var busyUntil: Instant
     /// Whether no more headers are requested. The session ends after the queued blocks.
@@ -57,44 +56,44 @@ struct DownloadSession: Sendable {
     /// Whether `started` was emitted: enough blocks of the peer were valid, and more are to come.
     var isAnnounced = false
     /// The head that the peer had announced when it sent the head's header.
-    var headShown: Hash32?
-    /// The highest number that the peer has shown or announced.
+    var deliveredHead: Hash32?
+    /// The highest number that the peer has sent or announced.
     var target: UInt64
 
-    init(id: UInt64, master: Peer, head: PeerHead, local: ChainHead, isProbe: Bool = false, now: Instant) {
+    init(id: UInt64, syncPeer: Peer, head: PeerHead, local: ChainHead, isProbe: Bool = false, now: Instant) {
         self.id = id
-        self.master = master
+        self.syncPeer = syncPeer
         self.isProbe = isProbe
-        askedAt = now
+        requestedAt = now
         busyUntil = now
         frontier = local.id
         target = head.number ?? local.number
     }
 
-    /// Restarts the waits for other peers, for up to `allowance`, while the followed peer's response is arriving.
+    /// Postpones the fallback to other peers, for up to `allowance`, while the sync peer's response is arriving.
     mutating func awaitTransfers(
         _ transfers: [ConnectionID: Instant], allowance: Duration, _ limits: DownloadLimits, now: Instant
     ) {
         let began = slowSince ?? now
         slowSince = began
-        guard now < began + allowance, transfers[master.connection] != nil else { return }
+        guard now < began + allowance, transfers[syncPeer.connection] != nil else { return }
         front = front.map { ($0.number, max($0.since, now)) }
         stall = stall.map { ($0.number, max($0.since, now), max($0.since, now) + limits.stallPatience) }
-        askedAt = max(askedAt, now)
-        if isAwaitingHeaders { patience = askedAt + limits.headersPatience }
+        requestedAt = max(requestedAt, now)
+        if isAwaitingHeaders { headersCheckAt = requestedAt + limits.headersPatience }
     }
 
     mutating func awaitHeaders(from start: Instant, _ limits: DownloadLimits, now: Instant) {
         isAwaitingHeaders = true
-        askedAt = start + (.zero - (partialBatch?.waited ?? .zero))
-        patience = max(now, askedAt + limits.headersPatience)
+        requestedAt = start + (.zero - (partialBatch?.waited ?? .zero))
+        headersCheckAt = max(now, requestedAt + limits.headersPatience)
     }
 
     /// Adds a response to the current batch of headers.
     mutating func count(_ headers: [Header], known: Int?, _ limits: DownloadLimits, now: Instant) {
         let count = (partialBatch?.count ?? 0) + headers.count - (known.map { $0 + 1 } ?? 0)
         let isComplete = count >= limits.headersPerRequest || known == nil && headers.fillsResponse
-        partialBatch = isComplete ? nil : (count, max(.zero, now - askedAt))
+        partialBatch = isComplete ? nil : (count, max(.zero, now - requestedAt))
     }
 
     /// Whether a response ends the headers: the peer has no more, or no more are wanted.
@@ -102,23 +101,23 @@ struct DownloadSession: Sendable {
         guard let head, let last = headers.last, last.number < limits.lastBlock else { return true }
         guard headers.count < Int(clamping: request.limit), !headers.fillsResponse else { return false }
         // A short response is continued from its end, unless it has reached the announced head.
-        return head.number.map { last.number >= $0 } ?? (isProbe || headShown != nil)
+        return head.number.map { last.number >= $0 } ?? (isProbe || deliveredHead != nil)
     }
 
     /// Records since when the queue has waited for the body of the first block.
-    mutating func noteFront(of queue: BlockQueue, patience: Duration, now: Instant) {
+    mutating func trackFirstBlock(of queue: BlockQueue, patience: Duration, now: Instant) {
         let start = max(now, busyUntil)
-        if let number = queue.firstNumber, queue.isFirstMissing || queue.isFirstUnderway {
+        if let number = queue.firstNumber, queue.isFirstMissing || queue.isFirstInFlight {
             if stall?.number != number { stall = (number, start, start + patience) }
         } else {
             stall = nil
         }
-        guard queue.isFirstUnderway, let number = queue.firstNumber else { return front = nil }
+        guard queue.isFirstInFlight, let number = queue.firstNumber else { return front = nil }
         if front?.number != number { front = (number, start) }
     }
 }
 
 extension [Header] {
-    /// Whether the headers are so large that a response has room for no more.
+    /// Whether the headers reach the size limit of a response.
     fileprivate var fillsResponse: Bool { reduce(0) { $0 + 700 + $1.extraData.count } >= EthLimits.softResponseBytes }
 }

@@ -1,6 +1,6 @@
 public import Primitives
 
-/// The head of a peer's chain, as the peer claims. It is unproved, and only decides which peer to ask.
+/// The head of a peer's chain, as the peer claims. It is unverified, and only decides which peer to ask.
 public struct PeerHead: Hashable, Sendable {
     /// The hash of the head.
     public var hash: Hash32

@@ -2,7 +2,7 @@ import Chain
 import DequeModule
 import Primitives
 
-/// Downloaded bodies whose headers aren't queued, so that following another peer doesn't repeat a slow transfer.
+/// Downloaded bodies whose headers aren't queued, so that switching peers doesn't repeat a slow transfer.
 struct RetainedBodies: Sendable {
     let maxBytes: Int
     private(set) var bytes: Int = 0

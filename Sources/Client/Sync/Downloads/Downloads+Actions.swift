@@ -2,9 +2,9 @@ import DevP2P
 import EthWire
 package import SansIO
 
-// The downloaders' own actions become those of all.
+// Converts each downloader's actions to `DownloadsAction`.
 extension Downloads {
-    /// Removes and returns what one of the downloaders wants done, in order.
+    /// Removes and returns the actions of one downloader, in order.
     package mutating func takeActions(of source: Source, now: Instant) -> [DownloadsAction] {
         switch source {
         case .bodies: bodies.takeActions().map { action($0, .bodies, of: source) }
@@ -89,7 +89,7 @@ extension Downloads {
         case .credit(let merit, let peer, let bytes, let latency):
             .credit(merit, to: peer, bytes: bytes, latency: latency)
         case .started(let target): .started(target: target)
-        // Whoever wants to know asks `BlockDownloader.progress`.
+        // Callers read `BlockDownloader.progress` instead.
         case .progress: nil
         case .finished(let number): .finished(number: number)
         }
@@ -122,7 +122,7 @@ extension Downloads {
 }
 
 extension EthMessage {
-    /// The same request with another number; others stay as they are.
+    /// Returns a request with its ID replaced; other messages are unchanged.
     fileprivate func numbered(_ number: (UInt64) -> UInt64) -> EthMessage {
         switch self {
         case .getBlockHeaders(let id, let request): .getBlockHeaders(requestID: number(id), request)

@@ -5,14 +5,15 @@ import Primitives
 package import SansIO
 import Storage
 
-/// All that a node fetches from its peers, of the chain and of its state.
+/// All of a node's downloaders, for the chain and the state.
 ///
-///     peers, responses, results of jobs -> Downloads -> the downloader that they are for -> DownloadsAction
+///     peer events, responses, job results -> Downloads -> the responsible downloader -> DownloadsAction
 ///
-/// Each kind of data has a downloader of its own, beside the others. What all of them need to know is said once, here; what concerns
-/// one, its owner says to it. A response goes to the downloader that has asked for it (`RequestLog`).
+/// Each kind of data has its own downloader, and they run concurrently. Events that concern all of them go through this
+/// type; the owner passes others directly to the downloader. A response is routed to the downloader that sent the
+/// request (`RequestLog`).
 package struct Downloads: Sendable {
-    /// The downloaders, in the order in which their actions are carried out.
+    /// The downloaders, in the order in which their actions are performed.
     package enum Source: CaseIterable, Sendable {
         case bodies, receipts, accessLists, headers, blocks, state, inquiry, oldBodies, oldReceipts, oldAccessLists
     }
@@ -55,7 +56,7 @@ package struct Downloads: Sendable {
         return earliest < .distantFuture ? earliest : nil
     }
 
-    /// How far each kind of data is; nil for one that is complete, or not wanted.
+    /// The progress of each kind of data; nil for one that is complete or not wanted.
     package var progress: [(SyncPhase.Kind, (done: UInt64, total: UInt64)?)] {
         let phases = states.downloader.phases
         return [
@@ -64,13 +65,13 @@ package struct Downloads: Sendable {
         ] + StateDownloader.kinds.map { ($0, phases[$0]) }
     }
 
-    /// The number of the newest trusted block whose header is here, if it is well above the local head; else nil.
+    /// The number of the newest trusted block whose header is stored, if it is well above the local head; else nil.
     package func trustedTarget(above head: UInt64) -> UInt64? {
         guard headers.isActive, let top = headers.chain.segments.first?.top.number, top > head + 8 else { return nil }
         return top
     }
 
-    /// The last block of the chain that is being downloaded, from peers' announcements or by trust; nil if none is.
+    /// The last block of the chain that is being downloaded, as announced by peers or trusted; nil if none is.
     package func target(above head: UInt64) -> UInt64? { blocks.progress?.target ?? trustedTarget(above: head) }
 
     /// The oldest block whose body is offered by the peers whose chains reach `block`; nil without peers.
@@ -109,7 +110,7 @@ package struct Downloads: Sendable {
 
     /// Adds a peer that has sent its Status.
     ///
-    /// - Parameter snap: the same peer with its version of `snap`; nil if it doesn't speak that.
+    /// - Parameter snap: the same peer with its version of `snap`; nil if it doesn't support `snap`.
     package mutating func peerJoined(_ peer: Peer, _ status: EthStatus, snap: Peer?, now: Instant) {
         let range: BlockRange? = if case .range(let range) = status.head { range } else { nil }
         blocks.peerJoined(peer, head: PeerHead(status.head), now: now)
@@ -118,7 +119,7 @@ package struct Downloads: Sendable {
         if let range { blocks.earliestChanged(of: peer, to: range.earliest) }
     }
 
-    /// A peer has other blocks than before.
+    /// Records a peer's new block range.
     package mutating func rangeChanged(of peer: Peer, to range: BlockRange, now: Instant) {
         headers.latestChanged(of: peer, to: range.latest)
         updateRecordDownloaders { $0.rangeChanged(of: peer, to: range, now: now) }
@@ -134,13 +135,13 @@ package struct Downloads: Sendable {
         requests.removeAll(of: peer)
     }
 
-    /// Adds a peer that may have states.
+    /// Adds a `snap` peer.
     package mutating func snapJoined(_ peer: Peer, now: Instant) {
         states.downloader.peerJoined(peer, now: now)
         states.inquiry.peerJoined(peer, now: now)
     }
 
-    /// Removes a peer that might have had states.
+    /// Removes a `snap` peer.
     package mutating func snapLeft(_ peer: Peer, now: Instant) {
         states.downloader.peerLeft(peer, now: now)
         states.inquiry.peerLeft(peer, now: now)
@@ -148,7 +149,7 @@ package struct Downloads: Sendable {
 
     // MARK: Responses
 
-    /// Handles a response by `eth`.
+    /// Handles an `eth` response.
     package mutating func received(_ response: EthMessage, from peer: Peer, now: Instant) {
         guard let number = response.requestID else { return }
         let request = requests[number, peer]
@@ -177,7 +178,7 @@ package struct Downloads: Sendable {
         requests.remove(number)
     }
 
-    /// Handles a response by `snap`.
+    /// Handles a `snap` response.
     ///
     /// - Parameter items: the RLP items after the request id.
     package mutating func received(
@@ -204,7 +205,7 @@ package struct Downloads: Sendable {
 }
 
 extension Downloads {
-    /// A response to no request, or to one of another kind.
+    /// Handles a response that matches no request, or a request of another kind.
     private mutating func unexpected(_ number: UInt64, from peer: Peer) {
         if requests.isUnsolicited(number) { outbox.append(.report(.unsolicitedResponse, by: peer)) }
     }

@@ -3,17 +3,17 @@ package import DevP2P
 package import EthWire
 package import Storage
 
-/// What `Downloads` asks of its owner, whichever downloader wants it.
+/// An action of any downloader, for the owner of `Downloads` to perform.
 package indirect enum DownloadsAction: Sendable {
     case send(EthMessage, to: Peer)
-    /// A request by `snap`.
+    /// Send a `snap` request.
     case ask(SnapMessage, of: Peer)
     /// Run a job on a worker thread, then call `jobCompleted`.
     case run(DownloadJob)
     case report(Offence, by: Peer)
-    /// A peer has sent something useful, with this latency.
+    /// A peer has sent a useful response, with this latency.
     case credit(Merit, to: Peer, bytes: Int, latency: Duration)
-    /// Something can't be stored or found, with the reason.
+    /// Data can't be stored or found, with the reason.
     case failed(String)
 
     /// Import blocks, then call `blocks.importCompleted`. The bodies match their headers.
@@ -27,20 +27,20 @@ package indirect enum DownloadsAction: Sendable {
 
     /// All headers that lead to this trusted block are stored. Those from `changed` on are new.
     case trusted(BlockID, changed: UInt64)
-    /// A search for a trusted block has come to nothing, with the reason.
+    /// A search for a trusted block has failed, with the reason.
     case trustFailed(String)
 
-    /// Run a task that no import may cross, then call `states.downloader.taskCompleted`.
+    /// Run a task while no import is running, then call `states.downloader.taskCompleted`.
     case openState(StateTask)
-    /// The state after this block is in the tables.
+    /// The state after this block is completely stored.
     case stateFetched(BlockID)
-    /// The state is fetched anew, with the reason.
+    /// The state download has started over, with the reason.
     case stateRestarted(String)
 }
 
 /// A job of a downloader: it reads the store, or checks and stores a response.
 package struct DownloadJob: Sendable {
-    /// The result, for the downloader that has wanted it.
+    /// The result, tagged with the downloader that started the job.
     package enum Result: Sendable {
         case records(RecordKind, RecordTask.Result)
         case backfill(RecordKind, RecordTask.Result)

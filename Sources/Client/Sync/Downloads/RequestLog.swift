@@ -1,8 +1,8 @@
 import DevP2P
 
-/// Which downloader has sent which request, until the response comes.
+/// Maps each request in flight to the downloader that sent it.
 ///
-/// Each downloader numbers its own requests. On the wire they have other numbers, so that no two are equal.
+/// Each downloader numbers its own requests, so they get new, unique IDs on the wire.
 struct RequestLog: Sendable {
     private struct Entry: Sendable {
         let source: Downloads.Source
@@ -10,7 +10,7 @@ struct RequestLog: Sendable {
         let connection: ConnectionID
     }
 
-    /// Many more than can be pending. The oldest ones of more were never answered.
+    /// Far more than can be in flight. Beyond it, the oldest entries, which never got a response, are dropped.
     private static let maxCount = 4_096
 
     private var entries: [UInt64: Entry] = [:]
@@ -18,7 +18,7 @@ struct RequestLog: Sendable {
     /// Up to this number, requests without an entry may still be answered by an honest peer that is very late.
     private var lastForgotten: UInt64 = 0
 
-    /// Returns the number on the wire of a downloader's request.
+    /// Records a downloader's request, and returns its ID on the wire.
     mutating func add(_ id: UInt64, of source: Downloads.Source, to peer: Peer) -> UInt64 {
         lastNumber += 1
         entries[lastNumber] = Entry(source: source, id: id, connection: peer.connection)
@@ -30,13 +30,14 @@ struct RequestLog: Sendable {
         return lastNumber
     }
 
-    /// Who has sent a request to a peer, and its own number of it; nil if nobody has, or if it was answered.
+    /// The downloader that sent a request to a peer, and its own ID for it; nil if the request is unknown or was
+    /// answered.
     subscript(number: UInt64, peer: Peer) -> (source: Downloads.Source, id: UInt64)? {
         guard let entry = entries[number], entry.connection == peer.connection else { return nil }
         return (entry.source, entry.id)
     }
 
-    /// Whether nobody can have asked for a response with this number that isn't in the log.
+    /// Whether a response whose ID isn't in the log is certainly unsolicited.
     func isUnsolicited(_ number: UInt64) -> Bool { number == 0 || number > lastForgotten }
 
     mutating func remove(_ number: UInt64) { entries[number] = nil }

@@ -65,7 +65,7 @@ package struct SyncFacts: Sendable {
 
     package init() {}
 
-    /// The block after which the state is; nil if there is no complete state.
+    /// The block of the stored state; nil if there is no complete state.
     var stateBlock: UInt64? {
         switch state {
         case .absent, .unfinished, .downloading: nil
@@ -81,7 +81,7 @@ package struct SyncFacts: Sendable {
         return DownloadProgress(current: min(stateBlock ?? 0, head), target: head)
     }
 
-    /// The newest gap, as far as its history is wanted.
+    /// The part of the newest gap whose history is wanted.
     var wantedGap: Range<UInt64> {
         keepsBodies ? gaps.ranges.last?.clamped(to: max(1, historyFloor) ..< .max) ?? 0..<0 : 0..<0
     }

@@ -19,13 +19,13 @@ package struct SyncPlan: Hashable, Sendable {
     package enum PeerNeed: Hashable, Sendable {
         case none
         case stateServers
-        /// The sync has stalled with the present ones.
+        /// The sync has stalled with the current ones.
         case others
     }
 
     /// The time without progress after which a stage is reported, and missing bodies count as unavailable.
     static let stallTime: Duration = .seconds(60)
-    /// How long to wait for another peer if all present ones have pruned a block.
+    /// How long to wait for another peer if all connected ones have pruned a block.
     static let prunedPatience: Duration = .seconds(5)
     /// With fewer blocks, executing them is faster than downloading a state.
     static let minBlocks: UInt64 = 64

@@ -27,7 +27,7 @@ package struct SyncStatus: Hashable, Sendable {
         case noRepairMethod
         /// The downloaded state is being written, or its tries are being computed.
         case localWork
-        /// The state is of a branch that the chain has left, or its next block was pruned here.
+        /// The state belongs to a branch that a reorg has abandoned, or its next block was pruned locally.
         case stateUnreachable
         /// This node fails to execute or store the block.
         case failure(UInt64)

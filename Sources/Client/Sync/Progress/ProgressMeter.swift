@@ -3,11 +3,11 @@ public import SansIO
 
 /// Measures the rate of a download over the last minute.
 ///
-/// An average since the start would hide that a download has become slow, or stands still.
+/// An average since the start would hide that a download has become slow, or has stalled.
 public struct ProgressMeter: Sendable {
     private static let window = Duration.seconds(60)
     private static let interval = Duration.seconds(2)
-    /// Less time says nothing about the rate.
+    /// A shorter span gives no meaningful rate.
     private static let minSpan = Duration.seconds(6)
 
     private var samples = Deque<(at: Instant, done: UInt64)>()
@@ -15,7 +15,7 @@ public struct ProgressMeter: Sendable {
 
     public init() {}
 
-    /// Records the progress. Nil, or less progress than before, ends the measurement: something else is downloaded then.
+    /// Records the progress. Nil, or less progress than before, ends the measurement: a different download has begun.
     public mutating func note(_ progress: (done: UInt64, total: UInt64)?, now: Instant) {
         if let latest, let progress, progress.done < latest.done { samples = [] }
         latest = progress

@@ -1,6 +1,6 @@
 import SansIO
 
-/// How far one kind of data has been downloaded.
+/// The download progress of one kind of data.
 public struct SyncPhase: Hashable, Sendable {
     /// What is downloaded.
     public enum Kind: String, Hashable, CaseIterable, Sendable {
@@ -13,23 +13,23 @@ public struct SyncPhase: Hashable, Sendable {
         case accessLists
         /// Whole blocks, which are executed.
         case blocks
-        /// Accounts of a state that peers send.
+        /// The accounts of the pivot's state.
         case accounts
         /// The storage slots of these accounts.
         case slots
-        /// The codes of these accounts.
+        /// The bytecode of these accounts.
         case codes
         /// Accounts and slots whose tries are computed.
         case tries
-        /// Trie nodes, which show what has changed while the accounts came.
+        /// Trie nodes, which heal the ranges that became stale during the download.
         case nodes
-        /// The state, which follows the blocks that are here.
+        /// Stored blocks that are applied to the state.
         case state
     }
 
     /// What is downloaded.
     public var kind: Kind
-    /// The number of items that are here: blocks, or parts of the state.
+    /// The number of completed items: blocks, or parts of the state.
     public var done: UInt64
     /// The number of items that are wanted, as far as it is known.
     public var total: UInt64
@@ -42,17 +42,18 @@ public struct SyncPhase: Hashable, Sendable {
         (self.kind, self.done, self.total, self.rate) = (kind, done, total, rate)
     }
 
-    /// The time that the rest takes at the present rate; nil if nothing has come lately, or if it isn't known yet.
+    /// The estimated remaining time at the current rate; nil if nothing has arrived recently, or the rate isn't known
+    /// yet.
     public var remaining: Duration? {
         guard let rate, rate > 0, total > done else { return nil }
         let seconds = Double(total - done) / rate
-        // No estimate of years is worth anything.
+        // An estimate of a year or more is meaningless.
         return seconds < 365 * 86_400 ? .seconds(seconds) : nil
     }
 }
 
 extension SyncPhase: CustomStringConvertible {
-    /// The name in the log and on the status page.
+    /// The name in the log and on the dashboard.
     package var name: String {
         switch kind {
         case .bodies where isBackfill: "history"
@@ -71,7 +72,7 @@ extension SyncPhase: CustomStringConvertible {
         return text
     }
 
-    /// Two units at most: `3 d 4 h`, `5 min`, `12 s`.
+    /// Formats a duration with at most two units: `3 d 4 h`, `5 min`, `12 s`.
     package static func words(_ duration: Duration) -> String {
         let seconds = Int64(duration.inSeconds.rounded())
         switch seconds {

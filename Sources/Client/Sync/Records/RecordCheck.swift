@@ -8,7 +8,8 @@ import Trie
 
 /// Checks a response with bodies, receipts or access lists, and stores those that belong to requested blocks.
 ///
-/// Omissions and placeholders are honest. Only a record that belongs to none of the blocks proves a response invalid.
+/// Honest peers may omit records or send placeholders. Only a record that matches none of the blocks proves a response
+/// invalid.
 struct RecordCheck {
     /// No transaction uses less gas (21,000 before Amsterdam). This bounds the receipts that are kept of an incomplete
     /// block.
@@ -51,7 +52,7 @@ struct RecordCheck {
         return request.blocks[index]
     }
 
-    /// A record matches no header. That proves nothing if one of the headers is no longer stored.
+    /// Handles a record that matches no header. That proves nothing if one of the headers is no longer stored.
     private mutating func mismatch() { result.isValid = headers.contains { $0 == nil } }
 
     private mutating func add(_ bodies: EncodedList<BlockBody>, _ chain: ChainStore) throws(StorageError) {

@@ -9,15 +9,15 @@ public import Storage
 ///
 ///     blocks are wanted -> those without a record are looked up -> requested from all peers -> checked -> stored
 ///
-/// A header commits to the block's records, so any peer can answer, and wrong records are an offence. Each kind has a downloader
-/// of its own, beside the others. After a restart it continues where it was.
+/// A header commits to the block's records, so any peer can serve them, and invalid records are penalized. Each kind
+/// has its own downloader. It resumes after a restart.
 ///
 /// Sans-IO, like `BlockDownloader`: it appends actions and never reads the store.
 public struct RecordDownloader: Sendable {
-    /// What to do, in order.
+    /// An action for the owner to perform, in order.
     public enum Action: Sendable {
         case send(EthMessage, to: Peer)
-        /// A request by `snap`, whose version 2 has access lists too.
+        /// Send a `snap` request: snap/2 has access lists too.
         case ask(SnapMessage, of: Peer)
         /// Run a task on a worker thread, then call `taskCompleted`.
         case run(RecordTask)
@@ -30,23 +30,23 @@ public struct RecordDownloader: Sendable {
     /// A pending request.
     struct Request: Sendable {
         let blocks: [BlockID]
-        /// The receipts of the first block that have come already.
+        /// The receipts of the first block that have already arrived.
         var partial: PartialReceipts?
-        /// The number of reorganizations before it. After another one, its blocks may be those of a branch that was left.
-        var round = 0
+        /// The downloader's `generation` when it was sent. After a later reorg, its blocks may no longer be canonical.
+        var generation = 0
         var sentAt = Instant(nanoseconds: 0)
         var latency: Duration = .zero
-        /// Whether nobody else is asked for what is missing in the response: its blocks were requested by `fetch`.
+        /// Whether its blocks were requested by `fetch`, so that those missing from the response aren't requeued.
         var isUrgent = false
-        /// Whether other peers were asked for its blocks meanwhile, because it took long.
-        var isGivenUp = false
+        /// Whether its blocks were requeued for other peers, because it was slow.
+        var isReassigned = false
 
         var waitingSince: Instant { partial?.since ?? sentAt }
     }
 
     struct Entry: Sendable {
         let peer: Peer
-        /// Whether it is asked by `snap`, because its version of `eth` doesn't have these records.
+        /// Whether requests go over `snap`, because its version of `eth` doesn't have these records.
         let usesSnap: Bool
         /// The blocks that it has.
         var range: ClosedRange<UInt64>
@@ -56,7 +56,7 @@ public struct RecordDownloader: Sendable {
         var timeout: Duration = RecordDownloader.timeout
         /// The pending request, or the one whose response is being checked.
         var request: Request?
-        /// A block that the peer has sent in part.
+        /// The receipts of a block that the peer has only partly sent.
         var partial: PartialReceipts?
 
         /// How long the lowest missing block may take before another peer is asked for it too.
@@ -64,13 +64,13 @@ public struct RecordDownloader: Sendable {
     }
 
     /// With fewer blocks waiting than this, more are looked up.
-    private static let lowMark = 1_024
-    /// The maximum number of peers that are asked at once. A response has some 2 MB.
+    private static let lowWatermark = 1_024
+    /// The maximum number of peers with requests in flight. A response has about 2 MB.
     private static let maxActive = 16
     /// How far a peer's announced head may lag. Updates are due every 32 blocks, but reth checks that only once per epoch.
     private static let rangeLag: UInt64 = 2 * EthLimits.rangeUpdateBlocks
     private static let timeout = Duration.seconds(10)
-    /// How long a peer isn't asked that had no records, or false ones.
+    /// The back-off after an empty or invalid response, a timeout or a disk error.
     private static let pause = Duration.seconds(30)
 
     private let kind: RecordKind
@@ -79,21 +79,21 @@ public struct RecordDownloader: Sendable {
     private var wanted = WantedBlocks(last: 0)
     /// The blocks to request.
     private var missing = Deque<BlockID>()
-    /// Those of `fetch`, which come first.
+    /// The blocks from `fetch`, which have priority.
     private var urgent: [BlockID] = []
     var requests: RequestTable<Void>
     /// The next block to look up; nil for the first one without a record, which the store knows.
     private var next: UInt64?
     private var isLookingUp = false
-    /// Whether the chain was reorganized during the running look-up, whose result is then of no use.
+    /// Whether the chain was reorganized during the running look-up, whose result is then discarded.
     private var isLookUpStale = false
-    private var round = 0
-    /// When to go on after a failure of the disk.
+    private var generation = 0
+    /// When to resume after a disk error.
     private var resumesAt: Instant?
-    /// The first blocks of responses that are being checked, of peers that have left.
+    /// The first block of each response that is still being checked after its peer has disconnected.
     private var orphans: [UInt64] = []
-    /// When something happened last. Whatever could be done then was done.
-    private var lastCall = Instant(nanoseconds: .min)
+    /// The time of the last input. Deadlines up to it have been handled.
+    private var lastUpdate = Instant(nanoseconds: .min)
     private var outbox = Outbox<Action>()
 
     /// A downloader that waits for `wantedChanged`.
@@ -112,12 +112,13 @@ public struct RecordDownloader: Sendable {
     public var deadline: Instant? {
         var earliest = requests.deadline
         func note(_ moment: Instant?) {
-            if let moment, moment > lastCall { earliest = min(earliest ?? moment, moment) }
+            if let moment, moment > lastUpdate { earliest = min(earliest ?? moment, moment) }
         }
         note(resumesAt)
         guard !missing.isEmpty || !requests.isEmpty else { return earliest }
         for entry in peers.values {
-            note(entry.request.map { $0.isGivenUp ? nil : $0.waitingSince + entry.latePatience } ?? entry.pausedUntil)
+            note(
+                entry.request.map { $0.isReassigned ? nil : $0.waitingSince + entry.latePatience } ?? entry.pausedUntil)
         }
         return earliest
     }
@@ -159,8 +160,8 @@ public struct RecordDownloader: Sendable {
     /// Adds a peer that has sent its Status.
     ///
     /// - Parameters:
-    ///   - snap: the same peer with its version of `snap`; nil if it doesn't speak that.
-    ///   - range: the blocks whose bodies and receipts it has; nil if it hasn't said.
+    ///   - snap: the same peer with its version of `snap`; nil if it doesn't support `snap`.
+    ///   - range: the blocks whose bodies and receipts it has; nil if it hasn't announced them.
     public mutating func peerJoined(
         _ peer: Peer, snap: Peer? = nil, range: BlockRange? = nil, now: Instant
     ) {
@@ -170,7 +171,7 @@ public struct RecordDownloader: Sendable {
         proceed(now)
     }
 
-    /// A peer has other blocks than before.
+    /// Records a peer's new block range.
     public mutating func rangeChanged(of peer: Peer, to range: BlockRange, now: Instant) {
         peers[peer.connection]?.range = Self.numbers(range)
         proceed(now)
@@ -181,11 +182,11 @@ public struct RecordDownloader: Sendable {
         return range.earliest...(range.latest + min(rangeLag, .max - range.latest))
     }
 
-    /// Removes a peer that has disconnected. Others are asked for its pending request.
+    /// Removes a peer that has disconnected. Its pending request is reassigned.
     public mutating func peerLeft(_ peer: Peer, now: Instant) {
         let entry = peers.removeValue(forKey: peer.connection)
         if !requests.removeAll(of: peer).isEmpty {
-            if let request = entry?.request { giveBack(request, request.blocks) }
+            if let request = entry?.request { requeue(request, request.blocks) }
         } else if let request = entry?.request {
             orphans.append(request.blocks[0].number)
         } else if let block = entry?.partial?.block {
@@ -194,13 +195,13 @@ public struct RecordDownloader: Sendable {
         proceed(now)
     }
 
-    /// Other blocks are wanted.
+    /// Sets the blocks whose records to download.
     ///
-    /// - Parameter changed: the number of the first block that another one has replaced; nil if none was replaced.
+    /// - Parameter changed: the number of the first block that a reorg has replaced; nil if there was none.
     public mutating func wantedChanged(to wanted: WantedBlocks, changed: UInt64? = nil, now: Instant) {
         if let changed, order == .newestFirst || changed <= self.wanted.last {
-            round += 1
-            lookAgain(from: changed)
+            generation += 1
+            rescan(from: changed)
         }
         if wanted.first > self.wanted.first || wanted.skipped != self.wanted.skipped {
             missing.removeAll(where: wanted.excludes)
@@ -210,15 +211,15 @@ public struct RecordDownloader: Sendable {
         proceed(now)
     }
 
-    /// Requests the records of these blocks before all others, once. They may have left the chain, and no peer may have them: call it
-    /// again until they are stored. Blocks of an earlier call that weren't requested yet are forgotten.
+    /// Requests the records of these blocks before all others, once. They may not be canonical, and no peer may have
+    /// them: call it again until they are stored. Blocks of an earlier call that weren't requested yet are forgotten.
     public mutating func fetch(_ blocks: [BlockID], now: Instant) {
         let pending = Set(peers.values.flatMap { $0.request?.blocks ?? [] })
         urgent = blocks.filter { !pending.contains($0) }
         proceed(now)
     }
 
-    private mutating func lookAgain(from number: UInt64) {
+    private mutating func rescan(from number: UInt64) {
         missing.removeAll { [order] in order.rank($0.number) >= order.rank(number) }
         next = next.map { order.earlier($0, number) }
         isLookUpStale = isLookingUp
@@ -234,12 +235,12 @@ public struct RecordDownloader: Sendable {
             guard records.count > 0, records.count <= request.blocks.count else {
                 if records.count > 0 { outbox.append(.report(.protocolBreach, by: peer)) }
                 release(peer, until: now + Self.pause)
-                giveBack(request, request.blocks)
+                requeue(request, request.blocks)
                 break
             }
             request.latency = now - request.sentAt
             peers[peer.connection]?.size.responded(records.count, of: request.blocks.count, after: request.latency)
-            if request.isGivenUp {
+            if request.isReassigned {
                 let blocks = Set(request.blocks)
                 missing.removeAll(where: blocks.contains)
             }
@@ -270,31 +271,31 @@ public struct RecordDownloader: Sendable {
             if isUseful {
                 outbox.append(.credit(.usefulResponse, to: peer, bytes: checked.byteCount, latency: request.latency))
             }
-            let isHere = peers[peer.connection] != nil
-            if !isHere, let index = orphans.firstIndex(of: request.blocks[0].number) { orphans.remove(at: index) }
+            let isConnected = peers[peer.connection] != nil
+            if !isConnected, let index = orphans.firstIndex(of: request.blocks[0].number) { orphans.remove(at: index) }
             release(peer, until: isUseful ? now : now + Self.pause)
             if request.isUrgent {
                 let stored = Set(request.blocks).subtracting(checked.rest)
                 missing.removeAll(where: stored.contains)
             }
-            // If the peer has left, its part of a block is of no use to others.
-            let partial = isHere ? checked.partial : nil
+            // Other peers can't continue the partial receipts of a peer that has disconnected.
+            let partial = isConnected ? checked.partial : nil
             peers[peer.connection]?.partial = partial
             var unsettled = request
-            unsettled.isGivenUp = false
-            giveBack(unsettled, checked.rest.filter { $0 != partial?.block })
-        case .failed(let error, let isOfLookUp):
-            if isOfLookUp { isLookingUp = false }
-            beginAnew(at: now + Self.pause)
+            unsettled.isReassigned = false
+            requeue(unsettled, checked.rest.filter { $0 != partial?.block })
+        case .failed(let error, let isLookUp):
+            if isLookUp { isLookingUp = false }
+            restart(at: now + Self.pause)
             outbox.append(.failed("\(kind) can't be stored: \(error)"))
         }
         proceed(now)
     }
 
-    /// The disk has failed. After a pause, everything is looked up again, as after a restart.
-    private mutating func beginAnew(at moment: Instant) {
+    /// Handles a disk error: after a pause, everything is looked up again, as after a restart.
+    private mutating func restart(at moment: Instant) {
         resumesAt = moment
-        round += 1
+        generation += 1
         isLookUpStale = isLookingUp
         (missing, next, orphans) = ([], nil, [])
         // Their responses may be those that couldn't be stored.
@@ -312,7 +313,7 @@ public struct RecordDownloader: Sendable {
             peers[failed.connection]?.size.timedOut()
             peers[failed.connection]?.timeout = min(entry.timeout * 2, Self.timeout * 4)
             release(entry.peer, until: now + Self.pause)
-            if let request = entry.request { giveBack(request, request.blocks) }
+            if let request = entry.request { requeue(request, request.blocks) }
         }
         proceed(now)
     }
@@ -322,20 +323,20 @@ public struct RecordDownloader: Sendable {
         peers[peer.connection]?.pausedUntil = moment
     }
 
-    /// Others are asked for these blocks of a request.
-    private mutating func giveBack(_ request: Request, _ blocks: [BlockID]) {
-        guard !request.isGivenUp, !request.isUrgent, let first = blocks.first else { return }
-        guard request.round == round else { return lookAgain(from: first.number) }
+    /// Requeues these blocks of a request for other peers.
+    private mutating func requeue(_ request: Request, _ blocks: [BlockID]) {
+        guard !request.isReassigned, !request.isUrgent, let first = blocks.first else { return }
+        guard request.generation == generation else { return rescan(from: first.number) }
         missing.prepend(contentsOf: blocks.filter { !wanted.excludes($0) })
     }
 
     private mutating func proceed(_ now: Instant) {
-        lastCall = now
+        lastUpdate = now
         if let resumesAt {
             guard resumesAt <= now else { return }
             self.resumesAt = nil
         }
-        if !isLookingUp, missing.count < Self.lowMark, wanted.count > 0, let work = nextLookUp {
+        if !isLookingUp, missing.count < Self.lowWatermark, wanted.count > 0, let work = nextLookUp {
             isLookingUp = true
             outbox.append(.run(RecordTask(kind: kind, work: work)))
         }
@@ -367,10 +368,11 @@ public struct RecordDownloader: Sendable {
         return top >= wanted.first ? .lookDown(wanted.first...top) : nil
     }
 
-    /// The lowest missing block is late, which may hold up the chain. That is no offence, but another peer is asked too.
+    /// If the lowest missing block is late, which may hold up the chain, requests it from another peer too. The slow
+    /// peer isn't penalized.
     private mutating func replaceLatePeer(_ now: Instant) {
         let late = peers.values.filter { entry in
-            entry.request.map { !$0.isGivenUp && now - $0.waitingSince >= entry.latePatience } ?? false
+            entry.request.map { !$0.isReassigned && now - $0.waitingSince >= entry.latePatience } ?? false
                 && requests.count(of: entry.peer) > 0
         }
         func rank(_ entry: Entry) -> UInt64 { entry.request.map { order.rank($0.blocks[0].number) } ?? .max }
@@ -378,12 +380,12 @@ public struct RecordDownloader: Sendable {
             let request = slowest.request,
             missing.allSatisfy({ order.rank($0.number) > rank(slowest) })
         else { return }
-        giveBack(request, request.blocks)
-        peers[slowest.peer.connection]?.request?.isGivenUp = true
+        requeue(request, request.blocks)
+        peers[slowest.peer.connection]?.request?.isReassigned = true
         peers[slowest.peer.connection]?.size.timedOut()
     }
 
-    /// Removes the first missing blocks that a peer has, as many as it sends at once; nil if there are none.
+    /// Removes the first missing blocks that a peer has, up to its request size; nil if there are none.
     private mutating func claim(for entry: Entry) -> Request? {
         // A peer may have blocks above the range that it has announced, but none below.
         if let first = urgent.first, first.number >= entry.range.lowerBound {
@@ -399,10 +401,10 @@ public struct RecordDownloader: Sendable {
     private mutating func request(_ content: Request, of peer: Peer, _ now: Instant) {
         let timeout = peers[peer.connection]?.timeout ?? Self.timeout
         guard let id = requests.add((), to: peer, timeout: peer.timeout(timeout), now: now) else {
-            return giveBack(content, content.blocks)
+            return requeue(content, content.blocks)
         }
         var request = content
-        (request.round, request.sentAt) = (round, now)
+        (request.generation, request.sentAt) = (generation, now)
         peers[peer.connection]?.partial = nil
         peers[peer.connection]?.request = request
         let hashes = request.blocks.map(\.hash)

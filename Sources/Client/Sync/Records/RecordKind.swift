@@ -56,7 +56,7 @@ public enum EncodedRecords: Sendable {
     case receipts(EncodedReceipts)
     case accessLists(EncodedItems)
 
-    /// The access lists in a response by `snap`.
+    /// Decodes the access lists of a `snap` response.
     ///
     /// - Parameter items: the RLP items after the request id.
     /// - Throws: if they aren't one list.
@@ -84,7 +84,7 @@ public enum EncodedRecords: Sendable {
     }
 }
 
-/// The first receipts of a block whose receipts come in parts (EIP-7975).
+/// The first receipts of a block whose receipts span several responses (EIP-7975).
 struct PartialReceipts: Sendable {
     let block: BlockID
     let receipts: [Receipt]
@@ -100,7 +100,7 @@ public struct WantedBlocks: Hashable, Sendable {
     public var first: UInt64
     /// The highest number.
     public var last: UInt64
-    /// The numbers of those that are on the trusted chain, and may not be canonical yet.
+    /// The numbers of the blocks that are on the trusted chain, and may not be canonical yet.
     public var trusted: Range<UInt64>
     /// The blocks that are left to history backfill.
     package var skipped: [Range<UInt64>] = []

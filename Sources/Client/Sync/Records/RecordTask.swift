@@ -22,7 +22,7 @@ public struct RecordTask: Sendable {
             /// Blocks without a record, and the number of the next block to look up.
             case missing([BlockID], next: UInt64)
             case checked(Checked, RecordDownloader.Request, Peer)
-            case failed(StorageError, isOfLookUp: Bool)
+            case failed(StorageError, isLookUp: Bool)
         }
 
         let outcome: Outcome
@@ -38,10 +38,10 @@ public struct RecordTask: Sendable {
         var byteCount: Int = 0
     }
 
-    /// The maximum number of blocks that one task looks up and finds.
+    /// The maximum numbers of blocks that one task looks up, and that it returns.
     private static let maxLookUps = 16_384
     private static let maxFound = 1_024
-    /// After a crash, the chain may have another branch below the last block that was noted as complete.
+    /// After a crash, the chain may have another branch below the last block that was recorded as complete.
     private static let overlap: UInt64 = 256
 
     let kind: RecordKind
@@ -50,8 +50,8 @@ public struct RecordTask: Sendable {
     /// Runs the task.
     public func run(on chain: ChainStore) -> Result {
         do throws(StorageError) { return Result(outcome: try outcome(chain)) } catch {
-            let isOfLookUp = if case .check = work { false } else { true }
-            return Result(outcome: .failed(error, isOfLookUp: isOfLookUp))
+            let isLookUp = if case .check = work { false } else { true }
+            return Result(outcome: .failed(error, isLookUp: isLookUp))
         }
     }
 

@@ -7,50 +7,51 @@ import Storage
 extension ChainServer {
     /// The maximum number of steps outside the canonical chain for one response (go-ethereum's `maxNonCanonical`).
     private static let maxBranchSteps = 100
-    /// Up to so many headers are looked up one by one, which is faster than beginning two scans.
+    /// Up to this many headers are looked up one by one, which is faster than starting two scans.
     private static let maxLookups = 2
 
     /// Returns the requested headers that this node has.
     ///
-    /// A request by number gets canonical blocks. A request by hash gets the block, canonical or not, and upwards
-    /// further blocks only if it is canonical, downwards its ancestors. An overflow of the numbers ends the response,
-    /// even where go-ethereum without `skip` continues with block 0.
+    /// A request by number returns canonical blocks. A request by hash returns that block, canonical or not, followed
+    /// in reverse by its ancestors, and forwards by further blocks only if it is canonical. An overflow of the numbers
+    /// ends the response, even where go-ethereum without `skip` continues with block 0.
     public func headers(
         _ request: HeadersRequest, maxBytes: Int = EthLimits.softResponseBytes
     ) throws(StorageError) -> EncodedList<Header> {
         let count = Int(clamping: min(request.limit, UInt64(EthLimits.maxHeaders)))
-        var answer = Answer(maxCount: count, maxBytes: maxBytes)
+        var response = ResponseBuilder(maxCount: count, maxBytes: maxBytes)
         let (step, overflow) = request.skip.addingReportingOverflow(1)
         switch request.start {
         case .number(let number):
-            try appendCanonical(from: number, step: overflow ? nil : step, request.isReverse, &answer)
+            try appendCanonical(from: number, step: overflow ? nil : step, request.isReverse, &response)
         case .hash(let hash):
             guard let number = try chain.number(of: hash) else { break }
             if request.isReverse {
-                try appendAncestors(of: hash, number, step: overflow ? nil : step, &answer)
+                try appendAncestors(of: hash, number, step: overflow ? nil : step, &response)
             } else if try chain.canonicalHash(number) == hash {
-                try appendCanonical(from: number, step: overflow ? nil : step, false, &answer)
-            } else if let header = try encodedHeader(of: BlockID(number: number, hash: hash)), answer.hasRoom {
-                _ = answer.append(header)
+                try appendCanonical(from: number, step: overflow ? nil : step, false, &response)
+            } else if let header = try encodedHeader(of: BlockID(number: number, hash: hash)), response.wantsMore {
+                _ = response.append(header)
             }
         }
-        return EncodedList(payload: answer.payload, count: answer.count)
+        return EncodedList(payload: response.payload, count: response.count)
     }
 
     /// Appends canonical headers `step` numbers apart; only the first one if `step` is nil.
     private func appendCanonical(
-        from start: UInt64, step: UInt64?, _ isReverse: Bool, _ answer: inout Answer
+        from start: UInt64, step: UInt64?, _ isReverse: Bool, _ response: inout ResponseBuilder
     ) throws(StorageError) {
-        if step == 1, !isReverse, answer.hasRoom, answer.left > Self.maxLookups {
-            return try chain.visitCanonicalHeaders(from: start, limit: answer.left) { _, encoded in
-                (stripped(header: encoded).map { answer.append($0) } ?? answer.append(encoded)) && answer.hasRoom
+        if step == 1, !isReverse, response.wantsMore, response.remainingCount > Self.maxLookups {
+            return try chain.visitCanonicalHeaders(from: start, limit: response.remainingCount) { _, encoded in
+                (stripped(header: encoded).map { response.append($0) } ?? response.append(encoded))
+                    && response.wantsMore
             }
         }
         var number = start
-        while answer.hasRoom {
+        while response.wantsMore {
             guard let hash = try chain.canonicalHash(number),
                 let header = try encodedHeader(of: BlockID(number: number, hash: hash)),
-                answer.append(header), let step
+                response.append(header), let step
             else { return }
             let next = isReverse ? number.subtractingReportingOverflow(step) : number.addingReportingOverflow(step)
             guard !next.overflow else { return }
@@ -60,13 +61,13 @@ extension ChainServer {
 
     /// Appends a block and its ancestors `step` numbers apart; only the block if `step` is nil.
     private func appendAncestors(
-        of start: Hash32, _ startNumber: UInt64, step: UInt64?, _ answer: inout Answer
+        of start: Hash32, _ startNumber: UInt64, step: UInt64?, _ response: inout ResponseBuilder
     ) throws(StorageError) {
         var hash = start
         var number = startNumber
         var branchSteps = Self.maxBranchSteps
-        while answer.hasRoom {
-            guard let header = try encodedHeader(of: BlockID(number: number, hash: hash)), answer.append(header),
+        while response.wantsMore {
+            guard let header = try encodedHeader(of: BlockID(number: number, hash: hash)), response.append(header),
                 let step, step <= number,
                 let ancestor = try ancestor(of: hash, number, distance: step, &branchSteps)
             else { return }

@@ -8,7 +8,7 @@ public import Storage
 
 /// Responds to GetBlockHeaders, GetBlockBodies, GetReceipts and GetBlockAccessLists.
 ///
-/// A value over the store, for use in a job. Its methods read at most twice the size of a response, whatever is
+/// A wrapper around the store, for use in a job. Its methods read at most twice the size of a response, whatever is
 /// requested, and send records as stored. The limits are go-ethereum's.
 public struct ChainServer: Sendable {
     let chain: ChainStore
@@ -36,7 +36,7 @@ public struct ChainServer: Sendable {
     /// Every request gets a response: an empty one if the store fails.
     ///
     /// - Parameters:
-    ///   - version: the peer's version, which decides about the encoding.
+    ///   - version: the peer's version, which determines the encoding.
     ///   - maxBytes: the size up to which the response is filled, in bytes; 0 for an empty one.
     public func answer(
         to message: EthMessage, version: EthVersion, maxBytes: Int = EthLimits.softResponseBytes
@@ -77,9 +77,11 @@ public struct ChainServer: Sendable {
     public func bodies(
         _ hashes: [Hash32], maxBytes: Int = EthLimits.softResponseBytes
     ) throws(StorageError) -> EncodedList<BlockBody> {
-        var answer = Answer(maxCount: min(hashes.count, EthLimits.maxBodies), maxBytes: maxBytes)
-        if answer.hasRoom { try chain.visitRecords(in: .bodies, of: hashes) { answer.append($0) && answer.hasRoom } }
-        return EncodedList(payload: answer.payload, count: answer.count)
+        var response = ResponseBuilder(maxCount: min(hashes.count, EthLimits.maxBodies), maxBytes: maxBytes)
+        if response.wantsMore {
+            try chain.visitRecords(in: .bodies, of: hashes) { response.append($0) && response.wantsMore }
+        }
+        return EncodedList(payload: response.payload, count: response.count)
     }
 
     /// Returns the receipts of these blocks up to the first one whose receipts this node doesn't have.
@@ -91,31 +93,33 @@ public struct ChainServer: Sendable {
     public func receipts(
         _ hashes: [Hash32], skipping: UInt64 = 0, _ version: EthVersion, maxBytes: Int = EthLimits.softResponseBytes
     ) throws(StorageError) -> EncodedReceipts {
-        var answer = Answer(maxCount: min(hashes.count, EthLimits.maxReceipts), maxBytes: maxBytes)
-        if version.receiptForm == .withoutBloom, skipping == 0, answer.hasRoom {
-            try chain.visitRecords(in: .receipts, of: hashes) { answer.append($0) && answer.hasRoom }
+        var response = ResponseBuilder(maxCount: min(hashes.count, EthLimits.maxReceipts), maxBytes: maxBytes)
+        if version.receiptForm == .withoutBloom, skipping == 0, response.wantsMore {
+            try chain.visitRecords(in: .receipts, of: hashes) { response.append($0) && response.wantsMore }
         }
         var isLastIncomplete = false
-        // What is left: other forms, and a block whose receipts don't fit.
-        for (index, hash) in hashes.enumerated().dropFirst(answer.count) {
-            guard answer.hasRoom, let receipts = try encodedReceipts(hash, version.receiptForm) else { break }
+        // The remaining cases: other encodings, and a block whose receipts don't fit.
+        for (index, hash) in hashes.enumerated().dropFirst(response.count) {
+            guard response.wantsMore, let receipts = try encodedReceipts(hash, version.receiptForm) else { break }
             let skipped = index == 0 ? skipping : 0
-            if skipped == 0, answer.append(receipts) { continue }
-            guard version.hasPartialReceipts, let part = Self.part(of: receipts, skipping: skipped, answer.room) else {
+            if skipped == 0, response.append(receipts) { continue }
+            guard version.hasPartialReceipts,
+                let part = Self.part(of: receipts, skipping: skipped, response.remainingBytes)
+            else {
                 break
             }
-            guard answer.append(part.encoded) else { break }
+            guard response.append(part.encoded) else { break }
             isLastIncomplete = !part.isComplete
             if isLastIncomplete { break }
         }
-        var receipts = EncodedReceipts(payload: answer.payload, count: answer.count, form: version.receiptForm)
+        var receipts = EncodedReceipts(payload: response.payload, count: response.count, form: version.receiptForm)
         receipts.isLastIncomplete = isLastIncomplete
         return receipts
     }
 
     /// The receipts of a block from an index on, as many as fit; nil if none does.
     private static func part(
-        of receipts: [UInt8], skipping: UInt64, _ room: Int
+        of receipts: [UInt8], skipping: UInt64, _ remainingBytes: Int
     ) -> (encoded: [UInt8], isComplete: Bool)? {
         var reader = RLPReader(receipts)
         guard var list = try? reader.readList() else { return nil }
@@ -127,7 +131,7 @@ public struct ChainServer: Sendable {
             guard index > skipping else { continue }
             bytes += receipt.count
             // The header of a list has at most nine bytes.
-            guard bytes + 9 <= room else { return kept.isEmpty ? nil : (encode(kept), false) }
+            guard bytes + 9 <= remainingBytes else { return kept.isEmpty ? nil : (encode(kept), false) }
             kept.append(receipt)
         }
         return (encode(kept), true)
@@ -143,11 +147,11 @@ public struct ChainServer: Sendable {
     public func accessLists(
         _ hashes: [Hash32], maxBytes: Int = EthLimits.softResponseBytes
     ) throws(StorageError) -> EncodedItems {
-        var answer = Answer(maxCount: min(hashes.count, EthLimits.maxAccessLists), maxBytes: maxBytes)
+        var response = ResponseBuilder(maxCount: min(hashes.count, EthLimits.maxAccessLists), maxBytes: maxBytes)
         for hash in hashes {
-            guard answer.hasRoom, answer.append(try chain.encodedAccessList(hash) ?? [0x80]) else { break }
+            guard response.wantsMore, response.append(try chain.encodedAccessList(hash) ?? [0x80]) else { break }
         }
-        return EncodedItems(payload: answer.payload, count: answer.count)
+        return EncodedItems(payload: response.payload, count: response.count)
     }
 
     private func encodedReceipts(_ hash: Hash32, _ form: ReceiptForm) throws(StorageError) -> [UInt8]? {
@@ -159,7 +163,7 @@ public struct ChainServer: Sendable {
 }
 
 /// Collects the items of a response.
-struct Answer {
+struct ResponseBuilder {
     private let maxCount: Int
     private let maxBytes: Int
     /// The concatenated items.
@@ -172,17 +176,17 @@ struct Answer {
     }
 
     /// The number of further items allowed.
-    var left: Int { maxCount - count }
+    var remainingCount: Int { maxCount - count }
 
     /// The size of the largest item that fits, in bytes.
-    var room: Int { BlockLimits.maxItemBytes - payload.count }
+    var remainingBytes: Int { BlockLimits.maxItemBytes - payload.count }
 
     /// Whether another item is wanted. The item that exceeds the soft limit is still sent.
-    var hasRoom: Bool { left > 0 && payload.count < maxBytes }
+    var wantsMore: Bool { remainingCount > 0 && payload.count < maxBytes }
 
     /// Appends an item. Returns false, without a change, if the message would be larger than peers accept.
     mutating func append(_ item: UnsafeRawBufferPointer) -> Bool {
-        guard item.count <= room else { return false }
+        guard item.count <= remainingBytes else { return false }
         // The others are probably about as large as the first.
         if count == 0 { payload.reserveCapacity(item.count + min(maxBytes, (maxCount - 1) * item.count * 9 / 8)) }
         payload.append(contentsOf: item)

@@ -6,13 +6,13 @@ import Primitives
 import RLP
 package import Storage
 
-/// The newest headers of the chain, in memory for the peers that ask for them.
+/// An in-memory cache of the newest headers, for serving peers' requests.
 ///
-/// They are the head and its ancestors without a gap, each known by the hash in its child. So they are right whatever the store had
-/// when they were read. There are none until a peer has asked; from then on each new head is added, and a head that isn't the child of
-/// the last one empties it.
+/// It holds the head and its ancestors without a gap, each identified by its child's parent hash, so it is correct even
+/// if the store changed while they were read. It is empty until a peer requests headers. From then on each new head is
+/// added, and a head that isn't the child of the previous one clears it.
 package struct RecentHeaders: Sendable {
-    /// Two of the largest responses.
+    /// Enough for two full responses.
     static let maxCount = 2 * EthLimits.maxHeaders
     static let maxBytes = 2 << 20
 
@@ -60,7 +60,7 @@ package struct RecentHeaders: Sendable {
         }
     }
 
-    /// The response to GetBlockHeaders; nil unless all of its headers are here.
+    /// The response to GetBlockHeaders; nil unless all of its headers are cached.
     package func response(to message: EthMessage) -> Response? {
         guard case .getBlockHeaders(let id, let request) = message, request.limit > 0, request.skip < Self.maxCount
         else { return nil }
@@ -77,7 +77,7 @@ package struct RecentHeaders: Sendable {
         return Response(id: id, headers: (0..<count).map { entries[first + $0 * step].encoded })
     }
 
-    /// The older headers for which there is room; nil if there are none.
+    /// The older headers that still fit into the cache; nil if there are none.
     package var gap: Gap? {
         guard entries.count < Self.maxCount, entries.count <= head.number else { return nil }
         return Gap(
@@ -87,7 +87,7 @@ package struct RecentHeaders: Sendable {
 }
 
 extension RecentHeaders {
-    /// The headers that a peer has asked for.
+    /// The cached headers for one request.
     package struct Response: Sendable {
         fileprivate let id: UInt64
         fileprivate let headers: [[UInt8]]
@@ -96,13 +96,13 @@ extension RecentHeaders {
 
         /// - Parameter maxBytes: as for `ChainServer.answer`.
         package func message(maxBytes: Int = EthLimits.softResponseBytes) -> EthMessage {
-            var answer = Answer(maxCount: headers.count, maxBytes: maxBytes)
-            for header in headers { guard answer.hasRoom, answer.append(header) else { break } }
-            return .blockHeaders(requestID: id, EncodedList(payload: answer.payload, count: answer.count))
+            var response = ResponseBuilder(maxCount: headers.count, maxBytes: maxBytes)
+            for header in headers { guard response.wantsMore, response.append(header) else { break } }
+            return .blockHeaders(requestID: id, EncodedList(payload: response.payload, count: response.count))
         }
     }
 
-    /// Headers that were read for the memory.
+    /// Consecutive headers read from the store, to add to the cache.
     package struct Run: Sendable {
         /// Descending.
         fileprivate var entries: [Entry] = []
@@ -110,16 +110,17 @@ extension RecentHeaders {
         fileprivate var below: Hash32
     }
 
-    /// Where the headers in memory can go on downwards.
+    /// The range below the cached headers by which the cache can grow.
     package struct Gap: Sendable {
-        /// What one request makes the node read for the memory: about as much work as a response of `EthLimits.maxHeaders`.
+        /// The maximum number of headers that one request loads into the cache: about as much work as a response of
+        /// `EthLimits.maxHeaders`.
         private static let maxRun: UInt64 = 256
 
         fileprivate let top: BlockID
         fileprivate let count: Int
         fileprivate let bytes: Int
 
-        /// Reads headers down to the one with which a request begins; nil if that isn't in the gap. For a job.
+        /// Reads headers down to the one with which a request begins; nil if that isn't in the gap. Call it in a job.
         package func read(for message: EthMessage, from server: ChainServer) throws(StorageError) -> Run? {
             guard case .getBlockHeaders(_, let request) = message else { return nil }
             let start: UInt64? =
@@ -129,15 +130,15 @@ extension RecentHeaders {
                 }
             guard let start, start <= top.number, top.number - start < count else { return nil }
             var run = Run(below: top.hash)
-            var room = bytes
+            var remainingBytes = bytes
             for depth in 0...min(top.number - start, Self.maxRun - 1) {
                 let block = BlockID(number: top.number - depth, hash: run.below)
-                guard let encoded = try server.encodedHeader(of: block), encoded.count <= room else { break }
+                guard let encoded = try server.encodedHeader(of: block), encoded.count <= remainingBytes else { break }
                 var reader = RLPReader(encoded)
                 guard var fields = try? reader.readList(), let parent = try? fields.read(Hash32.self) else { break }
                 run.entries.append((block.hash, encoded))
                 run.below = parent
-                room -= encoded.count
+                remainingBytes -= encoded.count
             }
             return run
         }

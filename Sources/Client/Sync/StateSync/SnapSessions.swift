@@ -2,11 +2,11 @@ public import DevP2P
 public import EthWire
 import SansIO
 
-/// The capability `snap`: answers peers that fetch states from this node, and passes on what they answer.
+/// The `snap` capability: serves peers' state requests, and emits their responses as events.
 public struct SnapSessions: Capability {
     public typealias Message = SnapMessage
 
-    /// What happens with peers.
+    /// A peer's arrival, departure or response.
     public enum Event: Sendable {
         case joined(Peer)
         case left(Peer)
@@ -14,7 +14,7 @@ public struct SnapSessions: Capability {
         case response(SnapMessageID, requestID: UInt64, [UInt8], Peer)
     }
 
-    /// What a job has made of a request.
+    /// The result of a job that serves a request.
     public struct Answer: Sendable {
         let peer: Peer
         /// Nil for an invalid request.
@@ -25,7 +25,7 @@ public struct SnapSessions: Capability {
     public static let name = CapabilityName("snap", version: 2)
     public static let versions: [UInt64] = [1, 2]
 
-    /// How many requests of one peer may wait; beyond that, it isn't read from.
+    /// The maximum number of queued requests per peer. At this limit, reading from the peer pauses.
     private static let maxWaiting = 16
 
     private let server: StateServer?
@@ -34,7 +34,7 @@ public struct SnapSessions: Capability {
 
     /// - Parameters:
     ///   - server: nil if the node never has a state. Then the capability isn't offered.
-    ///   - hasAccessLists: whether the chain's blocks have them. Without them, snap/2 couldn't repair a state.
+    ///   - hasAccessLists: whether the chain's blocks have them. Without them, snap/2 couldn't heal a state.
     public init(_ server: StateServer?, hasAccessLists: Bool) {
         (self.server, self.hasAccessLists) = (server, hasAccessLists)
     }
@@ -43,7 +43,7 @@ public struct SnapSessions: Capability {
         server == nil ? [] : Self.descriptors.filter { hasAccessLists || $0.name.version == 1 }
     }
 
-    /// By this entry others see that the node serves states. Its value is an empty list.
+    /// Advertises `snap` in the node record. The entry's value is an empty list.
     public func announce(_ node: inout CapabilityContext<Self>) {
         if server != nil { node.setRecordEntry("snap", rlp: [0xc0]) }
     }
@@ -62,7 +62,7 @@ public struct SnapSessions: Capability {
         guard let server else { return }
         waiting[peer.connection, default: 0] += 1
         if waiting[peer.connection] == Self.maxWaiting { node.pause(peer) }
-        // Even a request for nothing gets an item.
+        // Even a request for 0 bytes gets one item.
         let bytes = min(max(Int(clamping: request.bytes), 1_024), StateServer.maxBytes)
         node.serve("serve a state", to: peer, bytes: bytes, since: node.now) { bytes in
             Answer(peer: peer, response: try? server.response(to: request, id: id, maxBytes: bytes))

@@ -5,11 +5,11 @@ import RLP
 public import Storage
 import Trie
 
-/// Responds to the requests of `snap`, from a snapshot of the store: imports go on beside it, and don't change what it reads.
+/// Responds to `snap` requests from a snapshot of the store, so concurrent imports don't affect what it reads.
 ///
 /// It serves the states whose tries are kept, as go-ethereum does. For another state the response is empty.
 public struct StateServer: Sendable {
-    /// Why a request has no response: no correct node sends it.
+    /// The error for a request that no correct node sends. It gets no response.
     public struct InvalidRequest: Error, Hashable, Sendable {
         init() {}
     }
@@ -24,7 +24,8 @@ public struct StateServer: Sendable {
 
     /// The response to a request.
     ///
-    /// - Parameter maxBytes: the size of the response, roughly, if the request allows as much. With 0 it is empty.
+    /// - Parameter maxBytes: the soft limit of the response, unless the request has a lower one. With 0 the response is
+    ///   empty.
     /// - Complexity: O(bytes of the response), and the nodes on two paths.
     public func response(
         to request: SnapRequest, id: UInt64, maxBytes: Int
@@ -46,7 +47,7 @@ public struct StateServer: Sendable {
         } catch let error as InvalidRequest {
             throw error
         } catch {
-            // A state that was just removed, or a damaged one: nothing wrong is served.
+            // The state was just pruned, or is corrupt. An empty response is better than a wrong one.
             writer = Self.empty(request)
         }
         return .response(SnapMessageID(rawValue: request.id.rawValue + 1) ?? request.id, id: id, writer.bytes)
@@ -97,7 +98,7 @@ public struct StateServer: Sendable {
             writer.writeEmptyList()
             return writer.writeEmptyList()
         }
-        // Within these, a storage is finished rather than cut off, which would cost a proof.
+        // Up to this limit, a storage trie is completed rather than truncated, which would require a proof.
         let hardLimit = bytes + bytes / 10
         var lists = RLPWriter()
         var proof: [[UInt8]] = []
@@ -106,7 +107,7 @@ public struct StateServer: Sendable {
             let (first, end) = index == 0 ? (origin, limit) : (.zero, SnapRequest.lastHash)
             var items = RLPWriter()
             var last: Hash32?
-            // Whether slots may follow: no room is left, or the limit is reached.
+            // Whether slots may follow: the size limit or the end of the range is reached.
             var isCutOff = false
             try state.visitSlots(of: account, from: first) { slot, value in
                 guard size < hardLimit else {
@@ -164,7 +165,7 @@ public struct StateServer: Sendable {
                     let node = try Self.nibbles(path).flatMap { nibbles in
                         try tries.withTrie(of: account) { trie throws(TrieError) in try trie.node(at: nibbles) }
                     }
-                    // A path that leads nowhere has an empty entry.
+                    // A path without a node gets an empty entry.
                     list.write(node ?? [])
                     size += node?.count ?? 0
                 }

@@ -2,39 +2,41 @@ package import DevP2P
 package import SansIO
 package import Storage
 
-/// Carries out the state work of a `SyncPlan`: chooses the pivot, asks whether peers serve its state, and downloads it.
+/// Performs the state work of a `SyncPlan`: chooses the pivot, asks whether peers serve its state, and downloads it.
 package struct StateSync: Sendable {
-    /// Peers keep the states of 128 blocks. The pivot is replaced before it gets as old.
+    /// Peers keep the states of 128 blocks. The pivot is replaced before it reaches that age.
     private static let maxPivotAge: UInt64 = 96
-    /// The distance of the pivot from the head: blocks above it may still leave the chain, and some peers may not have them yet.
+    /// The distance of the pivot from the head: blocks above it may still be reorganized, and some peers may not have
+    /// them yet.
     static let pivotDistance: UInt64 = 8
-    /// How long after a download has added blocks more of them may follow.
+    /// How long execution waits for further blocks after a downloaded batch.
     private static let downloadPause = Duration.seconds(2)
-    /// How long the blocks between the head and the newest may take to come.
+    /// How long to wait for the blocks between the head and the peers' claimed target.
     private static let targetPatience = Duration.seconds(30)
 
     package var downloader = StateDownloader()
-    /// Asks whether peers have a state at all.
+    /// Checks that peers serve a state at all.
     package var inquiry = StateInquiry()
     /// Whether the header of a new pivot is being read.
     private var isChoosing = false
-    /// Whether the chain may have left the pivot.
-    private var hasPivotLeft = false
-    /// Until when blocks that were downloaded wait for their execution.
+    /// Whether a reorg may have removed the pivot from the canonical chain.
+    private var isPivotReorged = false
+    /// Until when the execution of downloaded blocks is postponed.
     package private(set) var postponedUntil: Instant?
 
     package init() {}
 
-    /// Whether downloaded blocks join the chain without being executed for now, and whether those that did wait a little longer. They
-    /// are executed after all if the chain doesn't turn out to be as long as peers say, or if no peer has a state.
+    /// Returns whether to add downloaded blocks without executing them, and whether to keep postponing the execution of
+    /// those already added. They are executed after all if the chain is shorter than peers claim, or if no peer serves
+    /// a state.
     ///
-    /// So a claim decides about nothing: the state that is here stays until blocks with valid seals show that it is far behind, and a
-    /// peer has shown another one.
+    /// A claim alone therefore changes nothing: the local state is kept until blocks with valid seals show that it is
+    /// far behind, and a peer has proven that it serves a newer one.
     ///
     /// - Parameters:
-    ///   - state: the block after which the state is; nil if there is none.
+    ///   - state: the block of the stored state; nil if there is none.
     ///   - head: the number of the head of the chain.
-    ///   - target: the number of the last block of the chain that is being downloaded, as peers say; nil if none is.
+    ///   - target: the number of the last block of the chain that is being downloaded, as peers claim; nil if none is.
     package mutating func postpones(
         after state: BlockID?, head: UInt64, target: UInt64?, now: Instant
     ) -> (downloads: Bool, execution: Bool) {
@@ -44,35 +46,36 @@ package struct StateSync: Sendable {
         return (isFar, postponedUntil != nil && (isFar || SyncPlan.isFar(state.number, from: head)))
     }
 
-    /// Blocks were downloaded and joined the chain without being executed.
+    /// Records that downloaded blocks were added without execution.
     package mutating func postponed(now: Instant) { postponedUntil = now + Self.downloadPause }
 
-    /// The number of the block whose state to ask peers for from now on; nil to go on as before. Then call `choosePivot`.
+    /// Returns the number of the next pivot, for the download or the inquiry; nil for no change. Then call
+    /// `choosePivot`.
     ///
     /// - Parameter inquires: whether the plan asks for proof that peers serve a state. The others are as for `nextPivot`.
     package mutating func nextBlock(inquires: Bool, head: UInt64, target: UInt64, age: Duration) -> UInt64? {
         nextPivot(head: head, target: target, age: age) ?? nextInquiry(isWanted: inquires, head: head, target: target)
     }
 
-    /// The number of the block whose state to ask peers for, before the one that is here is given up for it; nil to go on as before.
+    /// Returns the number of the block for the next inquiry; nil for no change.
     private mutating func nextInquiry(isWanted: Bool, head: UInt64, target: UInt64) -> UInt64? {
         guard isWanted, !downloader.isActive else {
             inquiry.stop()
             return nil
         }
-        let oldest = inquiry.pivot.map { hasPivotLeft ? 1 : $0.block.number + Self.maxPivotAge } ?? 1
+        let oldest = inquiry.pivot.map { isPivotReorged ? 1 : $0.block.number + Self.maxPivotAge } ?? 1
         guard !isChoosing, head >= oldest, target - head <= Self.pivotDistance else { return nil }
         return head - min(head - 1, Self.pivotDistance)
     }
 
-    /// The number of the block whose state to ask peers for from now on; nil to go on as before.
+    /// Returns the number of the download's next pivot; nil for no change.
     ///
     /// - Parameters:
     ///   - head: the number of the head of the chain.
-    ///   - target: the number of the newest block, as peers say, which isn't below it.
-    ///   - age: for how long the head has been the same. After a while, what peers say isn't believed any more.
+    ///   - target: the number of the newest block that peers claim; at least `head`.
+    ///   - age: how long the head has been unchanged. After `targetPatience`, `target` is ignored.
     package func nextPivot(head: UInt64, target: UInt64, age: Duration = .zero) -> UInt64? {
-        let oldest = downloader.pivot.map { hasPivotLeft ? 1 : $0.block.number + Self.maxPivotAge } ?? 1
+        let oldest = downloader.pivot.map { isPivotReorged ? 1 : $0.block.number + Self.maxPivotAge } ?? 1
         // Peers don't have the states of blocks that are far from the newest.
         let isNear = target - head <= Self.pivotDistance || age >= Self.targetPatience
         guard downloader.isActive, !isChoosing, head >= oldest, isNear else { return nil }
@@ -85,8 +88,8 @@ package struct StateSync: Sendable {
         return downloader.isActive ? !peer.isFailing : inquiry.pivot == nil || inquiry.isOffered
     }
 
-    /// The header of a new pivot is being read.
-    package mutating func choosePivot() { (isChoosing, hasPivotLeft) = (true, false) }
+    /// Records that the header of a new pivot is being read.
+    package mutating func choosePivot() { (isChoosing, isPivotReorged) = (true, false) }
 
     /// - Parameter pivot: nil if the chain has no such block any more.
     package mutating func pivotChosen(_ pivot: StatePivot?, now: Instant) {
@@ -97,8 +100,8 @@ package struct StateSync: Sendable {
         if postponedUntil != nil { postponed(now: now) }
     }
 
-    /// All blocks above this number have left the chain, and others may have taken their place.
+    /// Records a reorg or rewind that has removed all canonical blocks above this number.
     package mutating func chainReturned(to number: UInt64) {
-        if isChoosing || downloader.pivot?.block.number ?? 0 > number { hasPivotLeft = true }
+        if isChoosing || downloader.pivot?.block.number ?? 0 > number { isPivotReorged = true }
     }
 }

@@ -5,7 +5,7 @@ import Primitives
 import SansIO
 import Storage
 
-/// The question to several peers which block is the latest, and their answers.
+/// A poll of several peers for the latest block, with their responses.
 struct HeadPoll: Sendable {
     /// A slot of the beacon chain.
     static let interval = Duration.seconds(12)
@@ -16,27 +16,28 @@ struct HeadPoll: Sendable {
     private(set) var next = Instant(nanoseconds: .min)
     private(set) var round: UInt64 = 0
     private var asked = 0
-    private var answers: [[Hash32]] = []
+    private var responses: [[Hash32]] = []
 
     mutating func schedule(_ now: Instant) { next = now + Self.interval }
 
     mutating func begin(asking count: Int, now: Instant) {
         round += 1
         asked = count
-        answers = []
+        responses = []
         schedule(now)
     }
 
-    /// Adds the hashes of a peer's headers, ascending; empty for a peer that doesn't answer.
+    /// Adds the hashes of a peer's headers, ascending; empty for a peer that doesn't respond.
     ///
-    /// - Returns: after the last answer, the highest block that more than half of the peers have, if it isn't the first.
+    /// - Returns: after the last response, the highest block that more than half of the peers have, if it isn't the
+    ///   first.
     mutating func add(_ hashes: [Hash32], round: UInt64) -> Hash32? {
-        guard round == self.round, answers.count < asked else { return nil }
-        answers.append(hashes)
-        guard answers.count == asked else { return nil }
+        guard round == self.round, responses.count < asked else { return nil }
+        responses.append(hashes)
+        guard responses.count == asked else { return nil }
         for index in (1..<Int(Self.headersPerPeer)).reversed() {
             var votes: [Hash32: Int] = [:]
-            for hashes in answers where index < hashes.count { votes[hashes[index], default: 0] += 1 }
+            for hashes in responses where index < hashes.count { votes[hashes[index], default: 0] += 1 }
             if let winner = votes.first(where: { 2 * $0.value > asked }) { return winner.key }
         }
         return nil
@@ -49,7 +50,7 @@ extension TrustedHeaders {
         var chosen = peers.values.map(\.peer).sorted { $0.connection < $1.connection }
         while chosen.count > HeadPoll.maxPeers { chosen.remove(at: Int(random.next() % UInt64(chosen.count))) }
         poll.begin(asking: chosen.count, now: now)
-        // The claims may be a while old, but not by more blocks than half of what is requested.
+        // The claims may be outdated, but by no more than half of the requested range.
         let claims = peers.values.compactMap(\.latest).sorted()
         let latest = claims.isEmpty ? localHead : claims[claims.count / 2]
         let start = latest > HeadPoll.headersPerPeer / 2 ? latest - HeadPoll.headersPerPeer / 2 : 0
@@ -74,7 +75,7 @@ extension TrustedHeaders {
         if let winner = poll.add(hashes ?? [], round: round), followsPeers { trust(winner, now: now) }
     }
 
-    /// A peer hasn't answered.
+    /// Records that a peer hasn't responded.
     mutating func pollFailed(round: UInt64, _ now: Instant) {
         if let winner = poll.add([], round: round), followsPeers { trust(winner, now: now) }
     }

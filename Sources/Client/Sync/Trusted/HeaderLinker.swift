@@ -3,13 +3,14 @@ import KeyValue
 import Primitives
 import Storage
 
-/// Adds headers to the trusted chain, each the parent of the one before, until they meet what is known.
+/// Adds headers to the trusted chain, each the parent of the one before, until they link to a known block.
 struct HeaderLinker {
     enum Step {
         case linked
-        /// The headers have met another segment, which ends higher than the local chain. The search goes on below it.
+        /// The headers have reached another segment, which isn't linked to the local chain. The download continues
+        /// below it.
         case jumped
-        /// The headers have met the local chain.
+        /// The headers have reached the local chain.
         case joined
         /// The chain ends at another genesis block.
         case otherGenesis
@@ -60,7 +61,8 @@ struct HeaderLinker {
         return try join()
     }
 
-    /// If a segment has this block, the segment ends there from now on, and higher ones are dropped. Nil if none has it.
+    /// Truncates the segment that contains this block to end there, and drops higher segments. Returns nil if none
+    /// contains it.
     mutating func shorten(to block: BlockID) throws(StorageError) -> Step? {
         guard let index = chain.segments.firstIndex(where: { $0.numbers.contains(block.number) }),
             try hash(block.number) == block.hash
@@ -70,16 +72,16 @@ struct HeaderLinker {
         return chain.segments[0].isJoined ? .joined : .jumped
     }
 
-    /// The local chain has the trusted block.
+    /// Records that the trusted block is already canonical.
     mutating func found(_ block: BlockID) {
         target = nil
         chain.segments = [TrustedChain.Segment(top: block, low: block.number + 1, next: block.hash, isJoined: true)]
     }
 
-    /// The trusted block is the top of a segment.
+    /// Records that the trusted block is the top of a segment.
     mutating func reached() { target = nil }
 
-    /// Drops the segment that leads nowhere.
+    /// Drops the unfinished segment, which can't be linked.
     mutating func abandon() {
         if chain.unfinished != nil { chain.segments.removeFirst() }
     }
@@ -90,7 +92,7 @@ struct HeaderLinker {
         return try store.canonicalHash(number)
     }
 
-    /// The new header has replaced that of another branch. What was known above it is of no use.
+    /// Trims older segments to end below the new header, which has replaced one of another branch.
     private mutating func trimOthers(above number: UInt64) throws(StorageError) {
         while chain.segments.count > 1, chain.segments[1].top.number >= number {
             guard chain.segments[1].low < number, let hash = try hash(number - 1) else {

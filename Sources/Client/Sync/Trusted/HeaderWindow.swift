@@ -3,28 +3,28 @@ import DevP2P
 import EthWire
 import SansIO
 
-/// The headers that are requested or have come and aren't stored yet: parts of a chain without gaps between them, the highest
-/// first. They come from several peers at once and in any order, and are linked from the top.
+/// The sliding window of headers that are in flight, or received and not yet stored: contiguous ranges (parts), the
+/// highest first. They arrive from several peers in any order, and are linked from the top.
 ///
-///     missing -- claim --> requested -- respond --> here -- advance --> gone
-///     requested -- late, or the peer has left --> missing      here -- the peer has sent false headers --> missing
+///     missing -- claim --> requested -- respond --> received -- advance --> removed
+///     requested -- late, or the peer has left --> missing      received -- invalid headers --> missing
 struct HeaderWindow: Sendable {
     enum State: Sendable {
         case missing
         case requested(id: UInt64, by: ConnectionID, since: Instant)
-        case here(EncodedList<Header>, from: Peer, isByHash: Bool)
+        case received(EncodedList<Header>, from: Peer, isByHash: Bool)
     }
 
     struct Part: Sendable {
-        /// The highest number; `.max` for the trusted block, whose number isn't known before its header has come.
+        /// The highest number; `.max` for the trusted block, whose number isn't known before its header has arrived.
         let top: UInt64
         let count: UInt64
         var state: State
     }
 
-    /// The maximum number of parts. With 512 headers each they take some 14 MB.
+    /// The maximum number of parts. With 512 headers each they take about 14 MB.
     private static let maxParts = 48
-    /// The maximum number of parts that one peer may have filled, as long as others have none.
+    /// A peer with this many received parts in the window gets no new ones.
     private static let maxPartsPerPeer = 16
     /// The maximum average size of headers that wait for their verification, in bytes. Headers of Clique and QBFT list their signers.
     static let maxHeaderBytes = 4_096
@@ -35,7 +35,7 @@ struct HeaderWindow: Sendable {
     /// The lowest number to request.
     private var floor: UInt64 = 1
 
-    /// How often the first part has gone to another peer.
+    /// The number of times that the first part was reassigned.
     private var replacements: Int = 0
 
     /// An empty window.
@@ -63,9 +63,9 @@ struct HeaderWindow: Sendable {
     /// Whether nothing is left to request or to store.
     var isEmpty: Bool { parts.isEmpty && next < floor }
 
-    /// The first part, which the next headers to store are in, if it has come.
+    /// The first part, which holds the next headers to store; nil until it has arrived.
     var ready: (EncodedList<Header>, from: Peer, isByHash: Bool)? {
-        if case .here(let headers, let peer, let isByHash)? = parts.first?.state {
+        if case .received(let headers, let peer, let isByHash)? = parts.first?.state {
             (headers, peer, isByHash)
         } else {
             nil
@@ -113,23 +113,23 @@ struct HeaderWindow: Sendable {
         parts[index].state = .requested(id: id, by: peer.connection, since: now)
     }
 
-    /// Takes a response. It may have fewer headers than requested; the others are missing again. Nothing happens if the request
-    /// was given up before.
+    /// Records a response. If it is short, the remaining headers are missing again. A response to a cancelled request
+    /// is ignored.
     mutating func respond(_ headers: EncodedList<Header>, to id: UInt64, from peer: Peer, isByHash: Bool) {
         guard let index = index(of: id) else { return }
         split(index, at: UInt64(headers.count))
-        parts[index].state = .here(headers, from: peer, isByHash: isByHash)
+        parts[index].state = .received(headers, from: peer, isByHash: isByHash)
     }
 
-    /// Gives up a request.
-    mutating func giveUp(_ id: UInt64) {
+    /// Cancels a request, so that its part is missing again.
+    mutating func cancel(_ id: UInt64) {
         if let index = index(of: id) { parts[index].state = .missing }
     }
 
-    /// Gives up the request for the first part.
+    /// Cancels the request for the first part.
     ///
     /// - Returns: the connection of the peer that was asked.
-    mutating func giveUpFirst() -> ConnectionID? {
+    mutating func cancelFirst() -> ConnectionID? {
         guard case .requested(_, let connection, _)? = parts.first?.state else { return nil }
         replacements += 1
         parts[0].state = .missing
@@ -148,10 +148,10 @@ struct HeaderWindow: Sendable {
         }
     }
 
-    /// Drops what a peer has sent.
+    /// Drops the parts received from a peer.
     mutating func drop(from peer: Peer) {
         for index in parts.indices {
-            if case .here(_, peer, _) = parts[index].state { parts[index].state = .missing }
+            if case .received(_, peer, _) = parts[index].state { parts[index].state = .missing }
         }
     }
 
@@ -160,7 +160,7 @@ struct HeaderWindow: Sendable {
     }
 
     private func count(of peer: Peer) -> Int {
-        parts.count { if case .here(_, peer, _) = $0.state { true } else { false } }
+        parts.count { if case .received(_, peer, _) = $0.state { true } else { false } }
     }
 
     /// Splits a part into one of `count` headers and a missing rest.

@@ -4,7 +4,7 @@ package import Primitives
 public import SansIO
 import Storage
 
-// Which headers are requested from whom.
+// Assigns header requests to peers.
 extension TrustedHeaders {
     /// When to call `deadlineReached` next; nil for never.
     public var deadline: Instant? {
@@ -14,8 +14,8 @@ extension TrustedHeaders {
         guard !peers.isEmpty else { return earliest }
         if followsPeers { note(poll.next) }
         guard goal != .idle, next != nil else { return earliest }
-        note(peers.values.filter { !$0.isBusy }.map(\.pausedUntil).filter { $0 > lastCall }.min())
-        note(window.replacementTime(patience: stallPatience).flatMap { $0 > lastCall ? $0 : nil })
+        note(peers.values.filter { !$0.isBusy }.map(\.pausedUntil).filter { $0 > lastUpdate }.min())
+        note(window.replacementTime(patience: stallPatience).flatMap { $0 > lastUpdate ? $0 : nil })
         return earliest
     }
 
@@ -27,10 +27,10 @@ extension TrustedHeaders {
         return (min(known, total), total)
     }
 
-    /// A block that no peer knows, as it seems: its header is wanted, and no header has come for a while. Nil if there is none, or no
-    /// peer.
+    /// Returns the hash of a wanted header that apparently no peer has, because none has arrived for `searchTime`. Nil
+    /// if there is none, or no peer.
     package func unknownBlock(now: Instant) -> Hash32? {
-        guard let next, let lastAnswer, now - lastAnswer >= Self.searchTime, !peers.isEmpty else { return nil }
+        guard let next, let lastResponse, now - lastResponse >= Self.searchTime, !peers.isEmpty else { return nil }
         return next
     }
 
@@ -45,7 +45,7 @@ extension TrustedHeaders {
 
     /// Starts everything that can be done now.
     mutating func proceed(_ now: Instant) {
-        lastCall = now
+        lastUpdate = now
         pollIfDue(now)
         if case .paused(let end) = taskState, end <= now { taskState = .none }
         if !isWorking, let work = nextWork {
@@ -55,7 +55,7 @@ extension TrustedHeaders {
         guard next != nil else { return }
         openWindow()
         let ready = peers.values.filter { !$0.isBusy && $0.pausedUntil <= now }
-        // The fastest first: the others wait for the first part.
+        // The fastest peer gets the first part, which all other parts wait for.
         let sorted = ready.sorted { ($1.size.count, $0.peer.connection) < ($0.size.count, $1.peer.connection) }
         for entry in sorted {
             replaceLatePeer(now)
@@ -80,27 +80,29 @@ extension TrustedHeaders {
     private mutating func openWindow() {
         guard goal == .linking, window.isEmpty, !isWorking, let segment = chain.unfinished else { return }
         let top = segment.low - 1
-        // What is known below: the next segment, and the local chain.
+        // The highest known block below: the top of the next segment, or the local head.
         let known = chain.segments.dropFirst().first.map { max($0.top.number, localHead) } ?? localHead
         if known < top {
             window = HeaderWindow(from: top, downTo: known + 1)
         } else {
-            // These headers are of another branch than the known ones, and may meet them soon: as many more as there are.
-            let count = min(segment.top.number - top, top, Self.maxGuess)
+            // These headers are on a different branch than the known ones, and the fork point may be near: double the
+            // segment.
+            let count = min(segment.top.number - top, top, Self.maxSpeculativeHeaders)
             window = HeaderWindow(from: top, downTo: top - count + 1)
         }
     }
 
-    /// The first headers are late, and all others wait for them. That is no offence, but another peer is asked too.
+    /// If the first part is late, which blocks all others, requests it from another peer too. The slow peer isn't
+    /// penalized.
     private mutating func replaceLatePeer(_ now: Instant) {
-        guard let due = window.replacementTime(patience: stallPatience), due <= now, let slow = window.giveUpFirst()
+        guard let due = window.replacementTime(patience: stallPatience), due <= now, let slow = window.cancelFirst()
         else { return }
         peers[slow]?.size.timedOut()
     }
 
     private mutating func request(from entry: Entry, _ now: Instant) {
         let index = window.claim(
-            entry.size.count, of: entry.peer, latest: entry.latest, isFirstOnly: entry.isAstray)
+            entry.size.count, of: entry.peer, latest: entry.latest, isFirstOnly: entry.isHashOnly)
         guard let index, let next else { return }
         let part = window.parts[index]
         // While a task links the first part, the hash of the next one isn't known yet.

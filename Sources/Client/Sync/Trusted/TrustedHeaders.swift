@@ -7,24 +7,25 @@ public import Storage
 
 /// Downloads the headers that lead to a trusted block: from that block backwards, until they meet the local chain.
 ///
-///     idle -- trust --> locating -- the store hasn't the block --> wanted -- its header comes --> linking
+///     idle -- trust --> locating -- the block isn't stored --> wanted -- its header arrives --> linking
 ///     locating, linking -- the headers meet the local chain --> linking, with a new trusted head
 ///     wanted, linking -- no valid chain leads to the block --> idle
 ///
-/// A hash proves its header, so any peer can answer. The next headers to store are requested by hash. Those below are requested
-/// by number from several peers at once (`HeaderWindow`), and linked when the ones above them have come; so each is fetched
-/// once, unless a peer lies. The headers are stored as they are linked, and a restart continues there.
+/// A header is verified by its hash, so any peer can serve it. The next headers to store are requested by hash. Those
+/// below are requested by number from several peers in parallel (`HeaderWindow`), and linked once the ones above them
+/// have arrived. Each is therefore fetched once, unless a peer lies. Headers are stored as they are linked, so the
+/// download resumes after a restart.
 ///
-/// `trust` may be called often: with each new head of a beacon chain, for example, also while older headers are still to come.
-/// What was found for the former trusted block is kept, and the new headers are joined to it.
+/// `trust` may be called often, for example with each new head of the beacon chain, even while older headers are still
+/// missing. The headers of the previous trusted block are kept, and the new ones are linked to them.
 ///
-/// If nobody names a trusted block, the machine can take the peers' word (`followsPeers`): it asks several peers for their
-/// latest headers, and trusts the highest block that more than half of them have. **This is not safe against an attacker who
-/// controls most of the peers.**
+/// Without a trusted block, it can follow the majority of its peers (`followsPeers`): it asks several peers for their
+/// latest headers, and trusts the highest block that more than half of them have. **This is not safe against an
+/// attacker who controls most of the peers.**
 ///
 /// Sans-IO, like `BlockDownloader`: it appends actions and never reads the store.
 public struct TrustedHeaders: Sendable {
-    /// What to do, in order.
+    /// An action for the owner to perform, in order.
     public enum Action: Sendable {
         case send(EthMessage, to: Peer)
         /// Run a task on a worker thread, then call `taskCompleted`.
@@ -34,7 +35,7 @@ public struct TrustedHeaders: Sendable {
         case credit(Merit, to: Peer, bytes: Int, latency: Duration)
         /// All headers that lead to this trusted block are stored. Those from `changed` on are new.
         case found(BlockID, changed: UInt64)
-        /// A search has come to nothing, with the reason.
+        /// A search has failed, with the reason.
         case failed(String)
     }
 
@@ -52,19 +53,20 @@ public struct TrustedHeaders: Sendable {
         let peer: Peer
         /// The latest block that the peer claims to have; nil if unknown.
         var latest: UInt64?
-        /// Until when the peer isn't asked.
+        /// The end of the peer's back-off.
         var pausedUntil = Instant(nanoseconds: .min)
         var size = RequestSize(16...512, first: 192)
-        /// Whether it has had headers of another branch, or large ones. It is only asked for hashes then, which leave no choice.
-        var isAstray = false
+        /// Whether it has sent headers of another branch, or large ones. It then gets only requests by hash, whose
+        /// responses can be verified at once.
+        var isHashOnly = false
         var isBusy = false
     }
 
-    /// The task that changes the chain.
+    /// The status of the task that updates `chain`.
     enum TaskState: Hashable, Sendable {
         case none
         case running
-        /// The disk has failed, and the task is run again later.
+        /// A disk error occurred, and the task is retried later.
         case paused(until: Instant)
     }
 
@@ -74,22 +76,23 @@ public struct TrustedHeaders: Sendable {
     }
 
     static let timeout = Duration.seconds(8)
-    /// How long a peer isn't asked that lacked a header, was late or false.
+    /// The back-off after an empty or invalid response, a timeout or a disk error.
     static let pause = Duration.seconds(10)
     /// How long all other headers wait for the first ones before another peer is asked for them too.
     package var stallPatience: Duration = .seconds(2)
     /// The maximum number of headers to request where they may be known already.
-    static let maxGuess: UInt64 = 1_024
-    /// How long a search for what most peers have may go without an answer.
+    static let maxSpeculativeHeaders: UInt64 = 1_024
+    /// How long the download of a block chosen by the poll may go without a header before it is abandoned.
     static let patience = Duration.seconds(300)
-    /// After this time without an answer, peers don't know the block (`unknownBlock`).
+    /// After this time without a header, the block is reported as unknown to peers (`unknownBlock`).
     static let searchTime = Duration.seconds(10)
-    /// New trusted blocks may follow each other faster than the headers between them come. Only the first window is large.
+    /// Limits `parked`: new trusted blocks may arrive faster than the headers between them. Only the first window is
+    /// large.
     private static let maxParked = 4
 
     /// The chain as stored, once the running task is done.
     public private(set) var chain: TrustedChain
-    /// Whether the latest block of most peers is trusted.
+    /// Whether the latest block that a majority of peers has is trusted.
     public private(set) var followsPeers: Bool
     var goal = Goal.idle
     /// The number of the local head.
@@ -103,12 +106,12 @@ public struct TrustedHeaders: Sendable {
     var taskState = TaskState.none
     /// Whether the chain can't be changed now.
     var isWorking: Bool { taskState != .none }
-    /// When the last header of the search came.
-    private(set) var lastAnswer: Instant?
+    /// When the last wanted header arrived.
+    private(set) var lastResponse: Instant?
     /// The number of the lowest header since the last `found`.
     private var changed: UInt64?
-    /// When something happened last. Whatever could be done then was done.
-    var lastCall = Instant(nanoseconds: .min)
+    /// The time of the last input. Deadlines up to it have been handled.
+    var lastUpdate = Instant(nanoseconds: .min)
     var random: NodeRandom
     var outbox = Outbox<Action>()
 
@@ -139,16 +142,16 @@ public struct TrustedHeaders: Sendable {
         case .idle, .locating, .wanted, .linking: break
         }
         goal = .locating(hash, headers)
-        lastAnswer = now
+        lastResponse = now
         proceed(now)
     }
 
-    /// A consensus client decides from now on which block is trusted. Until it names one, nothing is searched for.
+    /// Stops the download and the polls, because a consensus client chooses the trusted block from now on.
     public mutating func stop() {
         followsPeers = false
         goal = .idle
         (window, parked) = (HeaderWindow(), [])
-        lastAnswer = nil
+        lastResponse = nil
     }
 
     /// Adds a peer that has sent its Status.
@@ -162,7 +165,7 @@ public struct TrustedHeaders: Sendable {
     /// Records the latest block that a peer claims to have.
     public mutating func latestChanged(of peer: Peer, to number: UInt64) { peers[peer.connection]?.latest = number }
 
-    /// Removes a peer that has disconnected. Others are asked for its pending request.
+    /// Removes a peer that has disconnected. Its pending requests are reassigned.
     public mutating func peerLeft(_ peer: Peer, now: Instant) {
         peers[peer.connection] = nil
         for failed in requests.removeAll(of: peer) { fail(failed, now) }
@@ -184,19 +187,19 @@ public struct TrustedHeaders: Sendable {
             peers[peer.connection]?.isBusy = false
             guard headers.count <= count else {
                 outbox.append(.report(.protocolBreach, by: peer))
-                giveUp(requestID, of: peer, now)
+                cancel(requestID, of: peer, now)
                 break
             }
             guard headers.count > 0 else {
-                giveUp(requestID, of: peer, now)
+                cancel(requestID, of: peer, now)
                 break
             }
-            if HeaderWindow.areLarge(headers) { peers[peer.connection]?.isAstray = true }
+            if HeaderWindow.areLarge(headers) { peers[peer.connection]?.isHashOnly = true }
             peers[peer.connection]?.size.responded(headers.count, of: count, after: now - sentAt)
             outbox.append(
                 .credit(.usefulResponse, to: peer, bytes: headers.payload.count, latency: now - sentAt))
-            guard isByHash || peers[peer.connection]?.isAstray == false else {
-                giveUp(requestID)
+            guard isByHash || peers[peer.connection]?.isHashOnly == false else {
+                cancel(requestID)
                 break
             }
             window.respond(headers, to: requestID, from: peer, isByHash: isByHash)
@@ -218,16 +221,16 @@ public struct TrustedHeaders: Sendable {
             taskState = .none
             self.chain = chain
             if let lowest { changed = min(changed ?? lowest, lowest) }
-            if count > 0 { lastAnswer = now }
-            reach(result)
+            if count > 0 { lastResponse = now }
+            updateGoal(result)
             window.advance(by: count)
             ended(end, peer, now)
         }
         proceed(now)
     }
 
-    /// The task has looked for the trusted block, unless another one is trusted by now.
-    private mutating func reach(_ result: TrustedHeadersTask.Result) {
+    /// Applies a task's search for the trusted block, unless another block is trusted by now.
+    private mutating func updateGoal(_ result: TrustedHeadersTask.Result) {
         guard let target = result.target, target == self.target else { return }
         goal = result.hasTarget ? .linking : .wanted(target)
         if !window.isTarget, !window.isEmpty, parked.count < Self.maxParked { parked.append(window) }
@@ -238,7 +241,7 @@ public struct TrustedHeaders: Sendable {
         switch end {
         case .more: break
         case .jumped:
-            // Below the segment that was met, the search goes on as before.
+            // Resume the parked window below the segment that was reached.
             let top = chain.unfinished.map { $0.low - 1 }
             window = parked.firstIndex { $0.top == top }.map { parked.remove(at: $0) } ?? HeaderWindow()
         case .joined:
@@ -247,20 +250,20 @@ public struct TrustedHeaders: Sendable {
             changed = nil
             if goal == .linking {
                 (window, parked) = (HeaderWindow(), [])
-                lastAnswer = nil
+                lastResponse = nil
             }
             poll.schedule(now)
         case .invalid, .otherBranch:
             guard let peer else { break }
             let isProved = if case .invalid = end { true } else { false }
             outbox.append(.report(isProved ? .invalidResponse : .uselessResponse, by: peer))
-            peers[peer.connection]?.isAstray = true
+            peers[peer.connection]?.isHashOnly = true
             window.drop(from: peer)
-            // What an honest peer has sent of another branch may still belong to this one further down.
+            // An honest peer's headers from another branch may still be valid below the fork point.
             guard isProved else { break }
             peers[peer.connection]?.pausedUntil = now + Self.pause
             for index in parked.indices { parked[index].drop(from: peer) }
-        case .hopeless(let why): abandon(why, now)
+        case .unreachable(let why): abandon(why, now)
         }
     }
 
@@ -272,8 +275,8 @@ public struct TrustedHeaders: Sendable {
             peers[failed.connection]?.pausedUntil = now + Self.pause
             fail(failed, now)
         }
-        // The operator's block stays wanted: a peer that has it may still come.
-        if followsPeers, let lastAnswer, goal != .idle, !isWorking, now - lastAnswer >= Self.patience {
+        // The operator's block stays wanted: a peer that has it may still connect.
+        if followsPeers, let lastResponse, goal != .idle, !isWorking, now - lastResponse >= Self.patience {
             abandon("no peer has the headers that lead to the trusted block", now)
         }
         proceed(now)
@@ -282,19 +285,19 @@ public struct TrustedHeaders: Sendable {
     private mutating func abandon(_ why: String, _ now: Instant) {
         goal = .idle
         (window, parked) = (HeaderWindow(), [])
-        lastAnswer = nil
+        lastResponse = nil
         poll.schedule(now)
         outbox.append(.failed(why))
     }
 
-    private mutating func giveUp(_ id: UInt64, of peer: Peer, _ now: Instant) {
-        giveUp(id)
+    private mutating func cancel(_ id: UInt64, of peer: Peer, _ now: Instant) {
+        cancel(id)
         peers[peer.connection]?.pausedUntil = now + Self.pause
     }
 
-    private mutating func giveUp(_ id: UInt64) {
-        window.giveUp(id)
-        for index in parked.indices { parked[index].giveUp(id) }
+    private mutating func cancel(_ id: UInt64) {
+        window.cancel(id)
+        for index in parked.indices { parked[index].cancel(id) }
     }
 
     private mutating func fail(_ failed: RequestTable<Request>.Failed, _ now: Instant) {
@@ -302,7 +305,7 @@ public struct TrustedHeaders: Sendable {
         case .poll(let round): pollFailed(round: round, now)
         case .headers:
             peers[failed.connection]?.isBusy = false
-            giveUp(failed.id)
+            cancel(failed.id)
         }
     }
 }

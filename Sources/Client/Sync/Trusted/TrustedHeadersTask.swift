@@ -16,7 +16,7 @@ public struct TrustedHeadersTask: Sendable {
         case locate([Header])
         /// Checks and stores headers, each the parent of the one before.
         case link(EncodedList<Header>, from: Peer, isByHash: Bool)
-        /// Hashes headers that answer a `HeadPoll`.
+        /// Hashes headers from a response to a `HeadPoll`.
         case poll(EncodedList<Header>, from: Peer, round: UInt64)
     }
 
@@ -25,15 +25,15 @@ public struct TrustedHeadersTask: Sendable {
         enum End: Sendable {
             /// The next headers follow below.
             case more
-            /// The search goes on below headers that were stored before.
+            /// The download continues below headers that were stored before.
             case jumped
             case joined
             /// These aren't the headers that were requested.
             case invalid
-            /// The peer has other headers with these numbers, which is no offence.
+            /// The peer has other headers with these numbers, which isn't penalized.
             case otherBranch
-            /// The trusted block can't be followed, with the reason.
-            case hopeless(String)
+            /// The trusted block can't be reached, with the reason.
+            case unreachable(String)
         }
 
         enum Outcome: Sendable {
@@ -109,14 +109,14 @@ public struct TrustedHeadersTask: Sendable {
         for item in headers.items() {
             let hash = Keccak256.hash(item)
             guard hash == linker.next else {
-                // A header follows from the one before it. Only the first can be that of another branch, or the second after
-                // a hash: Besu continues from there by number on its canonical chain.
+                // Each header is determined by the one before it. Only the first can be from another branch, or the
+                // second in a request by hash: Besu continues from there by number on its canonical chain.
                 let isHeader = (try? headers.decode(item)) != nil
                 end = count == (isByHash ? 1 : 0) && isHeader ? .otherBranch : .invalid
                 break
             }
             guard let header = try? headers.decode(item) else {
-                end = .hopeless("this version of Starling can't decode the header \(hash); try a newer version")
+                end = .unreachable("this version of Starling can't decode the header \(hash); try a newer version")
                 break
             }
             let step = try linker.add(header, hash: hash, encoded: item)
@@ -130,7 +130,7 @@ public struct TrustedHeadersTask: Sendable {
     private func finish(
         _ linker: inout HeaderLinker, count: Int, _ end: Result.End, from peer: Peer?
     ) throws(StorageError) -> Result.Outcome {
-        if case .hopeless = end { linker.abandon() }
+        if case .unreachable = end { linker.abandon() }
         var batch = linker.batch
         batch.put(linker.chain)
         if linker.chain != chain { try linker.store.store.write(batch, durable: false) }
@@ -142,8 +142,8 @@ public struct TrustedHeadersTask: Sendable {
         case .linked: .more
         case .jumped: .jumped
         case .joined: .joined
-        case .otherGenesis: .hopeless("the trusted block is on a chain with a different genesis block")
-        case .impossible: .hopeless("no valid chain leads to the trusted block")
+        case .otherGenesis: .unreachable("the trusted block is on a chain with a different genesis block")
+        case .impossible: .unreachable("no valid chain leads to the trusted block")
         }
     }
 }

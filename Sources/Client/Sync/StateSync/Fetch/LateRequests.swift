@@ -1,42 +1,42 @@
 import SansIO
 
-/// Requests for a state that take much longer than other peers need. What they were for is given to others, so that no peer can hold
-/// a part of the state by sending next to nothing just in time.
+/// Tracks state requests that take much longer than other peers' do. Their work is reassigned, so that no peer can
+/// block a part of the state by sending tiny responses just before the timeout.
 struct LateRequests: Sendable {
-    /// No request is late before.
-    private static let least = Duration.seconds(2)
-    /// How many times as long as others a peer may take.
-    private static let patience = 8
+    /// The minimum age of a late request.
+    private static let minWait = Duration.seconds(2)
+    /// A request is late after this multiple of other peers' latency.
+    private static let latencyFactor = 8
 
     private var reviews = DeadlineHeap<UInt64>()
-    /// Pending requests whose parts were given to others. Their responses are dropped.
+    /// Pending requests whose work was reassigned. Their responses are dropped.
     private var replaced: Set<UInt64> = []
 
-    /// The number of pending requests whose parts were given to others.
+    /// The number of pending requests whose work was reassigned.
     var replacedCount: Int { replaced.count }
 
-    /// When to look at the next request.
+    /// When the next request is due for review.
     var deadline: Instant? { reviews.next }
 
-    /// A request was sent, or isn't late yet.
-    mutating func review(_ id: UInt64, now: Instant) { reviews.set(id, to: now + Self.least) }
+    /// Schedules the review of a request that was just sent, or isn't late yet.
+    mutating func review(_ id: UInt64, now: Instant) { reviews.set(id, to: now + Self.minWait) }
 
-    /// The next request to look at. Then call `review` or `replace`.
+    /// Returns the next request that is due for review. Then call `review` or `replace`.
     mutating func popDue(now: Instant) -> UInt64? { reviews.popDue(now) }
 
-    /// What the request was for is given to others.
+    /// Records that the request's work was reassigned.
     mutating func replace(_ id: UInt64) { replaced.insert(id) }
 
-    /// A request has ended.
+    /// Stops tracking a request.
     ///
-    /// - Returns: whether its parts were given to others.
+    /// - Returns: whether its work was reassigned.
     mutating func end(_ id: UInt64) -> Bool {
         reviews.set(id, to: nil)
         return replaced.remove(id) != nil
     }
 
-    /// Whether a request has waited for much longer than others usually need.
+    /// Whether a request has taken much longer than other peers' usual latency.
     static func isLate(after waited: Duration, usual: Duration) -> Bool {
-        waited >= least && waited >= .nanoseconds(usual.nanoseconds * Int64(patience))
+        waited >= minWait && waited >= .nanoseconds(usual.nanoseconds * Int64(latencyFactor))
     }
 }

@@ -27,7 +27,7 @@ struct SlotEstimate: Sendable {
 
     mutating func downloaded(_ part: MissingSlots) { slots[Start(part)] = 0 }
 
-    /// Applies what a response has shown.
+    /// Applies the estimates from a response.
     mutating func merge(_ update: SlotEstimate) {
         for (start, count) in update.slots { slots[start] = count > 0 ? count : nil }
     }

@@ -3,10 +3,10 @@ import KeyValue
 import Primitives
 import Storage
 
-/// The accounts and slots of the pivot's state that differ from the state that is here.
+/// The accounts and slots of the pivot's state that differ from the local state.
 struct StateChanges: Sendable {
-    /// Nil for an account that the pivot's state doesn't have. A storage root other than that of no storage says nothing: the
-    /// root follows from the slots.
+    /// Nil for an account that isn't in the pivot's state. A non-empty storage root is ignored, because the root is
+    /// computed from the slots.
     var accounts: [Hash32: Account?] = [:]
     /// By account. Values are as in the storage trie, empty for 0.
     var slots: [Hash32: [Hash32: [UInt8]]] = [:]
@@ -26,7 +26,7 @@ struct StateChanges: Sendable {
         for (account, slots) in other.slots { for (slot, value) in slots { set(slot: slot, of: account, to: value) } }
     }
 
-    /// Makes the changes in the tries of the state that `reader` reads.
+    /// Applies the changes to the tries of the state that `reader` reads.
     func apply(to tries: inout StateTries, _ reader: StateReader) throws(StateError) {
         for hash in Set(accounts.keys).union(slots.keys).sorted() {
             let old = try storing { () throws(StorageError) in try reader.account(hash) }

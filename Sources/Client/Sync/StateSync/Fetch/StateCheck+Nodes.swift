@@ -6,33 +6,33 @@ import RLP
 import Storage
 import Trie
 
-// Trie nodes, which show how the pivot's state differs from the one that is here. What is equal isn't fetched.
+// Healing with trie nodes: compares the pivot's tries with the local ones, and skips equal subtries.
 extension StateCheck {
-    mutating func takeNodes(_ positions: [TrieNodePosition], _ reader: inout RLPReader) throws(ResponseError) {
+    mutating func checkNodes(_ positions: [TrieNodePosition], _ reader: inout RLPReader) throws(ResponseError) {
         var rest = positions[...]
         var list = try ResponseError.checking { try reader.readList() }
         let state: StateReader
         var tries: StateTries
         do throws(StateError) {
-            state = try chain.presentState()
+            state = try chain.currentState()
             tries = try StateTries(state)
         } catch {
             throw .failed(error)
         }
         while !list.isAtEnd {
             let encoding = Array(try ResponseError.checking { try list.readBytes() })
-            // The mark of a node that the peer doesn't have.
+            // A placeholder for a node that the peer doesn't have.
             if encoding.isEmpty { continue }
             let hash = Keccak256.hash(encoding)
             guard let index = rest.firstIndex(where: { $0.hash == hash }) else { throw .invalid }
             nodes += rest[..<index]
             try compare(encoding, at: rest[index], state, &tries)
             counts.nodes += 1
-            gain += encoding.count
+            payloadBytes += encoding.count
             rest = rest[(index + 1)...]
         }
         if rest.count == positions.count { verdict = .absent }
-        isCut = !rest.isEmpty
+        isTruncated = !rest.isEmpty
         nodes += rest
     }
 
@@ -80,7 +80,7 @@ extension StateCheck {
         }
     }
 
-    /// Removes what this node's state has below a position where the pivot's has nothing.
+    /// Removes the local entries below a path at which the pivot's trie is empty.
     private mutating func removeEntries(
         of account: Hash32?, below path: [UInt8], except: [UInt8]?, _ state: StateReader
     ) throws(ResponseError) {

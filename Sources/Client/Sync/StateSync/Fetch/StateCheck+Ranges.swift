@@ -6,19 +6,19 @@ import RLP
 import Storage
 import Trie
 
-// Accounts and slots, which come in ranges with proofs, and codes.
+// Checks account and storage ranges against their proofs, and bytecode against its hash.
 extension StateCheck {
     /// No proof of two paths needs more nodes. As in go-ethereum.
     private static let maxProofNodes = 128
-    /// A storage is fetched in several parts if it has more slots than this left, as far as the first ones tell.
+    /// A storage trie is split into ranges of about this many slots, estimated from the density of a response.
     private static let slotsPerPart = 16_384.0
 
-    /// Entries of a trie as they come: keys ascend, which the proof checks.
+    /// The trie entries of a response. The proof verifies that the keys ascend.
     private struct Entries {
-        /// The RLP items with them.
+        /// Their RLP items.
         var items: ArraySlice<UInt8> = []
         var keys: [Hash32] = []
-        /// All that has come, as the trie has it.
+        /// All received entries, in the trie's encoding.
         var packed = PackedEntries()
         /// The index in `packed` of the first of `keys`.
         var start = 0
@@ -43,7 +43,7 @@ extension StateCheck {
             key.withUnsafeBytes { packed.append($0, value) }
         }
 
-        /// Leaves out what lies outside of a range, as the last entry may.
+        /// Drops the entries outside a range, which the last one may exceed.
         mutating func cut(to range: HashRange) throws(RLPError) {
             guard let first = keys.first, let last = keys.last, first < range.first || last > range.last else { return }
             let below = keys.prefix { $0 < range.first }.count
@@ -58,19 +58,19 @@ extension StateCheck {
         }
     }
 
-    mutating func takeAccounts(_ range: HashRange, _ reader: inout RLPReader) throws(ResponseError) {
+    mutating func checkAccounts(_ range: HashRange, _ reader: inout RLPReader) throws(ResponseError) {
         guard let (accounts, hasMore) = try readAccounts(range, &reader) else {
             verdict = .absent
-            return giveBack()
+            return markUndelivered()
         }
         batch.delete(.accounts(range))
-        noteOrigin()
+        recordPivot()
         if let first = accounts.keys.first {
             batch.stage(accounts: accounts.items, from: first)
             stagedBytes += accounts.items.count
         }
         counts.accounts += UInt64(accounts.keys.count)
-        gain += accounts.items.count
+        payloadBytes += accounts.items.count
         for (hash, account) in accounts.contracts {
             if account.storageRoot != .emptyTrieRoot {
                 add(.slots(MissingSlots(of: hash, root: account.storageRoot, in: request.pivot.root)))
@@ -79,15 +79,15 @@ extension StateCheck {
         }
         guard hasMore, let last = accounts.keys.last, let rest = range.after(last) else { return }
         add(.accounts(rest))
-        isCut = true
+        isTruncated = true
     }
 
-    mutating func takeAccount(
+    mutating func checkAccount(
         _ hash: Hash32, _ parts: [MissingSlots], _ reader: inout RLPReader
     ) throws(ResponseError) {
         guard let range = HashRange(hash, hash), let (accounts, _) = try readAccounts(range, &reader) else {
             verdict = .absent
-            return giveBack()
+            return markUndelivered()
         }
         let account = try ResponseError.checking { () throws(RLPError) -> Account? in
             var items = RLPReader(accounts.items)
@@ -96,11 +96,11 @@ extension StateCheck {
             try item.skip()
             return try Account(slim: Array(item.readRaw()))
         }
-        if request.isRepair {
+        if request.isHealing {
             changes.set(account, at: hash)
         } else {
             batch.stage(newer: account, at: hash)
-            noteOrigin()
+            recordPivot()
         }
         if let account { try addCode(of: account) }
         for part in parts {
@@ -110,7 +110,8 @@ extension StateCheck {
         }
     }
 
-    /// The accounts of a response in a range, and whether there may be more in it; nil if the peer doesn't have the state.
+    /// Returns the response's accounts within a range, and whether the range may have more; nil if the peer lacks the
+    /// state.
     private mutating func readAccounts(
         _ range: HashRange, _ reader: inout RLPReader
     ) throws(ResponseError) -> (accounts: Entries, hasMore: Bool)? {
@@ -119,7 +120,7 @@ extension StateCheck {
             let proof = try Self.readProof(&reader)
             if list.isAtEnd, proof.isEmpty { return nil }
             var entries = Entries(items: list.remaining)
-            // An account has 38 bytes at least, and some 64 more in the trie.
+            // An account takes at least 38 bytes, and about 64 more in the trie.
             entries.packed.reserve(count: entries.items.count / 38, bytes: 3 * entries.items.count)
             while !list.isAtEnd {
                 var item = try list.readList()
@@ -131,7 +132,7 @@ extension StateCheck {
                 account.rlp.withUnsafeBytes { entries.append(hash, $0) }
                 entries.contracts.append((hash, account))
             }
-            // Without a proof the accounts are all that the state has.
+            // Without a proof, the response must contain the whole state.
             let nodes = proof.isEmpty ? nil : proof
             let hasMore: Bool
             do throws(TrieError) {
@@ -145,7 +146,7 @@ extension StateCheck {
         }
     }
 
-    /// Checks the proof of a range, and stores the nodes that it gives.
+    /// Verifies a range proof, and stores the trie nodes that it yields.
     ///
     /// - Parameter owner: zero for accounts, else the account whose slots these are.
     /// - Returns: whether there may be more in the range.
@@ -153,16 +154,16 @@ extension StateCheck {
         _ entries: Entries, of owner: Hash32, _ range: HashRange, _ root: Hash32, _ proof: [[UInt8]]?
     ) throws(TrieError) -> Bool {
         let (hasMore, nodes) = try RangeProof.verify(
-            root: root, first: range.first.bytes, entries: entries.packed, nodes: proof, keepsNodes: isOfOneState)
-        var here = range
+            root: root, first: range.first.bytes, entries: entries.packed, nodes: proof, keepsNodes: isSinglePivot)
+        var covered = range
         // What follows the last entry comes with the next response.
-        if hasMore, let last = entries.keys.last { here.last = min(last, range.last) }
-        stagedBytes += batch.stage(nodes, of: owner, in: here)
-        return here != range
+        if hasMore, let last = entries.keys.last { covered.last = min(last, range.last) }
+        stagedBytes += batch.stage(nodes, of: owner, in: covered)
+        return covered != range
     }
 
-    /// Notes from which state this is, if the rest is of another one.
-    private mutating func noteOrigin() { if !isOfOneState { add(.changes(since: request.pivot.block)) } }
+    /// Records the response's pivot, if the state now mixes several pivots.
+    private mutating func recordPivot() { if !isSinglePivot { add(.changes(since: request.pivot.block)) } }
 
     private mutating func addCode(of account: Account) throws(ResponseError) {
         guard account.hasCode else { return }
@@ -172,17 +173,18 @@ extension StateCheck {
 
     private mutating func add(_ part: MissingPart) {
         missing.append(part)
-        if !request.isRepair { batch.put(part) }
+        if !request.isHealing { batch.put(part) }
     }
 
-    mutating func takeSlots(_ parts: [MissingSlots], _ reader: inout RLPReader) throws(ResponseError) {
+    mutating func checkSlots(_ parts: [MissingSlots], _ reader: inout RLPReader) throws(ResponseError) {
         var lists = try ResponseError.checking { try reader.readList() }
         let proof = try ResponseError.checking { try Self.readProof(&reader) }
         guard !lists.isAtEnd || !proof.isEmpty else {
-            // The peer doesn't have the state; or the accounts come from an earlier pivot, and have lost their storage.
-            guard parts.contains(where: isOld) else {
+            // Either the peer lacks the state, or the accounts are from an earlier pivot and their storage is now
+            // empty.
+            guard parts.contains(where: isFromEarlierPivot) else {
                 verdict = .absent
-                return giveBack()
+                return markUndelivered()
             }
             for part in parts { stale[part.account, default: []].append(part) }
             return
@@ -190,7 +192,7 @@ extension StateCheck {
         for (index, part) in parts.enumerated() {
             guard !lists.isAtEnd || index == 0 else {
                 missing.append(.slots(part))
-                isCut = true
+                isTruncated = true
                 continue
             }
             let isLast = lists.isAtEnd
@@ -200,14 +202,19 @@ extension StateCheck {
             do throws(TrieError) {
                 hasMore = try verify(entries, of: part.account, part.range, part.root, nodes)
             } catch {
-                if isLast, !isOld(part) {
+                if isLast, !isFromEarlierPivot(part) {
                     verdict = .absent
-                    return giveBack()
+                    return markUndelivered()
                 }
-                // The storage of an account that comes from an earlier pivot may have changed. If it has become empty, it has no list, and
-                // an equal one of the next account was taken for it. Then nobody is wrong.
-                guard parts[...index].contains(where: isOld) else { throw .invalid }
-                if isOld(part) { stale[part.account, default: []].append(part) } else { missing.append(.slots(part)) }
+                // The storage of an account from an earlier pivot may have changed. If it is now empty, the response
+                // has no list for it, and an identical list of the next account may have been matched to it. The peer
+                // isn't at fault then.
+                guard parts[...index].contains(where: isFromEarlierPivot) else { throw .invalid }
+                if isFromEarlierPivot(part) {
+                    stale[part.account, default: []].append(part)
+                } else {
+                    missing.append(.slots(part))
+                }
                 missing += parts[(index + 1)...].map { .slots($0) }
                 return
             }
@@ -218,26 +225,26 @@ extension StateCheck {
     }
 
     /// Whether the account of these slots comes from an earlier pivot.
-    private func isOld(_ part: MissingSlots) -> Bool { part.state != request.pivot.root }
+    private func isFromEarlierPivot(_ part: MissingSlots) -> Bool { part.state != request.pivot.root }
 
     private mutating func store(_ slots: Entries, of part: MissingSlots, hasMore: Bool) {
-        guard !request.isRepair else {
-            // One slot. If it is gone, the next one has come.
+        guard !request.isHealing else {
+            // Healing requests a single slot. If it was deleted, the response has the next one instead.
             let slot = part.range.first
             return changes.set(
                 slot: slot, of: part.account, to: slots.keys.isEmpty ? [] : Array(slots.packed.value(at: slots.start)))
         }
         batch.delete(.slots(part))
-        noteOrigin()
+        recordPivot()
         if let first = slots.keys.first {
             batch.stage(slots: slots.items, of: part.account, from: first)
             stagedBytes += slots.items.count
         }
         counts.slots += UInt64(slots.keys.count)
-        gain += slots.items.count
+        payloadBytes += slots.items.count
         estimate.downloaded(part)
         guard hasMore, let last = slots.keys.last, let rest = part.range.after(last) else { return }
-        isCut = true
+        isTruncated = true
         let covered: Double = HashRange(part.range.first, last)?.share ?? 0
         let density: Double = covered > 0 ? Double(slots.keys.count) / covered : 0
         let count: Int = Int(min(density * rest.share, 1e9) / Self.slotsPerPart)
@@ -249,7 +256,7 @@ extension StateCheck {
         }
     }
 
-    mutating func takeCodes(_ hashes: [Hash32], _ reader: inout RLPReader) throws(ResponseError) {
+    mutating func checkCodes(_ hashes: [Hash32], _ reader: inout RLPReader) throws(ResponseError) {
         var rest = hashes[...]
         var list = try ResponseError.checking { try reader.readList() }
         while !list.isAtEnd {
@@ -260,11 +267,11 @@ extension StateCheck {
             batch.put(code: code, hash: hash)
             batch.delete(.code(hash))
             counts.codes += 1
-            gain += code.count
+            payloadBytes += code.count
             rest = rest[(index + 1)...]
         }
         if rest.count == hashes.count { verdict = .absent }
-        isCut = !rest.isEmpty
+        isTruncated = !rest.isEmpty
         missing += rest.map { .code($0) }
     }
 

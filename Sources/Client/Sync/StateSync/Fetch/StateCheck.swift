@@ -4,79 +4,80 @@ import Primitives
 import RLP
 import Storage
 
-/// A response to a request for a part of the state: checks it, and says what it has brought and what is still missing.
+/// Verifies a `snap` response, and collects the data to store and the work that remains.
 struct StateCheck: Sendable {
     enum Verdict: Sendable {
         case valid
-        /// The peer doesn't have the state, or none of what was asked. That is no offence: states are kept for some time only.
-        /// It includes a proof without entries, which go-ethereum sends if it imports a block while it reads the range.
+        /// The peer lacks the state, or all requested items. This isn't penalized, because peers keep only recent
+        /// states. It includes a proof without entries, which go-ethereum sends if it imports a block while it reads
+        /// the range.
         case absent
-        /// The root that was asked for proves it wrong.
+        /// The response contradicts the requested root.
         case invalid
     }
 
     let items: [UInt8]
     let request: StateRequest
     let chain: ChainStore
-    /// The block from whose state the first response was taken.
+    /// The pivot of the download's first response.
     let since: BlockID
 
     var verdict = Verdict.valid
-    /// What is missing of the parts that were asked for, and what the response has shown to be missing beside.
+    /// The requested parts that weren't delivered, and further parts that the response has revealed.
     var missing: [MissingPart] = []
     /// Accounts to fetch again, with the slots that wait for them: the storage has changed since the account was fetched.
     var stale: [Hash32: [MissingSlots]] = [:]
-    /// Nodes below those that were asked for.
+    /// The trie nodes to request next: undelivered ones, and children that differ.
     var nodes: [TrieNodePosition] = []
-    /// What differs from the state that is here, if the tries are here too.
+    /// The differences from the local state, during healing.
     var changes = StateChanges()
-    /// What the response has brought.
+    /// The numbers of items in the response.
     var counts = StateProgress()
     /// The expected sizes of the storage ranges that the response leaves open.
     var estimate: SlotEstimate = SlotEstimate()
-    /// What to store.
+    /// The data to store.
     var batch = WriteBatch()
-    /// The bytes of accounts and slots in it that wait for others (`ChainStore.loadStagedState`).
+    /// The size of the accounts and slots that the batch stages for bulk loading (`ChainStore.loadStagedState`).
     var stagedBytes = 0
-    /// Whether the response ends before what was asked for does.
-    var isCut = false
-    /// The bytes of accounts, slots, codes and nodes in it, without the proof.
-    var gain = 0
+    /// Whether the response covers only a part of the request.
+    var isTruncated = false
+    /// The size of the response's accounts, slots, bytecode and trie nodes, without the proof.
+    var payloadBytes = 0
 
     init(_ items: [UInt8], _ request: StateRequest, since: BlockID, _ chain: ChainStore) {
         (self.items, self.request, self.since, self.chain) = (items, request, since, chain)
     }
 
-    /// Whether the response has brought next to nothing, although there was more, and it was asked for. That is no offence: the peer
-    /// may have a limit of its own. But others have more to give.
-    var isScant: Bool { isCut && gain < request.bytes / 16 }
+    /// Whether the response is truncated far below the requested size. This isn't penalized, because the peer may have
+    /// its own limit, but other peers are preferred.
+    var isUndersized: Bool { isTruncated && payloadBytes < request.bytes / 16 }
 
-    /// Whether all that is here is of one state, so that the nodes that come with it are those of its tries.
-    var isOfOneState: Bool { request.pivot.block == since && !request.isRepair }
+    /// Whether all downloaded data is from one pivot, so that the trie nodes rebuilt from the proofs are valid for it.
+    var isSinglePivot: Bool { request.pivot.block == since && !request.isHealing }
 
-    /// Checks the response. What was asked for and isn't here is in `missing`, also after an invalid one.
+    /// Checks the response. Undelivered parts end up in `missing`, even if the response is invalid.
     mutating func run() throws(StateError) {
         let whole = self
         do throws(ResponseError) {
             var reader = RLPReader(items)
             switch request.content {
-            case .accounts(let range): try takeAccounts(range, &reader)
-            case .account(let hash, let parts): try takeAccount(hash, parts, &reader)
-            case .slots(let parts): try takeSlots(parts, &reader)
-            case .codes(let hashes): try takeCodes(hashes, &reader)
-            case .nodes(let nodes): try takeNodes(nodes, &reader)
+            case .accounts(let range): try checkAccounts(range, &reader)
+            case .account(let hash, let parts): try checkAccount(hash, parts, &reader)
+            case .slots(let parts): try checkSlots(parts, &reader)
+            case .codes(let hashes): try checkCodes(hashes, &reader)
+            case .nodes(let nodes): try checkNodes(nodes, &reader)
             }
             if verdict == .valid { counts.since = since }
         } catch {
             if case .failed(let error) = error { throw error }
             self = whole
             verdict = .invalid
-            giveBack()
+            markUndelivered()
         }
     }
 
-    /// Nothing of what was asked for is here.
-    mutating func giveBack() {
+    /// Marks the whole request as undelivered.
+    mutating func markUndelivered() {
         switch request.content {
         case .accounts(let range): missing = [.accounts(range)]
         case .account(let hash, let parts): stale = [hash: parts]
@@ -87,14 +88,14 @@ struct StateCheck: Sendable {
     }
 }
 
-/// Why a response can't be taken.
+/// The reason why a response can't be processed.
 enum ResponseError: Error {
-    /// The response is wrong.
+    /// The response is invalid.
     case invalid
     /// This node's own state can't be read.
     case failed(StateError)
 
-    /// Runs `body`, whose errors show that the response is wrong.
+    /// Runs `body`, and treats its errors as an invalid response.
     static func checking<Value>(_ body: () throws -> Value) throws(ResponseError) -> Value {
         do { return try body() } catch { throw .invalid }
     }

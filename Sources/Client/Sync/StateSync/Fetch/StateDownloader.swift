@@ -4,19 +4,20 @@ import Primitives
 public import SansIO
 public import Storage
 
-/// Fetches the state after a block from peers by `snap`, and writes it into the tables.
+/// Downloads the state of a recent block, the *pivot*, over `snap`, and writes it to the state tables.
 ///
-///     accounts in ranges, with proofs -> their slots and codes, with the nodes above them
-///         one pivot:      that is its state
-///         several pivots: -> tries computed here -> what has changed meanwhile -> the root of the newest
+///     account ranges with proofs -> their storage and bytecode, and the trie nodes above them
+///         one pivot:      the state is complete
+///         several pivots: -> build the tries -> heal -> the newest pivot's root
 ///
-/// Each response is checked against the root that was asked for, and stored at once with what is still missing. So nothing is
-/// fetched twice after a restart. Peers have a state for some 128 blocks only; then a newer one is asked for, and the parts that are
-/// here are old in places. When all is here, the tries show where: only nodes that differ are fetched (`TrieNodePosition`).
+/// Each response is verified against the requested root, and stored at once with the remaining work, so nothing is
+/// downloaded twice after a restart. Peers serve only about the last 128 states, so a long download moves its pivot.
+/// Some downloaded ranges are then stale, and need healing at the end: with access lists, or by fetching only the trie
+/// nodes that differ (`TrieNodePosition`).
 ///
 /// Sans-IO, like `RecordDownloader`: it appends actions and never reads the store.
 public struct StateDownloader: Sendable {
-    /// What to do, in order.
+    /// An action for the owner to perform, in order.
     public indirect enum Action: Sendable {
         case send(SnapMessage, to: Peer)
         /// Run a task on a worker thread, then call `taskCompleted`.
@@ -24,68 +25,68 @@ public struct StateDownloader: Sendable {
         case report(Offence, by: Peer)
         /// A peer has sent a part of the state, with this latency.
         case credit(Merit, to: Peer, bytes: Int, latency: Duration)
-        /// Fetch the access lists of these blocks, some of which may have left the chain.
+        /// Fetch the access lists of these blocks, some of which may no longer be canonical.
         case fetchLists([BlockID])
-        /// The state after this block is in the tables.
+        /// The state after this block is completely stored.
         case finished(BlockID)
-        /// All is fetched anew, with the reason.
+        /// The download has started over, with the reason.
         case restarted(String)
         case failed(String)
     }
 
     enum Phase: Sendable {
-        /// Nothing is wanted, or the state is here.
+        /// No download is running.
         case idle
         case opening
         case fetching
         /// The tries are being computed. Nothing is fetched.
         case building(StateScan)
-        /// The tries are here, and are compared with those of the pivot, from the root on once it has begun.
+        /// The tries are built, and are being healed. `hasBegun`: whether requests for the differences have started.
         case comparing(hasBegun: Bool)
-        /// What differs is being written, or the complete state is replacing the old one.
+        /// The differences are being written, or the complete state is replacing the old one.
         case changing
-        /// The disk has failed. It goes on from what is stored after a while.
+        /// A disk error occurred. The download resumes from the stored progress after a pause.
         case failed(until: Instant)
     }
 
-    /// With more storages waiting than this, no more accounts are asked for.
+    /// Account requests pause while this many storage ranges are queued.
     private static let maxWaitingSlots = 8_192
-    /// With more changes in memory than this, they are written before more are searched.
+    /// Above this number of changes in memory, they are written before healing continues.
     static let maxChanges = 262_144
     private static let maxPivots = 8
-    /// With more responses being checked than this, no more are asked for: peers may be faster than this node.
+    /// Requests pause while this many responses are being checked, because peers may be faster than this node.
     private static let maxChecking = 2
-    /// With more bytes of accounts and slots waiting, they are put into their tables. It is a quarter of what is there already, within
-    /// these bounds: the number of files grows slowly.
+    /// The bounds of the threshold at which staged accounts and slots are bulk-loaded, in bytes. The threshold is a
+    /// quarter of the data loaded so far, so that the number of files grows slowly.
     private static let maxStaged = 32 << 20...256 << 20
     private static let timeout = Duration.seconds(15)
     private static let diskPause = Duration.seconds(10)
 
     private(set) var phase = Phase.idle
-    /// The blocks whose state was asked for, the newest last. What was fetched from one of them alone is its state.
+    /// The recent pivots, the newest last. Data that came from only one of them is that block's state.
     private var pivots: [StatePivot] = []
     private(set) var peers: [ConnectionID: StatePeer] = [:]
     private var parts = StateParts()
     var requests = RequestTable<StateRequest>(maxPerPeer: 2, maxCount: 64)
     private var late = LateRequests()
-    /// The number of responses that are being checked, one more while accounts and slots are put into their tables.
+    /// The number of responses that are being checked, plus one during a bulk load.
     private var checking = 0
-    /// The bytes of accounts and slots that were put into their tables, and that have come since.
+    /// The size of the accounts and slots that were bulk-loaded, and of those staged since.
     private var bytes = (loaded: 0, staged: 0)
     private var progress: StateProgress?
-    /// The block from whose state the first response was taken; nil if none was. The access lists of later blocks may be needed.
+    /// The pivot of the first response; nil before it. The access lists of later blocks may be needed.
     public private(set) var since: BlockID?
     private var changes = StateChanges()
     private var missingSlots: SlotEstimate = SlotEstimate()
-    private var repair: RepairChoice = RepairChoice()
+    private var healing = HealingStrategy()
     /// Counts useful responses and finished steps, so that a stall can be detected.
     private var steps: UInt64 = 0
-    /// Whether `begin` has kept the state that was there.
+    /// Whether `begin` was asked to keep the existing state.
     private var keepsState = false
-    /// The share of all hashes whose accounts are here.
-    private var share = 1.0
-    /// When something happened last. Whatever could be done then was done.
-    private var lastCall = Instant(nanoseconds: .min)
+    /// The fraction of the account hash space that is downloaded.
+    private var accountCoverage = 1.0
+    /// The time of the last input. Deadlines up to it have been handled.
+    private var lastUpdate = Instant(nanoseconds: .min)
     private var outbox = Outbox<Action>()
 
     /// A downloader that waits for `follow`.
@@ -97,7 +98,7 @@ public struct StateDownloader: Sendable {
     /// The block whose state is wanted; nil if none is.
     public var pivot: StatePivot? { pivots.last }
 
-    /// Whether there are peers that may send a state.
+    /// Whether any `snap` peer is connected.
     package var hasPeers: Bool { !peers.isEmpty }
 
     /// Whether a state is being fetched.
@@ -110,15 +111,16 @@ public struct StateDownloader: Sendable {
         case .opening, .building, .changing, .failed: .downloading(progress: steps, waitsFor: .localWork)
         case .fetching: .downloading(progress: steps)
         case .comparing:
-            .downloading(progress: steps, waitsFor: repair.stuckSince == nil ? .stateNotServed : .noRepairMethod)
+            .downloading(progress: steps, waitsFor: healing.stuckSince == nil ? .stateNotServed : .noRepairMethod)
         }
     }
 
-    /// How far each kind of data is. Totals follow from the share of all hashes that is done, since hashes are spread evenly.
+    /// The progress of each kind of data. Totals are extrapolated from the downloaded fraction of the hash space,
+    /// because hashes are uniformly distributed.
     public var phases: [SyncPhase.Kind: (done: UInt64, total: UInt64)] {
         guard let progress else { return [:] }
         func estimate(_ done: UInt64, waiting: Int = 0) -> (done: UInt64, total: UInt64) {
-            (done, max(UInt64(Double(done) / max(share, 0.001)), done + UInt64(waiting)))
+            (done, max(UInt64(Double(done) / max(accountCoverage, 0.001)), done + UInt64(waiting)))
         }
         switch phase {
         case .idle, .opening, .failed: return [:]
@@ -141,18 +143,18 @@ public struct StateDownloader: Sendable {
     /// When to call `deadlineReached` next; nil for never.
     public var deadline: Instant? {
         guard isActive else { return nil }
-        var first: Instant? = .earliest(requests.deadline, repair.deadline(after: lastCall))
-        if case .failed(let moment) = phase { return isSettled ? moment : requests.deadline }
+        var first: Instant? = .earliest(requests.deadline, healing.deadline(after: lastUpdate))
+        if case .failed(let moment) = phase { return isDrained ? moment : requests.deadline }
         if let review = late.deadline { first = min(first ?? review, review) }
         return peers.values.reduce(first) { earliest, peer in
-            guard peer.pausedUntil > lastCall else { return earliest }
+            guard peer.pausedUntil > lastUpdate else { return earliest }
             return min(earliest ?? peer.pausedUntil, peer.pausedUntil)
         }
     }
 
-    /// Begins to fetch a state, or goes on with one that was begun before a restart. Then `follow` says which one.
+    /// Starts a download, or resumes one that a restart interrupted. Then call `follow` to set the pivot.
     ///
-    /// - Parameter keepsState: whether the state that is here is near enough to fetch only what differs. Otherwise it is
+    /// - Parameter keepsState: whether the local state is recent enough to fetch only the differences. Otherwise it is
     ///   replaced once the new one is complete.
     public mutating func begin(keepsState: Bool = false, now: Instant) {
         guard case .idle = phase else { return }
@@ -162,29 +164,29 @@ public struct StateDownloader: Sendable {
         proceed(now)
     }
 
-    /// Fetches the state after this block from now on. What is here of an earlier one is kept.
+    /// Moves the pivot. Data from earlier pivots is kept.
     public mutating func follow(_ pivot: StatePivot, now: Instant) {
         guard pivot != self.pivot else { return }
         pivots = pivots.suffix(Self.maxPivots - 1) + [pivot]
-        for (connection, peer) in peers where peer.setbacks == 0 {
+        for (connection, peer) in peers where peer.slowStreak == 0 {
             peers[connection]?.pausedUntil = Instant(nanoseconds: .min)
         }
-        repair.pivotMoved(now: now)
-        // What is known to differ is written before the tries of the new pivot are compared.
+        healing.pivotMoved(now: now)
+        // The differences found so far are written before the new pivot's tries are compared.
         parts.compareTries(of: nil)
         proceed(now)
     }
 
-    /// Adds a peer that speaks `snap`.
+    /// Adds a peer that supports `snap`.
     public mutating func peerJoined(_ peer: Peer, now: Instant) {
         peers[peer.connection] = StatePeer(peer: peer)
         proceed(now)
     }
 
-    /// Removes a peer that has disconnected. Others are asked for what it owes.
+    /// Removes a peer that has disconnected. Its pending requests are reassigned.
     public mutating func peerLeft(_ peer: Peer, now: Instant) {
         peers[peer.connection] = nil
-        for failed in requests.removeAll(of: peer) where !late.end(failed.id) { parts.giveBack(failed.pending) }
+        for failed in requests.removeAll(of: peer) where !late.end(failed.id) { parts.requeue(failed.pending) }
         proceed(now)
     }
 
@@ -197,16 +199,16 @@ public struct StateDownloader: Sendable {
         switch requests.answer(requestID, from: peer) {
         case .late: break
         case .unsolicited: outbox.append(.report(.unsolicitedResponse, by: peer))
-        // Others were asked for it.
+        // The request's work was reassigned.
         case .expected where late.end(requestID): break
         case .expected(let request) where items.count > StateRequest.maxResponseBytes:
             outbox.append(.report(.uselessResponse, by: peer))
-            peers[peer.connection]?.fallBehind(now: now)
-            parts.giveBack(request)
+            peers[peer.connection]?.backOff(now: now)
+            parts.requeue(request)
         case .expected(let request):
             guard request.message.map({ $0.id.rawValue + 1 == id.rawValue }) ?? false else {
                 outbox.append(.report(.protocolBreach, by: peer))
-                parts.giveBack(request)
+                parts.requeue(request)
                 break
             }
             peers[peer.connection]?.responded(to: request, bytes: items.count, now: now)
@@ -221,7 +223,7 @@ public struct StateDownloader: Sendable {
     /// Handles timeouts. Call it when `deadline` is reached.
     public mutating func deadlineReached(now: Instant) {
         while let failed = requests.popTimedOut(now: now) {
-            if !late.end(failed.id) { parts.giveBack(failed.pending) }
+            if !late.end(failed.id) { parts.requeue(failed.pending) }
             guard let peer = peers[failed.connection]?.peer else { continue }
             outbox.append(.report(.requestTimeout, by: peer))
             peers[failed.connection]?.timedOut(now: now)
@@ -229,20 +231,20 @@ public struct StateDownloader: Sendable {
         proceed(now)
     }
 
-    /// Gives what a request was for to others if they are much faster.
+    /// Reassigns a request's work if other peers are much faster.
     private mutating func review(_ id: UInt64, _ now: Instant) {
         guard let (request, connection) = requests[id] else { return }
         guard let usual = usualLatency(besides: connection, now),
             LateRequests.isLate(after: now - request.sentAt, usual: usual)
         else { return late.review(id, now: now) }
         late.replace(id)
-        parts.giveBack(request)
-        peers[connection]?.fallBehind(now: now)
+        parts.requeue(request)
+        peers[connection]?.backOff(now: now)
     }
 
-    /// The time that the fastest of the other peers needs; nil if none of them has shown that it has more to give.
+    /// Returns the latency of the fastest other peer; nil if no other peer is serving well.
     private func usualLatency(besides connection: ConnectionID, _ now: Instant) -> Duration? {
-        peers.values.filter { $0.peer.connection != connection && $0.setbacks == 0 && $0.pausedUntil <= now }
+        peers.values.filter { $0.peer.connection != connection && $0.slowStreak == 0 && $0.pausedUntil <= now }
             .compactMap(\.latency).min()
     }
 
@@ -253,9 +255,9 @@ public struct StateDownloader: Sendable {
             self.progress = progress
             since = progress.since
             steps += 1
-            (share, parts, changes, missingSlots) = (1, StateParts(), StateChanges(), SlotEstimate())
+            (accountCoverage, parts, changes, missingSlots) = (1, StateParts(), StateChanges(), SlotEstimate())
             add(missing)
-            repair.progressed()
+            healing.progressed()
             phase = isBuilt ? .comparing(hasBegun: false) : .fetching
         case .checked(let check, let request, let peer):
             checking -= 1
@@ -269,23 +271,23 @@ public struct StateDownloader: Sendable {
             steps += 1
             phase = .changing
             outbox.append(.run(StateTask(work: .adopt)))
-        case .settled(let pivot): settled(pivot)
+        case .completed(let pivot): completed(pivot)
         case .listsMissing(let blocks):
             phase = .comparing(hasBegun: false)
-            if repair.listsMissing(blocks, hasPeers: hasPeers, now: now) { outbox.append(.fetchLists(blocks)) }
-        case .listsUseless(let why):
+            if healing.listsMissing(blocks, hasPeers: hasPeers, now: now) { outbox.append(.fetchLists(blocks)) }
+        case .listsUnusable(let why):
             phase = .comparing(hasBegun: false)
-            repair.listsFailed(why, pivot: pivot)
+            healing.listsFailed(why, pivot: pivot)
         case .outdated(let accounts, let since):
-            // What comes from now on is of the newest pivot, or of later ones.
+            // All further data is from the newest pivot, or from later ones.
             pivots = Array(pivots.suffix(1))
             self.since = since
             progress?.since = since
             parts.stale = accounts
             phase = .comparing(hasBegun: true)
-        case .failed(let error, let isBeside):
-            if isBeside { checking -= 1 }
-            // What is in memory may not be stored.
+        case .failed(let error, let isConcurrent):
+            if isConcurrent { checking -= 1 }
+            // The work in memory may no longer match the store.
             (phase, parts, changes) = (.failed(until: now + Self.diskPause), StateParts(), StateChanges())
             outbox.append(.failed("the downloaded state can't be stored: \(error)"))
         }
@@ -294,14 +296,14 @@ public struct StateDownloader: Sendable {
 
     private mutating func checked(_ check: StateCheck, _ request: StateRequest, by peer: Peer, now: Instant) {
         switch check.verdict {
-        case .valid where check.isScant:
-            if usualLatency(besides: peer.connection, now) != nil { peers[peer.connection]?.fallBehind(now: now) }
+        case .valid where check.isUndersized:
+            if usualLatency(besides: peer.connection, now) != nil { peers[peer.connection]?.backOff(now: now) }
         case .valid:
             let latency = now - request.sentAt
             peers[peer.connection]?.served(after: latency)
             outbox.append(.credit(.usefulResponse, to: peer, bytes: check.items.count, latency: latency))
-        // It may not have this state yet, or not any more. That says nothing of a newer one.
-        case .absent where request.pivot == pivot: peers[peer.connection]?.lacked(now: now)
+        // The peer doesn't have this state yet, or has pruned it. That says nothing about a newer pivot.
+        case .absent where request.pivot == pivot: peers[peer.connection]?.respondedEmpty(now: now)
         case .absent: break
         case .invalid:
             let message = request.message.map { "response to \($0.id)" }
@@ -313,9 +315,9 @@ public struct StateDownloader: Sendable {
         }
         if check.verdict == .valid { steps += 1 }
         if let progress { self.progress = progress + check.counts }
-        // Peers may have had nothing of the first pivot.
+        // Peers may have served nothing for the first pivot.
         if checking == 0 { since = progress?.since }
-        if case .accounts(let range) = request.content { share += range.share }
+        if case .accounts(let range) = request.content { accountCoverage += range.share }
         add(check.missing)
         for (account, slots) in check.stale { parts.stale[account, default: []] += slots }
         changes.add(check.changes)
@@ -329,36 +331,36 @@ public struct StateDownloader: Sendable {
         parts.add(check.nodes, of: request.pivot)
     }
 
-    /// The state after a block is here.
-    private mutating func settled(_ pivot: StatePivot) {
+    /// Ends the download, because the pivot's state is complete.
+    private mutating func completed(_ pivot: StatePivot) {
         (phase, pivots, parts, changes) = (.idle, [], StateParts(), StateChanges())
-        (progress, since, repair) = (nil, nil, RepairChoice())
+        (progress, since, healing) = (nil, nil, HealingStrategy())
         outbox.append(.finished(pivot.block))
     }
 
     private mutating func add(_ missing: [MissingPart]) {
         parts.add(missing)
-        for case .accounts(let range) in missing { share -= range.share }
+        for case .accounts(let range) in missing { accountCoverage -= range.share }
     }
 
     // MARK: Requests
 
     private mutating func proceed(_ now: Instant) {
-        lastCall = now
+        lastUpdate = now
         while let id = late.popDue(now: now) { review(id, now) }
-        if case .failed(let moment) = phase, moment <= now, isSettled {
+        if case .failed(let moment) = phase, moment <= now, isDrained {
             phase = .opening
             outbox.append(.run(StateTask(work: .open(keepsState: keepsState, isNew: false))))
         }
         guard let pivot else { return }
-        if case .comparing(hasBegun: false) = phase, isSettled, parts.isEmpty { beginRepair(pivot, now) }
+        if case .comparing(hasBegun: false) = phase, isDrained, parts.isEmpty { beginHealing(pivot, now) }
         request(pivot, now)
-        guard isSettled, let progress else { return }
+        guard isDrained, let progress else { return }
         switch phase {
         case .fetching where parts.isEmpty && parts.lacksTries: build(StateScan())
         case .fetching where parts.isEmpty:
             phase = .building(StateScan())
-            outbox.append(.run(StateTask(work: .takeTries(progress, pivots))))
+            outbox.append(.run(StateTask(work: .useProofTries(progress, pivots))))
         case .comparing(hasBegun: true) where parts.isEmpty || isFull:
             phase = .changing
             parts.compareTries(of: nil)
@@ -367,14 +369,14 @@ public struct StateDownloader: Sendable {
         }
     }
 
-    /// Begins to bring what was fetched from several states to the pivot's.
-    private mutating func beginRepair(_ pivot: StatePivot, _ now: Instant) {
+    /// Starts healing a state that was downloaded from several pivots.
+    private mutating func beginHealing(_ pivot: StatePivot, _ now: Instant) {
         guard let progress else { return }
-        switch repair.next(for: pivot, peers.values, now: now) {
+        switch healing.next(for: pivot, peers.values, now: now) {
         case .wait: break
-        case .followLists:
+        case .applyLists:
             phase = .changing
-            outbox.append(.run(StateTask(work: .followLists(progress, pivots))))
+            outbox.append(.run(StateTask(work: .applyLists(progress, pivots))))
         case .compareTries:
             phase = .comparing(hasBegun: true)
             parts.compareTries(of: pivot)
@@ -385,8 +387,8 @@ public struct StateDownloader: Sendable {
         }
     }
 
-    /// Whether no response is awaited or being checked.
-    private var isSettled: Bool { requests.count == late.replacedCount && checking == 0 }
+    /// Whether no request is in flight, apart from reassigned ones, and no response is being checked.
+    private var isDrained: Bool { requests.count == late.replacedCount && checking == 0 }
 
     private mutating func build(_ scan: StateScan) {
         guard let progress else { return }
@@ -394,30 +396,30 @@ public struct StateDownloader: Sendable {
         outbox.append(.run(StateTask(work: .build(scan, progress, pivots))))
     }
 
-    /// Whether the changes must be written before more are searched. Codes come first: the accounts that have them are among the
-    /// changes.
+    /// Whether the changes must be written before healing continues. Pending bytecode comes first, because the changed
+    /// accounts refer to it.
     private var isFull: Bool { changes.count > Self.maxChanges && parts.codes.isEmpty }
 
     private mutating func request(_ pivot: StatePivot, _ now: Instant) {
-        let isRepair: Bool
+        let isHealing: Bool
         switch phase {
-        case .fetching: isRepair = false
-        case .comparing: isRepair = true
+        case .fetching: isHealing = false
+        case .comparing: isHealing = true
         case .idle, .opening, .building, .changing, .failed: return
         }
         guard checking < Self.maxChecking else { return }
         let idle = peers.values.filter { $0.pausedUntil <= now }
             .sorted { ($1.size.count, $0.peer.connection) < ($0.size.count, $1.peer.connection) }
-        // One request to each, then a second one.
+        // Each peer gets one request before any gets a second.
         for round in 0..<requests.maxPerPeer {
             for entry in idle where requests.count(of: entry.peer) <= round {
                 guard let content = next(for: entry) else { continue }
                 let request = StateRequest(
-                    content: content, pivot: pivot, isRepair: isRepair, bytes: entry.bytes, sentAt: now)
+                    content: content, pivot: pivot, isHealing: isHealing, bytes: entry.bytes, sentAt: now)
                 guard let message = request.message,
                     let id = requests.add(request, to: entry.peer, timeout: entry.peer.timeout(Self.timeout), now: now)
                 else {
-                    parts.giveBack(request)
+                    parts.requeue(request)
                     continue
                 }
                 late.review(id, now: now)
@@ -426,7 +428,7 @@ public struct StateDownloader: Sendable {
         }
     }
 
-    /// What to ask a peer for next. What others wait for comes first.
+    /// Returns the next request for a peer. Work that blocks other work comes first.
     private mutating func next(for peer: StatePeer) -> StateRequest.Content? {
         if case .fetching = phase, let pivot { parts.refreshLargeStorage(to: pivot.root) }
         if let (account, slots) = parts.takeStale() { return .account(account, slots) }

@@ -3,13 +3,13 @@ package import EthWire
 package import SansIO
 package import Storage
 
-/// Finds out whether a peer has the state after a block, before a node gives up its own for it.
+/// Checks that a peer serves the state of a block, before the node discards its own state for it.
 ///
 ///     idle -- ask --> asking, one peer after the other -- accounts with a proof --> offered
 ///
 /// Sans-IO, like `StateDownloader`. The accounts themselves aren't used.
 package struct StateInquiry: Sendable {
-    /// What to do, in order.
+    /// An action for the owner to perform, in order.
     package enum Action: Sendable {
         case send(SnapMessage, to: Peer)
         /// Run the check on a worker thread, then call `checked`.
@@ -41,7 +41,7 @@ package struct StateInquiry: Sendable {
     }
 
     private static let timeout = Duration.seconds(5)
-    /// How long nobody is asked after all peers were.
+    /// The pause after all peers have been asked.
     private static let pause = Duration.seconds(10)
 
     /// The block whose state is asked for; nil if none is.
@@ -66,14 +66,14 @@ package struct StateInquiry: Sendable {
         return requests.deadline ?? pausedUntil
     }
 
-    /// Asks for the state after this block from now on.
+    /// Sets the block whose state to ask for.
     package mutating func ask(for pivot: StatePivot, now: Instant) {
         guard pivot != self.pivot else { return }
         (self.pivot, isOffered, next, pausedUntil) = (pivot, false, peers, nil)
         proceed(now)
     }
 
-    /// No state is wanted.
+    /// Stops the inquiry.
     package mutating func stop() { (pivot, isOffered, pausedUntil) = (nil, false, nil) }
 
     package mutating func peerJoined(_ peer: Peer, now: Instant) {
@@ -134,7 +134,7 @@ package struct StateInquiry: Sendable {
         }
         let peer = next.removeFirst()
         let request = StateRequest(
-            content: .accounts(.all), pivot: pivot, isRepair: false, bytes: 1_024, sentAt: now)
+            content: .accounts(.all), pivot: pivot, isHealing: false, bytes: 1_024, sentAt: now)
         guard let message = request.message,
             let id = requests.add(request, to: peer, timeout: peer.timeout(Self.timeout), now: now)
         else { return }

@@ -2,9 +2,9 @@ import DequeModule
 import Primitives
 import Storage
 
-/// The parts of the state that are missing and not asked for at present.
+/// The work queue of a state download: the parts that are missing and not in flight.
 struct StateParts: Sendable {
-    /// The numbers of items in one request. go-ethereum reads no more than 1,024 of any.
+    /// The maximum numbers of items per request. go-ethereum reads at most 1,024 of any kind.
     private static let maxCodes = 84
     private static let maxNodes = 512
     private static let maxStorages = 512
@@ -12,15 +12,15 @@ struct StateParts: Sendable {
     private(set) var accounts: [HashRange] = []
     private(set) var slots = Deque<MissingSlots>()
     private(set) var codes: [Hash32] = []
-    /// The same: several accounts may have one code.
+    /// Deduplicates `codes`, because accounts may share bytecode.
     private var codeSet: Set<Hash32> = []
     /// Accounts to fetch again, with the slots that wait for them.
     var stale: [Hash32: [MissingSlots]] = [:]
-    /// Nodes of one state's tries. They are asked for by their places, so in another state they would be other nodes.
+    /// The trie nodes to request. They are requested by path, so they are valid for one state only.
     private(set) var nodes: [TrieNodePosition] = []
     /// The root of that state; nil while no tries are compared.
     private var comparedRoot: Hash32?
-    /// Whether the tries must be computed when all else is here.
+    /// Whether the tries must be computed after the download.
     private(set) var lacksTries = false
 
     /// Whether nothing is to be fetched.
@@ -39,8 +39,8 @@ struct StateParts: Sendable {
         }
     }
 
-    /// Takes back what a request didn't get.
-    mutating func giveBack(_ request: StateRequest) {
+    /// Requeues the work of a failed request.
+    mutating func requeue(_ request: StateRequest) {
         switch request.content {
         case .accounts(let range): accounts.append(range)
         case .slots(let parts): slots.prepend(contentsOf: parts)
@@ -50,13 +50,13 @@ struct StateParts: Sendable {
         }
     }
 
-    /// Begins to compare the tries of a state, at the root; nil to compare none.
+    /// Starts comparing the tries of a pivot at the root; nil to stop.
     mutating func compareTries(of pivot: StatePivot?) {
         comparedRoot = pivot?.root
         nodes = pivot.map { [TrieNodePosition(account: nil, nibbles: [], hash: $0.root)] } ?? []
     }
 
-    /// Adds nodes of a state's tries. Those of another state than the one that is compared are dropped.
+    /// Queues trie nodes, unless they belong to a state other than the one being compared.
     mutating func add(_ positions: [TrieNodePosition], of pivot: StatePivot) {
         if pivot.root == comparedRoot { nodes += positions }
     }
@@ -70,7 +70,8 @@ struct StateParts: Sendable {
         return (account, stale.removeValue(forKey: account) ?? [])
     }
 
-    /// If the next slots are part of a large storage with an outdated root, all its parts wait for one request for the account.
+    /// If the next slots are part of a large storage trie with an outdated root, all its parts wait for one request for
+    /// the account.
     ///
     /// Otherwise each part would cost a discarded response after each move of the pivot.
     mutating func refreshLargeStorage(to state: Hash32) {
@@ -82,11 +83,11 @@ struct StateParts: Sendable {
 
     mutating func takeAccounts() -> HashRange? { accounts.popLast() }
 
-    /// Whole storages, or one part of a large one.
+    /// Removes and returns several whole storage tries, or one range of a large one.
     mutating func takeSlots(bytes: Int) -> [MissingSlots]? {
         guard let first = slots.popFirst() else { return nil }
         var taken = [first]
-        // Most storages are small.
+        // Most storage tries are small.
         let most = min(Self.maxStorages, max(1, bytes >> 10))
         while first.range == .all, taken.count < most, let next = slots.first, next.range == .all {
             taken.append(next)
@@ -103,7 +104,7 @@ struct StateParts: Sendable {
 
     mutating func takeNodes() -> [TrieNodePosition]? { Self.take(Self.maxNodes, of: &nodes) }
 
-    /// The newest first: so whole branches are done one after the other, and few nodes wait.
+    /// Takes the newest items first. The walk is then depth-first, which keeps the queue short.
     private static func take<Item>(_ count: Int, of items: inout [Item]) -> [Item]? {
         guard !items.isEmpty else { return nil }
         defer { items.removeLast(min(count, items.count)) }

@@ -1,22 +1,23 @@
 import DevP2P
 import SansIO
 
-/// A peer that may have the state.
+/// The state downloader's view of a `snap` peer.
 struct StatePeer: Sendable {
-    /// How long a peer isn't asked that didn't have the state, or was wrong.
+    /// The back-off after an invalid response or a timeout, and the maximum after an empty response.
     private static let pause = Duration.seconds(10)
 
     let peer: Peer
     var pausedUntil = Instant(nanoseconds: .min)
-    /// The size of responses in KiB. A response takes twenty times its size in memory while it is checked, and is fetched again if
-    /// this node ends before that. So it is only as large as a long line needs: two of 64 KiB within 50 ms are 2.5 MB a second.
-    private(set) var size = RequestSize(32...512, first: 64, enough: .milliseconds(50))
-    /// The usual time that it takes for a response; nil before the first useful one. A moving average.
+    /// The response size to request, in KiB. A response takes twenty times its size in memory while it is checked, and
+    /// is refetched if the node stops before that. So it is only as large as the link's latency requires: two responses
+    /// of 64 KiB within 50 ms are 2.5 MB/s.
+    private(set) var size = RequestSize(32...512, first: 64, minLatency: .milliseconds(50))
+    /// The moving average of its latency; nil before the first useful response.
     private(set) var latency: Duration?
-    /// How often in a row it was much slower than others, or gave much less.
-    private(set) var setbacks = 0
+    /// The number of consecutive times that it was much slower than other peers, or sent much less.
+    private(set) var slowStreak = 0
     /// The number of consecutive responses without data.
-    private var absences: Int = 0
+    private var emptyResponses: Int = 0
     /// Whether a request has timed out since its last useful response.
     private var hasTimedOut: Bool = false
 
@@ -29,7 +30,7 @@ struct StatePeer: Sendable {
     var hasNodes: Bool { peer.version == 1 }
 
     /// Whether its latest responses were empty, late or far smaller than those of other peers.
-    var isFailing: Bool { absences >= 4 || setbacks >= 2 || hasTimedOut }
+    var isFailing: Bool { emptyResponses >= 4 || slowStreak >= 2 || hasTimedOut }
 
     mutating func responded(to request: StateRequest, bytes: Int, now: Instant) {
         // A short response says nothing about a longer one.
@@ -37,25 +38,25 @@ struct StatePeer: Sendable {
         size.responded(request.bytes >> 10, of: request.bytes >> 10, after: now - request.sentAt)
     }
 
-    /// It has sent what was asked for, or a good part of it.
+    /// Records a complete or reasonably large response.
     mutating func served(after latency: Duration) {
         self.latency = self.latency.map { $0 + (latency - $0) / 8 } ?? latency
-        (setbacks, absences, hasTimedOut) = (0, 0, false)
+        (slowStreak, emptyResponses, hasTimedOut) = (0, 0, false)
     }
 
-    /// It has sent no data. A single such response may be transient, so the first pauses are short.
-    mutating func lacked(now: Instant) {
-        pausedUntil = max(pausedUntil, now + min(Self.pause, .milliseconds(250 << Int64(min(absences, 6)))))
-        absences += 1
+    /// Records an empty response. A single one may be transient, so the first pauses are short.
+    mutating func respondedEmpty(now: Instant) {
+        pausedUntil = max(pausedUntil, now + min(Self.pause, .milliseconds(250 << Int64(min(emptyResponses, 6)))))
+        emptyResponses += 1
     }
 
     mutating func pause(now: Instant) { pausedUntil = now + Self.pause }
 
-    /// Others do much better, and are asked in its place: for longer each time.
-    mutating func fallBehind(now: Instant) {
+    /// Backs off exponentially, because other peers perform much better.
+    mutating func backOff(now: Instant) {
         size.timedOut()
-        pausedUntil = now + .seconds(10 << Int64(min(setbacks, 4)))
-        setbacks += 1
+        pausedUntil = now + .seconds(10 << Int64(min(slowStreak, 4)))
+        slowStreak += 1
     }
 
     mutating func timedOut(now: Instant) {

@@ -1,8 +1,8 @@
 public import Primitives
 public import Storage
 
-/// The block whose state is being fetched. Peers keep the states of some 128 blocks, so from time to time a newer block takes its
-/// place.
+/// The block whose state is being downloaded. Peers keep only about the last 128 states, so the pivot moves forward
+/// periodically.
 public struct StatePivot: Hashable, Sendable {
     /// The block, which is in the chain that this node follows.
     public let block: BlockID

@@ -2,20 +2,20 @@ import Primitives
 import RLP
 public import Storage
 
-/// How far a state from peers is fetched: what is stored with it beside the missing parts.
+/// The progress of a state download, which is stored with the missing parts.
 public struct StateProgress: Hashable, Sendable {
     private static let version: UInt64 = 3
 
-    /// The block whose state was fetched first; nil before that. All that has changed since may be missing or old. Later ones are among
-    /// the missing parts (`MissingPart.changes`).
+    /// The first pivot; nil before the first response. Anything that has changed since may be missing or stale. Later
+    /// pivots are stored among the missing parts (`MissingPart.changes`).
     public var since: BlockID?
-    /// The number of accounts that are here.
+    /// The number of downloaded accounts.
     public var accounts: UInt64 = 0
-    /// The number of slots that are here.
+    /// The number of downloaded storage slots.
     public var slots: UInt64 = 0
-    /// The number of codes that were fetched.
+    /// The number of downloaded bytecodes.
     public var codes: UInt64 = 0
-    /// The number of trie nodes that were fetched to repair what has changed meanwhile.
+    /// The number of trie nodes downloaded for healing.
     public var nodes: UInt64 = 0
 
     init(since: BlockID? = nil) { self.since = since }
@@ -41,7 +41,7 @@ public struct StateProgress: Hashable, Sendable {
         return writer.bytes
     }
 
-    /// Nil for a record that another version of the program has written.
+    /// Returns nil for an encoding of another format version.
     init?(rlp: [UInt8]) {
         var reader = RLPReader(rlp)
         guard var list = try? reader.readList(), (try? list.read(UInt64.self)) == Self.version,

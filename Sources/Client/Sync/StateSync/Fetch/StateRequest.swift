@@ -4,30 +4,30 @@ import SansIO
 import Storage
 import Trie
 
-/// A request for a part of the state, as it was asked.
+/// A request in flight for a part of the state.
 struct StateRequest: Sendable {
     /// Eight times the largest request. A larger response is dropped unchecked, because checking takes twenty times its size.
     static let maxResponseBytes: Int = 4 << 20
 
     enum Content: Sendable {
         case accounts(HashRange)
-        /// Whole storages; or a part of one.
+        /// Several whole storage tries, or a range of one.
         case slots([MissingSlots])
         case codes([Hash32])
-        /// An account that may have changed since it was fetched, with the slots of it that are missing.
+        /// An account that may have changed since it was fetched, with its missing slots.
         case account(Hash32, [MissingSlots])
         case nodes([TrieNodePosition])
     }
 
     let content: Content
     let pivot: StatePivot
-    /// Whether the tries are here. Then what comes are changes to make in them (`StateChanges`).
-    let isRepair: Bool
+    /// Whether the request is for healing. The response then yields changes to the existing tries (`StateChanges`).
+    let isHealing: Bool
     /// The soft limit of the response.
     let bytes: Int
     let sentAt: Instant
 
-    /// The message; nil for a request of nothing.
+    /// The message; nil for an empty request.
     var message: SnapRequest? {
         let bytes = UInt64(bytes)
         switch content {
@@ -52,10 +52,10 @@ struct StateRequest: Sendable {
 struct TrieNodePosition: Hashable, Sendable {
     /// The account whose storage trie is meant; nil for the account trie.
     let account: Hash32?
-    /// The nibbles above the node.
+    /// The node's path from the root.
     let nibbles: [UInt8]
     let hash: Hash32
 
-    /// As in GetTrieNodes.
+    /// The path as encoded in GetTrieNodes.
     var path: [[UInt8]] { (account.map { [$0.bytes] } ?? []) + [HexPrefix.encode(nibbles, isLeaf: false)] }
 }

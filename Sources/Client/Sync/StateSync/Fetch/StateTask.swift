@@ -4,25 +4,25 @@ import KeyValue
 import Primitives
 public import Storage
 
-/// Work for a worker thread: checks a response and stores what it has brought, or computes the tries.
+/// Work for a worker thread: checks and stores a response, or computes the tries.
 ///
 /// Pass the result of `run` to `StateDownloader.taskCompleted`.
 public struct StateTask: Sendable {
     indirect enum Work: Sendable {
-        /// Finds out how far the state is, or begins a new one. With `keepsState`, the one that is here is brought to the pivot by
-        /// what differs. With `isNew`, what was begun is given up.
+        /// Resumes a download, or starts a new one. With `keepsState`, the local state is healed to the pivot. With
+        /// `isNew`, an unfinished download is discarded.
         case open(keepsState: Bool, isNew: Bool)
-        /// `since` is the block from whose state the first response was taken.
+        /// `since` is the pivot of the first response.
         case check(items: [UInt8], StateRequest, Peer, since: BlockID)
-        /// Puts accounts and slots that have come into their tables.
+        /// Bulk-loads the staged accounts and slots into their tables.
         case load
-        /// Takes the tries that have come with the accounts and slots of one state.
-        case takeTries(StateProgress, [StatePivot])
-        /// Computes the tries from all that is here.
+        /// Uses the trie nodes that were rebuilt from the range proofs of a single pivot.
+        case useProofTries(StateProgress, [StatePivot])
+        /// Builds the tries from all downloaded accounts and slots.
         case build(StateScan, StateProgress, [StatePivot])
-        /// Makes the changes that the access lists of blocks name on the way to the pivot.
-        case followLists(StateProgress, [StatePivot])
-        /// Makes the changes that bring the state to the pivot's.
+        /// Heals the state by applying the access lists of the blocks up to the pivot.
+        case applyLists(StateProgress, [StatePivot])
+        /// Applies the differences from the pivot's state.
         case change(StateChanges, StateProgress, [StatePivot])
         /// Performs one step of replacing the old state with the complete new one.
         case adopt
@@ -31,29 +31,31 @@ public struct StateTask: Sendable {
     /// The result of a task.
     public struct Result: Sendable {
         enum Outcome: Sendable {
-            /// What is here. `isBuilt`: the tries are whole, but those of no block: it was put together from several states.
+            /// The stored progress. `isBuilt`: the tries are complete, but need healing, because they match no current
+            /// pivot.
             case opened([MissingPart], StateProgress, isBuilt: Bool)
             case checked(StateCheck, StateRequest, Peer)
             case loaded
             case scanned(StateScan)
             /// The new state is complete, but has yet to replace the old one.
             case adoptable
-            /// The state after this block is whole.
-            case settled(StatePivot)
-            /// The access lists of these blocks aren't here yet. Without any, the pivot has left the chain, and another one is awaited.
+            /// The state after this block is complete.
+            case completed(StatePivot)
+            /// The access lists of these blocks aren't stored yet. Empty if the pivot is no longer canonical, and a new
+            /// one is awaited.
             case listsMissing([BlockID])
             /// The access lists don't lead to the pivot, with the reason.
-            case listsUseless(String)
-            /// These accounts and slots may have values of a branch that the chain has left after the block `since`.
+            case listsUnusable(String)
+            /// These accounts and slots may have values from an abandoned branch that forks after the block `since`.
             case outdated([Hash32: [MissingSlots]], since: BlockID)
-            /// `isBeside`: other tasks run beside this one.
-            case failed(StateError, isBeside: Bool)
+            /// `isConcurrent`: whether the task is one that runs concurrently with others.
+            case failed(StateError, isConcurrent: Bool)
         }
 
         let outcome: Outcome
     }
 
-    /// The number of ranges that are fetched beside each other.
+    /// The number of ranges that are downloaded in parallel.
     static let ranges = 16
     /// The number of accounts and slots that one task hashes. Then other tasks get their turn, and a checkpoint is stored.
     private static let entriesPerScan: Int = 250_000
@@ -61,10 +63,10 @@ public struct StateTask: Sendable {
     private static let bytesPerAdoption: Int = 32 << 20
 
     let work: Work
-    /// What is here, apart from what tasks that run now add.
+    /// The progress so far, excluding the tasks that are still running.
     var progress: StateProgress?
 
-    /// Whether it changes the state that imports use, so that no import may run beside it.
+    /// Whether it changes the state that imports use, so that no import may run concurrently.
     public var isExclusive: Bool { if case .open = work { true } else { false } }
 
     /// Runs the task.
@@ -73,12 +75,12 @@ public struct StateTask: Sendable {
             let incoming: IncomingState? = try storing { () throws(StorageError) in try IncomingState(of: chain) }
             return Result(outcome: try outcome(chain, incoming))
         } catch {
-            let isBeside =
+            let isConcurrent =
                 switch work {
                 case .check, .load: true
-                case .open, .takeTries, .build, .followLists, .change, .adopt: false
+                case .open, .useProofTries, .build, .applyLists, .change, .adopt: false
                 }
-            return Result(outcome: .failed(error, isBeside: isBeside))
+            return Result(outcome: .failed(error, isConcurrent: isConcurrent))
         }
     }
 
@@ -89,7 +91,7 @@ public struct StateTask: Sendable {
         case .open(let keepsState, let isNew):
             return try storing { () throws(StorageError) in
                 if !isNew, let resumed = try Self.resume(chain, isIncoming: isIncoming) { return resumed }
-                // A repair that is given up leaves a state of no block.
+                // Abandoned healing leaves a state that matches no block.
                 let old: BlockID? = isNew && !isIncoming ? nil : try stored.stateHead()?.block
                 if keepsState, !isIncoming, let old { return .opened([], StateProgress(since: old), isBuilt: true) }
                 // Keeping a state costs a second copy of the new one. One from early in the chain isn't worth that.
@@ -101,24 +103,24 @@ public struct StateTask: Sendable {
             return try storing { () throws(StorageError) in
                 guard let incoming else { throw .damaged(reason: "the downloaded state is missing") }
                 return try incoming.adopt(maxBytes: Self.bytesPerAdoption)
-                    .map { .settled(StatePivot(block: $0.block, root: $0.root)) } ?? .adoptable
+                    .map { .completed(StatePivot(block: $0.block, root: $0.root)) } ?? .adoptable
             }
         case .check(let items, let request, let peer, let since):
             return .checked(try run(StateCheck(items, request, since: since, chain), chain), request, peer)
         case .load:
             try storing { () throws(StorageError) in try chain.loadStagedState() }
             return .loaded
-        case .takeTries(let progress, let pivots):
+        case .useProofTries(let progress, let pivots):
             try storing { () throws(StorageError) in try chain.loadLastStagedState(keepsNodes: true) }
-            // Without a branch there is nothing to take, and little to compute.
+            // Without a branch node no trie nodes were stored, and building the tries is cheap.
             guard let root = try chain.trieRoot() else { return .scanned(StateScan()) }
             outcome = try finish(root, progress, pivots, chain)
         case .build(let scan, let progress, let pivots): outcome = try build(scan, progress, pivots, chain)
-        case .followLists(let progress, let pivots):
-            outcome = try ListRepair(progress: progress, pivots: pivots, chain: chain).run()
+        case .applyLists(let progress, let pivots):
+            outcome = try AccessListHealer(progress: progress, pivots: pivots, chain: chain).run()
         case .change(let changes, let progress, let pivots): outcome = try change(changes, progress, pivots, chain)
         }
-        if case .settled = outcome, isIncoming { return .adoptable }
+        if case .completed = outcome, isIncoming { return .adoptable }
         return outcome
     }
 
@@ -137,19 +139,19 @@ public struct StateTask: Sendable {
         var batch = WriteBatch()
         if keepsOld { IncomingState.begin(in: &batch) } else { batch.deleteState() }
         for part in parts { batch.put(part) }
-        // Beside an incoming state, which has its own progress, this only marks the download as unfinished.
+        // An incoming state has its own progress, so there this only marks the download as unfinished.
         batch.put(stateProgress: progress.rlp)
         try chain.store.write(batch, durable: true)
         if keepsOld { try chain.store.compact(.incomingState) } else { try chain.compactState() }
         return .opened(parts, progress, isBuilt: false)
     }
 
-    /// Checks a response, and stores what it has brought.
+    /// Checks and stores a response.
     private func run(_ check: StateCheck, _ chain: ChainStore) throws(StateError) -> StateCheck {
         var check = check
         try check.run()
-        // What a repair brings isn't in the tables until `change`.
-        if let progress, !check.request.isRepair {
+        // Healing results aren't written to the tables until `change`.
+        if let progress, !check.request.isHealing {
             check.batch.put(stateProgress: (progress + check.counts).rlp)
         }
         let batch = check.batch
@@ -187,13 +189,13 @@ public struct StateTask: Sendable {
     private func change(
         _ changes: StateChanges, _ progress: StateProgress, _ pivots: [StatePivot], _ chain: ChainStore
     ) throws(StateError) -> Result.Outcome {
-        let state = try chain.presentState()
+        let state = try chain.currentState()
         var tries = try StateTries(state)
         try changes.apply(to: &tries, state)
         return try Self.replaceState(by: tries.commit(), progress, pivots, chain)
     }
 
-    /// Replaces the state that is here by one that differs from it. All of that is of the chain that leads to `pivots`.
+    /// Applies a diff to the stored state. All of its values must come from the chain that leads to `pivots`.
     static func replaceState(
         by diff: StateDiff, _ progress: StateProgress, _ pivots: [StatePivot], _ chain: ChainStore
     ) throws(StateError) -> Result.Outcome {
@@ -209,7 +211,7 @@ public struct StateTask: Sendable {
         return try commit(batch, reaching: pivot, progress, chain)
     }
 
-    /// Writes a state. If it is the state of no pivot, the sync continues with a repair.
+    /// Writes a state. If it matches no pivot, the sync continues with healing.
     private static func commit(
         _ batch: WriteBatch, reaching pivot: StatePivot?, _ progress: StateProgress, _ chain: ChainStore
     ) throws(StateError) -> Result.Outcome {
@@ -220,19 +222,19 @@ public struct StateTask: Sendable {
             batch.delete(.missingState, from: [], to: nil)
         }
         try storing { () throws(StorageError) in try chain.store.write(batch, durable: true) }
-        return pivot.map { .settled($0) } ?? .opened([], progress, isBuilt: true)
+        return pivot.map { .completed($0) } ?? .opened([], progress, isBuilt: true)
     }
 }
 
 extension ChainStore {
-    /// The state that the tables hold, whatever block it is of.
-    func presentState() throws(StateError) -> StateReader {
+    /// Returns the state in the tables, whichever block it belongs to.
+    func currentState() throws(StateError) -> StateReader {
         guard let head = try storing({ () throws(StorageError) in try stateHead() }) else { throw .notKept(.zero) }
         return try state(after: head.block.hash)
     }
 }
 
-/// Runs `body` and passes errors on as those of the state.
+/// Runs `body`, and wraps its errors in `StateError`.
 func storing<Value>(_ body: () throws(StorageError) -> Value) throws(StateError) -> Value {
     do throws(StorageError) { return try body() } catch { throw .storage(error) }
 }

@@ -2,32 +2,32 @@ import Chain
 import SansIO
 import Storage
 
-/// Chooses how to repair a state that was downloaded from several pivots: with access lists if peers have them, otherwise by
-/// comparing trie nodes.
-struct RepairChoice: Sendable {
+/// Chooses how to heal a state that was downloaded from several pivots: with access lists if peers have them, otherwise
+/// by comparing trie nodes.
+struct HealingStrategy: Sendable {
     enum Step: Sendable {
-        case wait, followLists, compareTries
+        case wait, applyLists, compareTries
         /// Download the whole state again, for this reason.
         case restart(String)
     }
 
-    /// Whether the access lists of blocks lead to the pivot.
+    /// The status of healing with access lists.
     private enum Lists {
         case untried
-        /// So many of them aren't here yet. `end` is when to give up if no other comes.
+        /// `count` lists are missing. Retry at `until`, and give up at `end` unless another one arrives.
         case awaited(count: Int, until: Instant, end: Instant)
-        /// They don't, with the reason.
-        case useless(String)
+        /// The lists don't lead to the pivot, with the reason.
+        case unusable(String)
     }
 
     private static let listPause: Duration = .seconds(2)
-    /// After this time without a new one, no peer has the missing access lists.
+    /// If no list arrives for this long, the missing ones count as unavailable.
     private static let listPatience: Duration = .seconds(300)
-    /// How long a state is kept while it can't be repaired. By then downloading it again would have been faster.
+    /// How long a state is kept while it can't be healed. By then downloading it again would have been faster.
     private static let patience: Duration = .seconds(24 * 3_600)
 
     private var lists: Lists = .untried
-    /// The pivot to which a task follows access lists. What it says of the lists holds for this one only.
+    /// The pivot of the task that applies access lists. Its failure is valid for this pivot only.
     private var listsPivot: StatePivot?
     /// Since when peers have served neither the access lists nor trie nodes.
     private(set) var stuckSince: Instant?
@@ -45,22 +45,23 @@ struct RepairChoice: Sendable {
         }
     }
 
-    /// The stored state has changed. Some lists were of use, and the next ones may be.
+    /// Records that the stored state has advanced, so that the next lists are tried at once.
     mutating func progressed() {
         stuckSince = nil
         if case .awaited = lists { lists = .untried }
     }
 
-    /// - Parameter blocks: those whose access lists are missing; none if the chain has left the pivot, and another one is awaited.
+    /// - Parameter blocks: the blocks whose access lists are missing; empty if the pivot is no longer canonical, and a
+    ///   new one is awaited.
     /// - Returns: whether to request them.
     mutating func listsMissing(_ blocks: [BlockID], hasPeers: Bool, now: Instant) -> Bool {
         var end: Instant = now + Self.listPatience
-        // Once a new one has come, the others may come too.
+        // Each list that arrives extends the deadline for the others.
         if case .awaited(let count, _, let earlier) = lists, count > 0, count <= blocks.count, hasPeers {
             end = earlier
         }
         if let first = blocks.first, end <= now {
-            lists = .useless("no peer has the access list of block \(first.number)")
+            lists = .unusable("no peer has the access list of block \(first.number)")
             return false
         }
         lists = .awaited(count: blocks.count, until: now + Self.listPause, end: end)
@@ -68,7 +69,7 @@ struct RepairChoice: Sendable {
     }
 
     mutating func listsFailed(_ reason: String, pivot: StatePivot?) {
-        if listsPivot == pivot { lists = .useless(reason) }
+        if listsPivot == pivot { lists = .unusable(reason) }
     }
 
     mutating func next(for pivot: StatePivot, _ peers: some Collection<StatePeer>, now: Instant) -> Step {
@@ -76,11 +77,11 @@ struct RepairChoice: Sendable {
         case .awaited(_, let moment, _) where moment > now: return .wait
         case .untried, .awaited:
             listsPivot = pivot
-            return .followLists
-        case .useless where peers.contains(where: \.hasNodes):
+            return .applyLists
+        case .unusable where peers.contains(where: \.hasNodes):
             stuckSince = nil
             return .compareTries
-        case .useless(let reason):
+        case .unusable(let reason):
             // snap/2 has no trie nodes. Wait for a snap/1 peer, or for the next pivot, with which the lists are tried again.
             guard !peers.isEmpty else { return .wait }
             let start: Instant = stuckSince ?? now
