@@ -10,7 +10,7 @@ import Testing
 
 @testable import Sync
 
-@Suite("Downloads beside each other")
+@Suite("Concurrent downloaders")
 struct DownloadsTests {
     private let now = Instant(unixSeconds: 1_000_000)
     private let local = TestChain(length: 3)
@@ -39,7 +39,7 @@ struct DownloadsTests {
         Downloads.Source.allCases.flatMap { downloads.takeActions(of: $0, now: now) }
     }
 
-    @Test("each response goes to the downloader that has asked, whoever else asks the same peer")
+    @Test("routes each response to its downloader when several use the same peer")
     func responses() {
         var (downloads, peer) = (downloads, peer)
         downloads.headers.trust(peer.chain.tip.hash, now: now)
@@ -73,7 +73,7 @@ struct DownloadsTests {
     }
 
     @Test("a peer whose chain ends before a block doesn't count as offering it", arguments: [0, 3])
-    func prunedBesideANewcomer(newcomerHead: Int) throws {
+    func prunedBlocksWithANewPeer(newcomerHead: Int) throws {
         var downloads = downloads
         var peers = [peer, try TestPeer(2, chain: local)]
         for (peer, range) in zip(peers, [20...40, 0...newcomerHead]) {
@@ -106,7 +106,7 @@ struct DownloadsTests {
         #expect(skipped == Array(4..<20))
     }
 
-    @Test("a request that was forgotten among thousands may still be answered")
+    @Test("a response to an evicted request isn't unsolicited")
     func forgotten() {
         var log = RequestLog()
         let first = log.add(1, of: .blocks, to: peer.peer)
@@ -116,7 +116,7 @@ struct DownloadsTests {
         #expect(!log.isUnsolicited(first) && log.isUnsolicited(0) && log.isUnsolicited(5_001))
     }
 
-    @Test("a response to no request is an offence, and so is one of another kind, which doesn't end the request")
+    @Test("penalizes unsolicited responses and those of the wrong kind, which leave the request pending")
     func unsolicited() throws {
         var (downloads, peer) = (downloads, peer)
         downloads.headers.trust(peer.chain.tip.hash, now: now)

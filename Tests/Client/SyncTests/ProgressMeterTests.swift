@@ -3,7 +3,7 @@ import Testing
 
 @testable import Sync
 
-@Suite("An honest remaining time")
+@Suite("Progress and remaining time")
 struct ProgressMeterTests {
     private func phase(_ samples: [(second: Int, done: UInt64)], total: UInt64 = 10_000) -> SyncPhase? {
         var meter = ProgressMeter()
@@ -15,14 +15,14 @@ struct ProgressMeterTests {
         return meter.phase(.headers, now: now)
     }
 
-    @Test func noTimeWhileItCantBeKnown() {
+    @Test func noEstimateWithoutEnoughProgress() {
         #expect(phase([]) == nil)
-        #expect(phase([(0, 0), (4, 4_000)])?.rate == nil, "four seconds say nothing")
-        #expect(phase([(0, 500), (30, 500)])?.remaining == nil, "nothing comes")
-        #expect(phase([(0, 500), (10, 1_500), (12, 100), (14, 300)])?.rate == nil, "something else is downloaded")
+        #expect(phase([(0, 0), (4, 4_000)])?.rate == nil, "four seconds are too short")
+        #expect(phase([(0, 500), (30, 500)])?.remaining == nil, "no progress")
+        #expect(phase([(0, 500), (10, 1_500), (12, 100), (14, 300)])?.rate == nil, "a different download has begun")
     }
 
-    @Test func theLastMinuteCounts() {
+    @Test func theRateCoversTheLastMinute() {
         // 100 a second at first, 10 a second since.
         var samples: [(second: Int, done: UInt64)] = []
         for step in 0...70 { samples.append((step * 2, UInt64(step < 40 ? step * 200 : 8_000 + (step - 40) * 20))) }
@@ -44,7 +44,7 @@ struct ProgressMeterTests {
         size.responded(192, of: 192, after: .milliseconds(300))
         #expect(size.count == 384)
         size.responded(384, of: 384, after: .seconds(2))
-        #expect(size.count == 384, "a long line")
+        #expect(size.count == 384, "a high-latency link")
         size.responded(384, of: 384, after: .seconds(4))
         #expect(size.count == 192)
         size.responded(70, of: 192, after: .milliseconds(10))
@@ -53,9 +53,9 @@ struct ProgressMeterTests {
         #expect(size.count == 70, "few were left")
         size.timedOut()
         #expect(size.count == 16)
-        size = RequestSize(64...512, first: 128, enough: .milliseconds(50))
+        size = RequestSize(64...512, first: 128, minLatency: .milliseconds(50))
         size.responded(128, of: 128, after: .milliseconds(40))
-        #expect(size.count == 128, "a short line doesn't need more")
+        #expect(size.count == 128, "a low-latency link needs no larger requests")
         size.responded(128, of: 128, after: .milliseconds(60))
         #expect(size.count == 256)
     }

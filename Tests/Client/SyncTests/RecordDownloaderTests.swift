@@ -15,11 +15,11 @@ import Trie
 struct RecordDownloaderTests {
     private let now = Instant(unixSeconds: 1_000)
 
-    /// A chain whose headers have the root of receipts and the hash of access lists, from `first` on.
+    /// A chain whose headers have the root of receipts and the hash of access lists.
     private struct Records {
         /// With the records.
         let full = ChainStore(MemoryStore())
-        /// Without.
+        /// Without the records.
         let bare = ChainStore(MemoryStore())
         let receipts: [[Receipt]]
         let count: Int
@@ -59,13 +59,13 @@ struct RecordDownloaderTests {
         return Receipt(type: 2, status: .succeeded, cumulativeGasUsed: gas, logs: [log])
     }
 
-    private func settle(
-        _ machine: inout RecordDownloader, _ records: Records, version: EthVersion = .eth71, gone: Peer? = nil,
+    private func runUntilIdle(
+        _ downloader: inout RecordDownloader, _ records: Records, version: EthVersion = .eth71, gone: Peer? = nil,
         _ change: (Peer, EthMessage) -> EthMessage = { $1 }
     ) -> [Offence] {
         var offences: [Offence] = []
         for _ in 0..<200 {
-            let actions = machine.takeActions()
+            let actions = downloader.takeActions()
             guard !actions.isEmpty else { return offences }
             for action in actions {
                 switch action {
@@ -74,11 +74,11 @@ struct RecordDownloaderTests {
                     guard let answer = ChainServer(records.full).answer(to: message, version: version) else { continue }
                     switch change(peer, answer) {
                     case .blockBodies(let id, let list):
-                        machine.received(.bodies(list), requestID: id, from: peer, now: now)
+                        downloader.received(.bodies(list), requestID: id, from: peer, now: now)
                     case .receipts(let id, let list):
-                        machine.received(.receipts(list), requestID: id, from: peer, now: now)
+                        downloader.received(.receipts(list), requestID: id, from: peer, now: now)
                     case .blockAccessLists(let id, let list):
-                        machine.received(.accessLists(list), requestID: id, from: peer, now: now)
+                        downloader.received(.accessLists(list), requestID: id, from: peer, now: now)
                     default: Issue.record("another message")
                     }
                 case .ask(let message, let peer):
@@ -87,8 +87,8 @@ struct RecordDownloaderTests {
                             to: request, id: id, maxBytes: 2 << 20),
                         let lists = try? EncodedRecords(accessLists: items)
                     else { continue }
-                    machine.received(lists, requestID: id, from: peer, now: now)
-                case .run(let task): machine.taskCompleted(task.run(on: records.bare), now: now)
+                    downloader.received(lists, requestID: id, from: peer, now: now)
+                case .run(let task): downloader.taskCompleted(task.run(on: records.bare), now: now)
                 case .report(let offence, _): offences.append(offence)
                 case .credit: break
                 case .failed(let why): Issue.record("\(why)")
@@ -107,25 +107,25 @@ struct RecordDownloaderTests {
 
     @Test func aPeerThatTimedOutGetsMoreTime() throws {
         let records = try Records([[receipt(1)]])
-        var machine = RecordDownloader(.receipts)
-        machine.peerJoined(peer(1), now: now)
-        machine.wantedChanged(to: WantedBlocks(last: 1), now: now)
-        #expect(settle(&machine, records, gone: peer(1)).isEmpty)
+        var downloader = RecordDownloader(.receipts)
+        downloader.peerJoined(peer(1), now: now)
+        downloader.wantedChanged(to: WantedBlocks(last: 1), now: now)
+        #expect(runUntilIdle(&downloader, records, gone: peer(1)).isEmpty)
         let timeouts = (1...200).filter { second in
-            machine.deadlineReached(now: now + .seconds(second))
-            return settle(&machine, records, gone: peer(1)) == [.requestTimeout]
+            downloader.deadlineReached(now: now + .seconds(second))
+            return runUntilIdle(&downloader, records, gone: peer(1)) == [.requestTimeout]
         }
         // Each is followed by a pause of 30 s.
         #expect(timeouts == [10, 60, 130, 200])
     }
 
     @Test(arguments: [EthVersion.eth69, .eth71])
-    func allReceiptsCome(version: EthVersion) throws {
+    func downloadsAllReceipts(version: EthVersion) throws {
         let records = try Records((1...150).map { number in (0..<number % 4).map { receipt(UInt64($0 + 1)) } })
-        var machine = RecordDownloader(.receipts)
-        for number in 1...2 { machine.peerJoined(peer(UInt64(number), version), now: now) }
-        machine.wantedChanged(to: WantedBlocks(last: 150), now: now)
-        #expect(settle(&machine, records, version: version).isEmpty)
+        var downloader = RecordDownloader(.receipts)
+        for number in 1...2 { downloader.peerJoined(peer(UInt64(number), version), now: now) }
+        downloader.wantedChanged(to: WantedBlocks(last: 150), now: now)
+        #expect(runUntilIdle(&downloader, records, version: version).isEmpty)
         for number in 1...150 {
             let hash = try #require(try records.bare.canonicalHash(UInt64(number)))
             #expect(try records.bare.receipts(hash) == records.receipts[number - 1])
@@ -135,50 +135,50 @@ struct RecordDownloaderTests {
         next.peerJoined(peer(1), now: now)
         next.wantedChanged(to: WantedBlocks(last: 150), now: now)
         #expect(
-            settle(&next, records) { _, _ in
+            runUntilIdle(&next, records) { _, _ in
                 Issue.record("a request")
                 return .blockAccessLists(requestID: 0, EncodedItems([[UInt8]]()))
             }.isEmpty)
     }
 
-    @Test("a block with more receipts than a message holds comes in parts")
+    @Test("downloads a block's receipts in parts if they exceed a message")
     func parts() throws {
         let records = try Records([[receipt(1)], (1...5).map { receipt($0, bytes: 3 << 20) }, [receipt(1)]])
-        var machine = RecordDownloader(.receipts)
-        machine.peerJoined(peer(1), now: now)
-        machine.wantedChanged(to: WantedBlocks(last: 3), now: now)
-        #expect(settle(&machine, records).isEmpty)
+        var downloader = RecordDownloader(.receipts)
+        downloader.peerJoined(peer(1), now: now)
+        downloader.wantedChanged(to: WantedBlocks(last: 3), now: now)
+        #expect(runUntilIdle(&downloader, records).isEmpty)
         for number in 1...3 {
             let hash = try #require(try records.bare.canonicalHash(UInt64(number)))
             #expect(try records.bare.receipts(hash) == records.receipts[number - 1])
         }
     }
 
-    @Test("false records are an offence, and others are asked; an unfinished block with too many receipts is one, too")
+    @Test("penalizes invalid records and oversized partial receipts, and retries with other peers")
     func liars() throws {
         for isCut in [false, true] {
             let records = try Records((1...5).map { [receipt($0)] })
-            var machine = RecordDownloader(.receipts)
+            var downloader = RecordDownloader(.receipts)
             let (liar, honest) = (peer(1), peer(2))
-            machine.peerJoined(liar, now: now)
-            machine.wantedChanged(to: WantedBlocks(last: 5), now: now)
-            let offences = settle(&machine, records) { _, message in
+            downloader.peerJoined(liar, now: now)
+            downloader.wantedChanged(to: WantedBlocks(last: 5), now: now)
+            let offences = runUntilIdle(&downloader, records) { _, message in
                 guard case .receipts(let id, _) = message else { return message }
-                var false_ = EncodedReceipts(
+                var invalid = EncodedReceipts(
                     isCut ? [[], [], [], [], (1...6_667).map { receipt($0) }] : [[receipt(77)]], form: .withoutBloom)
-                false_.isLastIncomplete = isCut
-                return .receipts(requestID: id, false_)
+                invalid.isLastIncomplete = isCut
+                return .receipts(requestID: id, invalid)
             }
             #expect(offences == [.invalidResponse])
-            machine.peerJoined(honest, now: now)
-            #expect(settle(&machine, records).isEmpty)
+            downloader.peerJoined(honest, now: now)
+            #expect(runUntilIdle(&downloader, records).isEmpty)
             let hash = try #require(try records.bare.canonicalHash(5))
             #expect(try records.bare.receipts(hash) == records.receipts[4])
         }
     }
 
     @Test(arguments: ["omitted", "placeholder", "empty last list", "only an empty list", "part of a later block"])
-    func honestPartialReceiptsAreNoOffence(form: String) throws {
+    func honestPartialReceiptsAreNotPenalized(form: String) throws {
         let records = try Records((1...5).map { [receipt($0), receipt($0 + 10)] })
         let all = records.receipts
         let lists: [[Receipt]] =
@@ -191,11 +191,11 @@ struct RecordDownloaderTests {
             }
         var first: EncodedReceipts? = EncodedReceipts(lists, form: .withoutBloom)
         first?.isLastIncomplete = !["omitted", "placeholder"].contains(form)
-        var machine = RecordDownloader(.receipts)
-        machine.wantedChanged(to: WantedBlocks(last: 5), now: now)
+        var downloader = RecordDownloader(.receipts)
+        downloader.wantedChanged(to: WantedBlocks(last: 5), now: now)
         for number: UInt64 in 1...2 {
-            machine.peerJoined(peer(number), now: now)
-            let offences = settle(&machine, records) { _, message in
+            downloader.peerJoined(peer(number), now: now)
+            let offences = runUntilIdle(&downloader, records) { _, message in
                 first.take().map { .receipts(requestID: message.requestID ?? 0, $0) } ?? message
             }
             #expect(offences.isEmpty)
@@ -210,21 +210,21 @@ struct RecordDownloaderTests {
     func reorganization() throws {
         for isLookingUp in [true, false] {
             let records = try Records((1...200).map { [receipt($0)] })
-            var machine = RecordDownloader(.receipts)
-            machine.wantedChanged(to: WantedBlocks(last: 150), now: now)
+            var downloader = RecordDownloader(.receipts)
+            downloader.wantedChanged(to: WantedBlocks(last: 150), now: now)
             if isLookingUp {
-                machine.wantedChanged(to: WantedBlocks(last: 200), changed: 90, now: now)
+                downloader.wantedChanged(to: WantedBlocks(last: 200), changed: 90, now: now)
             } else {
-                for case .run(let task) in machine.takeActions() {
-                    machine.taskCompleted(task.run(on: records.bare), now: now)
+                for case .run(let task) in downloader.takeActions() {
+                    downloader.taskCompleted(task.run(on: records.bare), now: now)
                 }
-                // It is asked for the first blocks, and leaves after the chain has left 41 and what followed.
-                machine.peerJoined(peer(1), now: now)
-                machine.wantedChanged(to: WantedBlocks(last: 200), changed: 41, now: now)
-                machine.peerLeft(peer(1), now: now)
+                // It is asked for the first blocks, and disconnects after a reorg from block 41.
+                downloader.peerJoined(peer(1), now: now)
+                downloader.wantedChanged(to: WantedBlocks(last: 200), changed: 41, now: now)
+                downloader.peerLeft(peer(1), now: now)
             }
-            machine.peerJoined(peer(2), now: now)
-            #expect(settle(&machine, records, gone: peer(1)).isEmpty)
+            downloader.peerJoined(peer(2), now: now)
+            #expect(runUntilIdle(&downloader, records, gone: peer(1)).isEmpty)
             for number in 1...200 {
                 let hash = try #require(try records.bare.canonicalHash(UInt64(number)))
                 #expect(try records.bare.receipts(hash) == records.receipts[number - 1], "\(number)")
@@ -232,47 +232,47 @@ struct RecordDownloaderTests {
         }
     }
 
-    @Test("when the disk was full, it goes on by itself", arguments: ["look-up", "receipts"])
+    @Test("resumes after the disk was full", arguments: ["look-up", "receipts"])
     func fullDisk(task: String) throws {
         let records = try Records((1...60).map { [receipt($0)] })
-        var machine = RecordDownloader(.receipts)
-        machine.peerJoined(peer(1), now: now)
-        machine.wantedChanged(to: WantedBlocks(last: 60), now: now)
+        var downloader = RecordDownloader(.receipts)
+        downloader.peerJoined(peer(1), now: now)
+        downloader.wantedChanged(to: WantedBlocks(last: 60), now: now)
         var runs = 0
         while runs < (task == "look-up" ? 1 : 2) {
-            for action in machine.takeActions() {
+            for action in downloader.takeActions() {
                 if case .send(let message, let peer) = action,
                     case .receipts(let id, let list)? = ChainServer(records.full).answer(to: message, version: .eth71)
                 {
-                    machine.received(.receipts(list), requestID: id, from: peer, now: now)
+                    downloader.received(.receipts(list), requestID: id, from: peer, now: now)
                 } else if case .run(let work) = action {
                     runs += 1
                     let isFailing = task == "look-up" || runs == 2
                     let store = isFailing ? ChainStore(FullStore(records.bare.store)) : records.bare
-                    machine.taskCompleted(work.run(on: store), now: now)
+                    downloader.taskCompleted(work.run(on: store), now: now)
                 }
             }
         }
-        guard case .failed(let why)? = machine.takeActions().first else { return #expect(Bool(false)) }
-        #expect(why.contains("the disk is full") && machine.firstMissing == nil)
-        machine.deadlineReached(now: try #require(machine.deadline))
-        #expect(settle(&machine, records).isEmpty)
+        guard case .failed(let why)? = downloader.takeActions().first else { return #expect(Bool(false)) }
+        #expect(why.contains("the disk is full") && downloader.firstMissing == nil)
+        downloader.deadlineReached(now: try #require(downloader.deadline))
+        #expect(runUntilIdle(&downloader, records).isEmpty)
         for number in 1...60 {
             let hash = try #require(try records.bare.canonicalHash(UInt64(number)))
             #expect(try records.bare.receipts(hash) == records.receipts[number - 1], "\(number)")
         }
     }
 
-    @Test("by snap/2 come the access lists of a peer whose version of eth has none")
+    @Test("fetches access lists over snap/2 if the peer's eth version has none")
     func accessListsBySnap() throws {
         let records = try Records((1...100).map { _ in [] })
         for version in [1, 2] as [UInt64] {
-            var machine = RecordDownloader(.accessLists)
+            var downloader = RecordDownloader(.accessLists)
             var snap = Peer.numbered(1)
             snap.version = version
-            machine.peerJoined(peer(1, .eth70), snap: snap, now: now)
-            machine.wantedChanged(to: WantedBlocks(last: 100), now: now)
-            #expect(settle(&machine, records).isEmpty)
+            downloader.peerJoined(peer(1, .eth70), snap: snap, now: now)
+            downloader.wantedChanged(to: WantedBlocks(last: 100), now: now)
+            #expect(runUntilIdle(&downloader, records).isEmpty)
             for number in 1...100 {
                 let hash = try #require(try records.bare.canonicalHash(UInt64(number)))
                 #expect(try records.bare.encodedAccessList(hash) == (version == 2 ? Records.accessList(number) : nil))
@@ -281,20 +281,20 @@ struct RecordDownloaderTests {
         var receipts = RecordDownloader(.receipts)
         receipts.peerJoined(peer(2, .eth70), snap: peer(2), now: now)
         receipts.wantedChanged(to: WantedBlocks(last: 100), now: now)
-        #expect(settle(&receipts, records, version: .eth70).isEmpty)
+        #expect(runUntilIdle(&receipts, records, version: .eth70).isEmpty)
     }
 
-    @Test("records of single blocks are asked for first, and once")
+    @Test("requests the blocks passed to fetch first, and only once")
     func urgentBlocks() throws {
         let records = try Records((1...100).map { _ in [] })
-        var machine = RecordDownloader(.accessLists)
-        machine.peerJoined(peer(1), now: now)
+        var downloader = RecordDownloader(.accessLists)
+        downloader.peerJoined(peer(1), now: now)
         let known = BlockID(number: 70, hash: try #require(try records.bare.canonicalHash(70)))
         // Nobody has the other one.
-        machine.fetch([known, BlockID(number: 71, hash: .zero)], now: now)
-        machine.wantedChanged(to: WantedBlocks(last: 60), now: now)
+        downloader.fetch([known, BlockID(number: 71, hash: .zero)], now: now)
+        downloader.wantedChanged(to: WantedBlocks(last: 60), now: now)
         var counts: [Int] = []
-        let offences = settle(&machine, records) { _, answer in
+        let offences = runUntilIdle(&downloader, records) { _, answer in
             if case .blockAccessLists(_, let lists) = answer { counts.append(lists.count) }
             return answer
         }
@@ -307,7 +307,7 @@ struct RecordDownloaderTests {
         var backfill = AccessListBackfill()
         func stored(head: UInt64, floor: UInt64) throws -> [UInt64] {
             _ = backfill.update(head: head, floor: floor, now: now)
-            #expect(settle(&backfill.downloader, records).isEmpty)
+            #expect(runUntilIdle(&backfill.downloader, records).isEmpty)
             _ = backfill.finish()?.run(records.bare)
             return try (1...400).filter { number in
                 try records.bare.canonicalHash(number).flatMap { try records.bare.encodedAccessList($0) } != nil
@@ -328,13 +328,13 @@ struct RecordDownloaderTests {
 
     @Test func accessListsComeFromPeersThatHaveThem() throws {
         let records = try Records((1...100).map { _ in [] })
-        var machine = RecordDownloader(.accessLists)
-        machine.peerJoined(peer(1, .eth70), now: now)
-        machine.wantedChanged(to: WantedBlocks(last: 100), now: now)
-        #expect(settle(&machine, records).isEmpty)
+        var downloader = RecordDownloader(.accessLists)
+        downloader.peerJoined(peer(1, .eth70), now: now)
+        downloader.wantedChanged(to: WantedBlocks(last: 100), now: now)
+        #expect(runUntilIdle(&downloader, records).isEmpty)
         #expect(try records.bare.encodedAccessList(try #require(try records.bare.canonicalHash(1))) == nil)
-        machine.peerJoined(peer(2), now: now)
-        #expect(settle(&machine, records).isEmpty)
+        downloader.peerJoined(peer(2), now: now)
+        #expect(runUntilIdle(&downloader, records).isEmpty)
         for number in 1...100 {
             let hash = try #require(try records.bare.canonicalHash(UInt64(number)))
             #expect(try records.bare.encodedAccessList(hash) == Records.accessList(number))
@@ -345,11 +345,11 @@ struct RecordDownloaderTests {
         let records = try Records([[receipt(1)]])
         var part = EncodedReceipts([[receipt(1, bytes: 1_000_000)]], form: .withoutBloom)
         part.isLastIncomplete = true
-        var machine = RecordDownloader(.receipts)
-        machine.wantedChanged(to: WantedBlocks(last: 1), now: now)
-        machine.peerJoined(peer(1), now: now)
+        var downloader = RecordDownloader(.receipts)
+        downloader.wantedChanged(to: WantedBlocks(last: 1), now: now)
+        downloader.peerJoined(peer(1), now: now)
         var parts = 0
-        let offences = settle(&machine, records) { _, message in
+        let offences = runUntilIdle(&downloader, records) { _, message in
             parts += 1
             return .receipts(requestID: message.requestID ?? 0, part)
         }

@@ -7,7 +7,7 @@ import Testing
 struct AncestorSearchTests {
     private static let main = TestChain(length: 3000, emptyEvery: 0)
 
-    /// Plays the search between two chains that part after block `shared`.
+    /// Runs the search between two chains that fork after block `shared`.
     private func search(local: Int, remote: Int, shared: Int) throws -> (
         ancestor: UInt64, requests: Int, followers: Int
     ) {
@@ -41,9 +41,9 @@ struct AncestorSearchTests {
     struct SearchDidNotEnd: Error {}
 
     @Test(
-        "finds the last common block, at once where the fork is shallow",
+        "finds the common ancestor, in one request if the fork is shallow",
         arguments: [
-            // local, remote, shared, requests, headers that come with the answer
+            // local, remote, shared, requests, headers that come with the response
             (0, 500, 0, 1, 192),
             (100, 100, 100, 1, 0),
             (100, 101, 100, 1, 1),
@@ -73,7 +73,7 @@ struct AncestorSearchTests {
         }
     }
 
-    @Test("halves nothing of two million blocks: three requests")
+    @Test("searches two million blocks in at most four requests")
     func scalesToLongChains() {
         var search = AncestorSearch(
             genesis: BlockID(number: 0, hash: .zero), top: 2_000_000, limits: .standard)
@@ -98,7 +98,7 @@ struct AncestorSearchTests {
         #expect(requests <= 4)
     }
 
-    @Test("ends however a peer answers, and never asks above what both may have")
+    @Test("terminates with any responses, and never requests blocks above the shared range")
     func endsWithAnyAnswers() {
         var seed: UInt64 = 1
         func random(_ below: Int) -> Int {
@@ -132,7 +132,7 @@ struct AncestorSearchTests {
         }
     }
 
-    @Test("refuses what was not asked for")
+    @Test("rejects headers that weren't requested")
     func refuses() {
         let chain = TestChain(length: 300)
         let search = AncestorSearch(

@@ -7,14 +7,14 @@ import Testing
 
 @testable import Sync
 
-/// Whole downloads in virtual time, from peers that serve their chains with the real server.
+/// End-to-end downloads in virtual time, from peers that use the real `ChainServer`.
 struct DownloadNetworkTests {
     private static let chain = TestChain(length: 2000)
     private static let short = TestChain(length: 600)
 
     private func expectSynced(_ network: TestNetwork, to chain: TestChain) throws {
         #expect(network.head?.hash == chain.tip.hash)
-        // The index is whole.
+        // The canonical index is complete.
         for number in stride(from: 0, to: chain.blocks.count, by: 97) {
             #expect(try network.store.canonicalHash(UInt64(number)) == chain.blocks[number].hash)
         }
@@ -36,19 +36,19 @@ struct DownloadNetworkTests {
         #expect(network.peers.values.reduce(0) { $0 + $1.bodiesServed } == 1600)
         // The importer takes two seconds for them, one millisecond each.
         #expect(time < .seconds(4))
-        #expect(network.mostBlocks <= DownloadLimits.standard.maxQueuedBlocks)
+        #expect(network.peakBlocks <= DownloadLimits.standard.maxQueuedBlocks)
     }
 
-    @Test("the same seed makes the same trace, another one another")
+    @Test("the trace depends only on the seed")
     func isDeterministic() throws {
         func trace(_ seed: UInt64) throws -> [String] {
             var network = try TestNetwork(local: Self.short, upTo: 70, seed: seed)
             let genesis = PeerHead(hash: TestChain.genesis.hash)
             for id in 1...6 as ClosedRange<UInt64> {
                 network.join(
-                    try TestPeer(id, chain: Self.short, vice: id == 2 ? .forgetful(4) : .none), head: genesis)
+                    try TestPeer(id, chain: Self.short, misbehaviour: id == 2 ? .lossy(4) : .none), head: genesis)
             }
-            // All are equally good when the time comes to choose.
+            // All are equally good when the sync peer is chosen.
             for id in 1...6 as ClosedRange<UInt64> { network.announce(id) }
             try network.run()
             #expect(network.head?.hash == Self.short.tip.hash)
@@ -62,16 +62,16 @@ struct DownloadNetworkTests {
     @Test(
         "one honest peer is enough, whatever the other does",
         arguments: [
-            (Vice.silent, "requestTimeout"), (.bodiless, "uselessResponse"), (.boaster, "uselessResponse"),
+            (Misbehaviour.silent, "requestTimeout"), (.bodiless, "uselessResponse"), (.falseHead, "uselessResponse"),
             (.falseBodies, "invalidResponse"), (.brokenLinks, "invalidResponse"), (.garbage, "malformedMessage"),
-            (.excess, "protocolBreach"), (.forgetful(3), "requestTimeout"),
+            (.excess, "protocolBreach"), (.lossy(3), "requestTimeout"),
         ])
-    func oneHonestPeer(vice: Vice, offence: String) throws {
+    func oneHonestPeer(misbehaviour: Misbehaviour, offence: String) throws {
         var network = try TestNetwork(local: Self.short, upTo: 100)
-        // The bad one promises more, so that it is followed first.
+        // The faulty peer claims a longer chain, so that it becomes the sync peer first.
         var longer = Self.short
         longer.extend(by: 3, salt: 8)
-        network.join(try TestPeer(1, chain: longer, vice: vice))
+        network.join(try TestPeer(1, chain: longer, misbehaviour: misbehaviour))
         network.join(try TestPeer(2, chain: Self.short))
         try network.run(for: .seconds(60))
         #expect((network.head?.number ?? 0) >= 600)
@@ -80,12 +80,12 @@ struct DownloadNetworkTests {
         #expect(network.offences.allSatisfy { $0.hasSuffix("#1") })
     }
 
-    @Test("a peer that shows its chain in morsels doesn't hold up the others")
-    func stingyPeer() throws {
+    @Test("a peer with short header responses doesn't hold up the others")
+    func shortResponses() throws {
         var network = try TestNetwork(local: Self.short, upTo: 100)
         var longer = Self.short
         longer.extend(by: 3, salt: 8)
-        network.join(try TestPeer(1, chain: longer, vice: .limited(33)))
+        network.join(try TestPeer(1, chain: longer, misbehaviour: .limited(33)))
         network.join(try TestPeer(2, chain: Self.short))
         let time = try network.run(for: .seconds(300)) { $0.head?.number ?? 0 >= 600 }
         #expect(try network.store.canonicalHash(600) == Self.short.tip.hash)
@@ -105,7 +105,8 @@ struct DownloadNetworkTests {
         #expect(network.offences == [] && network.downloader.deadline == nil)
     }
 
-    @Test("peers of all kinds that come and go", arguments: 1...8 as ClosedRange<UInt64>)
+    @Test(
+        "syncs with a random mix of faulty peers that connect and disconnect", arguments: 1...8 as ClosedRange<UInt64>)
     func randomPeers(seed: UInt64) throws {
         var random = NodeRandom(seed: seed)
         func below(_ bound: Int) -> Int { Int(random.next() % UInt64(bound)) }
@@ -113,32 +114,33 @@ struct DownloadNetworkTests {
         limits.maxQueuedBlocks = 250 + below(200)
         limits.maxQueuedBytes = 200_000 + below(300_000)
         var network = try TestNetwork(local: Self.short, upTo: below(100), seed: seed, limits: limits)
-        let vices: [Vice] = [
-            .none, .none, .forgetful(2), .forgetful(5), .silent, .bodiless, .boaster, .falseBodies, .brokenLinks,
+        let misbehaviours: [Misbehaviour] = [
+            .none, .none, .lossy(2), .lossy(5), .silent, .bodiless, .falseHead, .falseBodies, .brokenLinks,
             .garbage, .excess, .limited(33),
         ]
         for id in 1...10 as ClosedRange<UInt64> {
             var chain = Self.short
-            // All but a few have a shorter chain, or one that leaves the best one somewhere.
+            // All but a few have a shorter chain, or a fork of the best one.
             if below(3) > 0 { chain = Self.short.branch(after: below(400), length: below(150), salt: UInt8(id)) }
             network.join(
                 try TestPeer(
-                    id, chain: chain, vice: vices[below(vices.count)], latency: .milliseconds(5 + below(400))))
+                    id, chain: chain, misbehaviour: misbehaviours[below(misbehaviours.count)],
+                    latency: .milliseconds(5 + below(400))))
             try network.run(for: .milliseconds(below(1500)))
             if below(3) == 0 { network.leave(1 + UInt64(below(Int(id)))) }
         }
         network.join(try TestPeer(100, chain: Self.short))
         try network.run(for: .seconds(900))
-        // One that is of no use may just be followed again.
+        // A useless peer may just have become the sync peer again.
         try network.run(for: .seconds(60)) { $0.downloader.held.blocks == 0 }
         try expectSynced(network, to: Self.short)
         #expect(network.offences.allSatisfy { !$0.hasSuffix("#100") })
-        #expect(network.mostBlocks <= limits.maxQueuedBlocks)
-        // Each request in flight may pass the bound by one answer: here a few hundred headers and bodies.
-        #expect(network.mostBytes <= limits.maxQueuedBytes + 300_000)
+        #expect(network.peakBlocks <= limits.maxQueuedBlocks)
+        // Each request in flight may exceed the bound by one response: here a few hundred headers and bodies.
+        #expect(network.peakBytes <= limits.maxQueuedBytes + 300_000)
     }
 
-    @Test("little memory and a slow importer: slower, but within the bounds")
+    @Test("stays within small memory limits with a slow importer")
     func memoryBounds() throws {
         var limits = DownloadLimits.standard
         limits.maxQueuedBlocks = 250
@@ -150,12 +152,12 @@ struct DownloadNetworkTests {
         try network.run()
         try expectSynced(network, to: Self.short)
         #expect(network.offences == [])
-        #expect(network.mostBlocks <= 250)
-        #expect(network.mostBytes <= 220_000 + 20_000)
-        #expect(network.mostBytes > 150_000)
+        #expect(network.peakBlocks <= 250)
+        #expect(network.peakBytes <= 220_000 + 20_000)
+        #expect(network.peakBytes > 150_000)
     }
 
-    @Test("a deep branch with the higher total difficulty is found and taken, by eth/68's head and by eth/69's")
+    @Test("reorganizes to a deep branch with a higher total difficulty, over eth/68 and eth/69")
     func deepBranch() throws {
         let branch = Self.short.branch(after: 100, length: 450, salt: 5, difficulty: 3)
         for isEth69 in [false, true] {
@@ -168,7 +170,7 @@ struct DownloadNetworkTests {
         }
     }
 
-    @Test("the head of the peer moves while it is followed, and the rest is fetched too")
+    @Test("keeps up with a sync peer whose head advances")
     func movingHead() throws {
         var chain = TestChain(length: 800)
         var network = try TestNetwork(local: chain, upTo: 0)
@@ -184,7 +186,7 @@ struct DownloadNetworkTests {
         #expect(network.offences == [])
     }
 
-    @Test("a pushed block with an unknown parent: its branch is fetched, though it promises less")
+    @Test("fetches the branch of a gossiped block with an unknown parent, even if it is worse")
     func wantedBranch() throws {
         let branch = Self.short.branch(after: 190, length: 5, salt: 6, difficulty: 1)
         var network = try TestNetwork(local: Self.short, upTo: 200)
@@ -199,7 +201,7 @@ struct DownloadNetworkTests {
         #expect(network.downloader.deadline == nil)
     }
 
-    @Test("an invalid block: the peer is blamed, and the valid branch taken from others")
+    @Test("penalizes the sender of an invalid block, and syncs the valid branch from other peers")
     func invalidBlock() throws {
         let bad = Self.short.branch(after: 300, length: 500, salt: 7)
         var network = try TestNetwork(local: Self.short, upTo: 200)
@@ -212,7 +214,7 @@ struct DownloadNetworkTests {
         #expect(Set(network.offences) == ["invalidBlock #1"])
     }
 
-    @Test("a block from the near future is asked for again when its time has come")
+    @Test("retries a future block when its timestamp is reached")
     func futureBlock() throws {
         let chain = TestChain(length: 60)
         var network = try TestNetwork(local: chain, upTo: 10)
@@ -237,8 +239,8 @@ struct DownloadNetworkTests {
         #expect(network.offences == [])
     }
 
-    @Test("a store that can't be read ends the session and blames nobody")
-    func readsNothing() throws {
+    @Test("a read error ends the session without a penalty")
+    func readError() throws {
         var network = try TestNetwork(local: Self.chain, upTo: 10)
         let peer = try TestPeer(1, chain: Self.chain)
         network.downloader.peerJoined(peer.peer, head: peer.head, now: network.now)
@@ -255,7 +257,7 @@ struct DownloadNetworkTests {
     @Test(arguments: [1, 2, 31], [1, 2] as [UInt64])
     func shortHeaderResponsesAreContinued(count: Int, peers: UInt64) throws {
         var network = try TestNetwork(local: Self.short, upTo: 400)
-        for id in 1...peers { network.join(try TestPeer(id, chain: Self.short, vice: .limited(count))) }
+        for id in 1...peers { network.join(try TestPeer(id, chain: Self.short, misbehaviour: .limited(count))) }
         try network.run()
         try expectSynced(network, to: Self.short)
         #expect(network.offences == [])
@@ -263,7 +265,7 @@ struct DownloadNetworkTests {
 
     @Test func aTricklingPeerLosesTheSession() throws {
         var network = try TestNetwork(local: Self.short, upTo: 0)
-        network.join(try TestPeer(1, chain: Self.short, vice: .limited(1), latency: .seconds(1)))
+        network.join(try TestPeer(1, chain: Self.short, misbehaviour: .limited(1), latency: .seconds(1)))
         network.join(try TestPeer(2, chain: Self.short))
         #expect(try network.run() < .seconds(20))
         try expectSynced(network, to: Self.short)

@@ -75,7 +75,7 @@ import Testing
         #expect(bench.work() == ["import 1...8"])
     }
 
-    @Test func aSlowTransferSuspendsTheWaitsOnlyForItsAllowance() throws {
+    @Test func aSlowTransferPostponesTheFallbackOnlyForItsAllowance() throws {
         let bench = try fetching()
         bench.downloader.transferAllowance = .seconds(16)
         let seconds = (1...60).first { _ in
@@ -85,7 +85,7 @@ import Testing
         #expect(seconds == 17)
     }
 
-    @Test func onlyTheFollowedPeerCanSuspendTheWaits() throws {
+    @Test func onlyTheSyncPeerCanPostponeTheFallback() throws {
         let bench = try fetching()
         bench.downloader.transferAllowance = .seconds(16)
         _ = bench.wait(.seconds(2))

@@ -126,7 +126,7 @@ struct RealChainTests {
         #expect(try node.chain.canonicalHash(120) == other.blocks[120].hash)
     }
 
-    @Test("a peer whose chain has a block by a stranger is blamed for it, and its blocks before are kept")
+    @Test("penalizes a block from an unauthorized signer, and keeps the blocks before it")
     func forgedBlock() throws {
         let honest = try Node()
         try honest.grow(40, vanity: 1)

@@ -75,7 +75,7 @@ struct ChainServerTests {
         #expect(try numbers(HeadersRequest(from: .hash(hash), limit: 5000)) == Array(100...1123))
     }
 
-    @Test("by hash: canonical ones as by number, others alone or with their ancestors")
+    @Test("headers by hash: canonical ones as by number, others alone or with their ancestors")
     func byHash() throws {
         let canonical = Self.chain.blocks[1200].hash
         let other = Self.branch.blocks[1200].hash
@@ -90,13 +90,13 @@ struct ChainServerTests {
         #expect(try ask(canonical, 9, skip: 599, isReverse: true) == hashes(Self.chain, 1200, 600, 0))
         #expect(try ask(canonical, 9, skip: .max, isReverse: true) == hashes(Self.chain, 1200))
         #expect(try ask(canonical, 9, skip: .max) == hashes(Self.chain, 1200))
-        // Nothing follows from a block that isn't canonical, but everything leads to it.
+        // A non-canonical block is served with its ancestors, but not with descendants.
         #expect(try ask(other, 5) == [other])
         #expect(try ask(other, 0) == [])
         #expect(try ask(other, 3, isReverse: true) == hashes(Self.branch, 1200, 1199, 1198))
         let ancestors = try ask(other, 1024, isReverse: true)
         #expect(ancestors.count == 1024 && ancestors.last == Self.chain.blocks[177].hash)
-        // With a distance, one answer goes at most 100 blocks along a branch.
+        // With `skip`, one response walks at most 100 blocks of a side branch.
         #expect(try ask(other, 5, skip: 49, isReverse: true) == hashes(Self.branch, 1200, 1150, 1100))
         let low = Self.branch.blocks[1060].hash
         #expect(try ask(low, 5, skip: 99, isReverse: true) == [low] + hashes(Self.chain, 960, 860, 760, 660))
@@ -106,7 +106,7 @@ struct ChainServerTests {
         #expect(try ask(Hash32(filledWith: 1), 5, isReverse: true) == [])
     }
 
-    @Test("bodies in the order asked for, canonical or not, as they are stored, up to the first unknown one")
+    @Test("serves bodies as stored and in request order, canonical or not, up to the first unknown one")
     func bodies() throws {
         let blocks = [Self.chain.blocks[7], Self.branch.blocks[1100], Self.chain.blocks[0], Self.chain.blocks[7]]
         let answer = try server.bodies(blocks.map(\.hash))
@@ -139,7 +139,7 @@ struct ChainServerTests {
         return (store, hashes)
     }
 
-    @Test("an answer ends with the item that passes 2 MiB, and never becomes larger than a message")
+    @Test("a response ends with the item that exceeds 2 MiB, and stays within the message limit")
     func sizes() throws {
         let half = 1 << 19
         let (small, hashes) = try store(bodyBytes: Array(repeating: half, count: 8))
@@ -178,7 +178,7 @@ struct ChainServerTests {
             #expect(try server.receipts([hashes[0], Hash32(filledWith: 1), hashes[1]], version).count == 1)
             #expect(try server.receipts(Array(repeating: hashes[1], count: 2000), version).count == 1024)
         }
-        // eth/69's as they are stored.
+        // eth/69 receipts are served as stored.
         let stored = try hashes.flatMap { try store.encodedReceipts($0) ?? [] }
         #expect(try server.receipts(hashes, .eth69).payload == stored[...])
     }
@@ -205,7 +205,7 @@ struct ChainServerTests {
         #expect(found == receipts && parts == 2)
     }
 
-    @Test("access lists keep the places of those that are missing")
+    @Test("missing access lists get placeholders")
     func accessLists() throws {
         let store = ChainStore(MemoryStore())
         let hashes = Self.chain.blocks[1...2].map(\.hash)
@@ -217,7 +217,7 @@ struct ChainServerTests {
         #expect(items.map(Array.init) == [[0x80], [0xc1, 0x05], [0x80]])
     }
 
-    @Test("each request gets an answer with its id, other messages none")
+    @Test("each request gets a response with its ID, and other messages get none")
     func answers() throws {
         let hashes = [Self.chain.blocks[3].hash]
         func id(_ message: EthMessage) -> UInt64? {
@@ -229,7 +229,7 @@ struct ChainServerTests {
         #expect(id(.blockBodies(requestID: 1, EncodedList(encoded: [[UInt8]]()))) == nil)
         #expect(id(.newBlockHashes([])) == nil)
         #expect(id(.getPooledTransactions(requestID: 4, hashes)) == nil)
-        // A store that can't be read: an empty answer is better than none.
+        // A store that can't be read: an empty response is better than none.
         var batch = WriteBatch()
         batch.put(.numbers, hashes[0].bytes, [1])
         let damaged = ChainStore(MemoryStore())

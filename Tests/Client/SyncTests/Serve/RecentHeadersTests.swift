@@ -8,7 +8,7 @@ import Testing
 
 @testable import Sync
 
-@Suite("Recent headers in memory")
+@Suite("The cache of recent headers")
 struct RecentHeadersTests {
     private static let chain = TestChain(length: 2400, emptyEvery: 1)
 
@@ -22,7 +22,7 @@ struct RecentHeadersTests {
         .getBlockHeaders(requestID: 1, HeadersRequest(from: .number(number), limit: limit))
     }
 
-    /// Asks for a header again and again, as long as that brings more into memory.
+    /// Requests a header repeatedly, so that the cache is filled down to it.
     private static func ask(_ number: UInt64, _ recent: inout RecentHeaders, _ server: ChainServer) throws {
         for _ in 0..<10 { if let run = try recent.gap?.read(for: request(number), from: server) { recent.add(run) } }
     }
@@ -31,7 +31,7 @@ struct RecentHeadersTests {
         (0...2500).filter { recent.response(to: request($0)) != nil }
     }
 
-    @Test("give the responses that the store gives") func asTheStore() throws {
+    @Test("gives the same responses as the store") func matchesTheStore() throws {
         let server = try Self.server(of: Self.chain)
         var recent = RecentHeaders(head: Self.chain.head(2400).id)
         try Self.ask(1900, &recent, server)
@@ -54,7 +54,7 @@ struct RecentHeadersTests {
         #expect(answered > 150)
     }
 
-    @Test("are those that were asked for and all after them, up to a number") func count() throws {
+    @Test("holds the headers from the oldest requested one to the head, up to a count limit") func count() throws {
         let server = try Self.server(of: Self.chain)
         var recent = RecentHeaders(head: Self.chain.head(2297).id)
         recent.follow(Self.chain.head(2298))
@@ -70,7 +70,7 @@ struct RecentHeadersTests {
         #expect(recent.response(to: .getBlockHeaders(requestID: 1, oldest)) == nil)
     }
 
-    @Test("and up to a size") func size() throws {
+    @Test("stays within its size limit") func size() throws {
         var chain = TestChain(length: 0)
         for number in 1...30 as ClosedRange<UInt64> {
             var header = Header()
@@ -85,7 +85,7 @@ struct RecentHeadersTests {
         #expect(Self.held(recent) == Array(11...30))
     }
 
-    @Test("are forgotten when the head leaves them, also those that a job was reading") func reorganization() throws {
+    @Test("is cleared by a reorg, and ignores headers that a job read before it") func reorganization() throws {
         let server = try Self.server(of: Self.chain)
         let branch = Self.chain.branch(after: 2390, length: 11, salt: 1)
         for head in [branch.head(2401), branch.head(2400), Self.chain.head(2395)] {

@@ -18,7 +18,7 @@ struct StateServerTests {
     private let server: StateServer
     private let root: Hash32
     private let accounts: [Hash32]
-    /// Has a code and slots.
+    /// An account with bytecode and storage.
     private let contract: Hash32
 
     init() throws {
@@ -43,7 +43,7 @@ struct StateServerTests {
         contract = Keccak256.hash(alloc[4].address)
     }
 
-    /// The items of the response, which goes over the wire in between.
+    /// Returns the items of the response. Both messages are encoded and decoded on the way.
     private func respond(_ request: SnapRequest, maxBytes: Int = StateServer.maxBytes) throws -> RLPReader {
         func sent(_ message: SnapMessage, version: UInt64) throws -> SnapMessage {
             var writer = RLPWriter()
@@ -75,7 +75,7 @@ struct StateServerTests {
         return nodes
     }
 
-    @Test("all accounts come in ranges, each with a valid proof")
+    @Test("serves all accounts in ranges, each with a valid proof")
     func accountRanges() throws {
         var (first, found) = (Hash32.zero, [Hash32]())
         while true {
@@ -98,7 +98,7 @@ struct StateServerTests {
             try !RangeProof.verify(root: root, first: SnapRequest.lastHash.bytes, keys: [], values: [], nodes: nodes))
     }
 
-    @Test("a whole storage needs no proof, a part has one")
+    @Test("a whole storage trie has no proof, and a partial one has")
     func slots() throws {
         let storage = try #require(try store.state(root: root)?.account(contract)).storageRoot
         for bytes in [UInt64(100_000), 1_000] {
@@ -132,7 +132,7 @@ struct StateServerTests {
         }
     }
 
-    @Test("codes and nodes are those that were asked for; what isn't there leaves its mark or nothing")
+    @Test("serves bytecode and trie nodes; unknown items are omitted or get a placeholder")
     func codesAndNodes() throws {
         var codes = try respond(.codes([root, Keccak256.hash([1, 2, 3]), .emptyCodeHash], bytes: 1_000))
         #expect(try proof(&codes) == [[1, 2, 3], []])
@@ -147,7 +147,7 @@ struct StateServerTests {
         #expect(Array(try lists.readRaw()) == [0xc1, 0x80])
     }
 
-    @Test("an unknown state, and a node without room to upload, give empty responses")
+    @Test("the response is empty for an unknown state, or without upload capacity")
     func empty() throws {
         let request = SnapRequest.accounts(root: contract, origin: .zero, limit: SnapRequest.lastHash, bytes: 9_000)
         for reply in [

@@ -12,7 +12,7 @@ import Testing
 
 @Suite("Fetching a state from peers (snap)")
 struct StateDownloaderTests {
-    @Test("a state comes whole, from one peer and from many")
+    @Test("downloads a complete state from one peer and from several")
     func whole() throws {
         for peers in [1, 5] {
             let source = try StateSource(seed: 1)
@@ -27,17 +27,17 @@ struct StateDownloaderTests {
     func slotTotal() throws {
         let source = try StateSource(seed: 1, accounts: 8)
         var network = StateNetwork(seed: 1, server: source.chain, peers: 1)
-        network.answerBytes[network.peers[0].connection] = 1_000
+        network.responseBytes[network.peers[0].connection] = 1_000
         try network.follow(source.pivots[0])
         var totals: [UInt64] = []
         while network.finished == nil {
             try #require(try network.step())
-            if let slots = network.machine.phases[.slots], slots.done > 100 { totals.append(slots.total) }
+            if let slots = network.downloader.phases[.slots], slots.done > 100 { totals.append(slots.total) }
         }
         #expect(totals.count > 20 && totals.allSatisfy { (600...1_400).contains($0) }, "the state has 901: \(totals)")
     }
 
-    @Test("what has come is put into the tables at any moment, while more comes")
+    @Test("staged data can be bulk-loaded at any time during the download")
     func loadedMeanwhile() throws {
         for (seed, moves) in [(1, false), (2, true)] as [(UInt64, Bool)] {
             var source = try StateSource(seed: seed)
@@ -45,7 +45,7 @@ struct StateDownloaderTests {
             try network.follow(source.pivots[0])
             for step in 0..<5_000 where network.finished == nil {
                 #expect(try network.step())
-                if step % 7 == 0, case .fetching = network.machine.phase { try network.chain.loadStagedState() }
+                if step % 7 == 0, case .fetching = network.downloader.phase { try network.chain.loadStagedState() }
                 guard moves, step == 60 else { continue }
                 try source.grow()
                 try network.follow(source.pivots[1])
@@ -54,7 +54,7 @@ struct StateDownloaderTests {
         }
     }
 
-    @Test("the pivot moves all the time, and what changed meanwhile is repaired", arguments: 0..<4)
+    @Test("heals stale ranges when the pivot keeps moving", arguments: 0..<4)
     func movingPivot(seed: UInt64) throws {
         var source = try StateSource(seed: seed)
         var network = StateNetwork(seed: seed, server: source.chain)
@@ -63,7 +63,7 @@ struct StateDownloaderTests {
         while network.finished == nil, steps < 400 {
             steps += 1
             #expect(try network.step())
-            guard steps % 40 == 0, network.machine.pivot != nil else { continue }
+            guard steps % 40 == 0, network.downloader.pivot != nil else { continue }
             try source.grow()
             try network.follow(source.pivots[source.pivots.count - 1])
         }
@@ -72,7 +72,7 @@ struct StateDownloaderTests {
     }
 
     @Test(
-        "an old state stays whole until its replacement needs nothing more from peers", arguments: [false, true],
+        "an old state stays intact until its replacement is fully downloaded", arguments: [false, true],
         [false, true])
     func oldStateIsKept(movesPivot: Bool, restarts: Bool) throws {
         var source = try StateSource(seed: 1)
@@ -82,21 +82,21 @@ struct StateDownloaderTests {
         try source.growEmptying()
         network.finished = nil
         try network.follow(source.pivots[1])
-        var (steps, isComplete, wasRepaired) = (0, false, false)
+        var (steps, isComplete, wasHealed) = (0, false, false)
         while try network.chain.stateHead()?.block == old {
             #expect(try network.chain.verifyState()?.accounts == 400)
             try #require(try network.step() && steps < 1_000)
             steps += 1
-            let before = (isComplete, wasRepaired)
-            if case .comparing = network.machine.phase { wasRepaired = true }
+            let before = (isComplete, wasHealed)
+            if case .comparing = network.downloader.phase { wasHealed = true }
             if movesPivot, steps == 20 { try source.grow() }
             isComplete =
                 try IncomingState(of: network.chain)
                 .map(\.chain).map { try $0.stateProgress() == nil && $0.stateHead() != nil } == true
-            if restarts, [1, 15, 30].contains(steps) || (isComplete, wasRepaired) != before { network.restart() }
+            if restarts, [1, 15, 30].contains(steps) || (isComplete, wasHealed) != before { network.restart() }
             try network.follow(source.pivots[source.pivots.count - 1])
         }
-        #expect(wasRepaired == movesPivot)
+        #expect(wasHealed == movesPivot)
         for peer in network.peers { network.leave(peer) }
         while restarts, try IncomingState(of: network.chain) != nil {
             network.restart()
@@ -124,7 +124,7 @@ struct StateDownloaderTests {
         #expect(try (IncomingState(of: chain) != nil) == (head == 20))
     }
 
-    @Test("while access lists are awaited, it wants to be called when they may be here, and not all the time")
+    @Test("waits for missing access lists without busy polling")
     func awaitedLists() throws {
         var source = try StateSource(seed: 1)
         var network = StateNetwork(seed: 1, server: source.chain)
@@ -162,7 +162,7 @@ struct StateDownloaderTests {
         let source = try StateSource(seed: 1)
         var network = StateNetwork(seed: 1, server: source.chain, peers: 1)
         try network.follow(source.pivots[0])
-        var (actions, checks) = (network.machine.takeActions()[...], 0)
+        var (actions, checks) = (network.downloader.takeActions()[...], 0)
         while let action = actions.popFirst() {
             switch action {
             case .send(.request(let id, let request), let peer):
@@ -170,22 +170,23 @@ struct StateDownloaderTests {
                 guard
                     case .response(let kind, _, let items) = try server.response(to: request, id: id, maxBytes: 40_000)
                 else { continue }
-                network.machine.received(kind, requestID: id, items, from: peer, now: network.now)
+                network.downloader.received(kind, requestID: id, items, from: peer, now: network.now)
             case .run(let task):
                 if case .check = task.work {
                     checks += 1
                 } else {
-                    network.machine.taskCompleted(task.run(on: network.chain), now: network.now)
+                    network.downloader.taskCompleted(task.run(on: network.chain), now: network.now)
                 }
             default: break
             }
-            actions += network.machine.takeActions()
+            actions += network.downloader.takeActions()
         }
-        // Two, and what was on its way then.
+        // Two, plus the requests that were in flight by then.
         #expect((2...4).contains(checks), "\(checks)")
     }
 
-    @Test("an account that vanishes or loses its storage meanwhile leaves no slots", arguments: [25, 35, 45])
+    @Test(
+        "an account that is deleted or loses its storage during the download leaves no slots", arguments: [25, 35, 45])
     func emptiedStorage(steps: Int) throws {
         var source = try StateSource(seed: 1)
         var network = StateNetwork(seed: 1, server: source.chain)
@@ -197,7 +198,7 @@ struct StateDownloaderTests {
         try source.check(try network.finish(), in: network.chain)
     }
 
-    @Test("killed at random moments, it goes on where it was", arguments: 0..<4)
+    @Test("resumes after crashes at random times", arguments: 0..<4)
     func restarts(seed: UInt64) throws {
         var source = try StateSource(seed: seed)
         var network = StateNetwork(seed: seed, server: source.chain)
@@ -206,44 +207,44 @@ struct StateDownloaderTests {
         let once = network.received
         source = try StateSource(seed: seed)
         network = StateNetwork(seed: seed, server: source.chain)
-        var deaths = 0
-        while network.finished == nil, deaths < 100 {
-            if !network.machine.isActive || network.machine.pivot == nil {
+        var crashes = 0
+        while network.finished == nil, crashes < 100 {
+            if !network.downloader.isActive || network.downloader.pivot == nil {
                 try source.grow()
                 try network.follow(source.pivots[source.pivots.count - 1])
             }
-            let steps = Int.random(in: 1...(deaths == 0 ? 30 : 60), using: &network.random)
+            let steps = Int.random(in: 1...(crashes == 0 ? 30 : 60), using: &network.random)
             for _ in 0..<steps where network.finished == nil {
                 _ = try network.step()
             }
             guard network.finished == nil else { break }
-            deaths += 1
+            crashes += 1
             network.restart()
         }
-        #expect(deaths > 0)
+        #expect(crashes > 0)
         try source.check(try #require(network.finished), in: network.chain)
-        // Responses that were on their way are asked for again, and so is what has changed.
+        // Responses that were in flight are requested again, and so is stale data.
         #expect(network.received < 3 * once, "\(network.received) bytes instead of \(once)")
     }
 
-    @Test("what is stored isn't fetched again, however often it is killed", arguments: 0..<3)
+    @Test("never refetches stored data, however often it crashes", arguments: 0..<3)
     func fetchedOnce(seed: UInt64) throws {
         let source = try StateSource(seed: seed)
         var network = StateNetwork(seed: seed, server: source.chain)
-        var deaths = 0
-        while network.finished == nil, deaths < 100 {
+        var crashes = 0
+        while network.finished == nil, crashes < 100 {
             try network.follow(source.pivots[0])
             for _ in 0..<Int.random(in: 1...20, using: &network.random) where network.finished == nil {
                 _ = try network.step()
             }
-            deaths += 1
-            guard network.machine.pivot != nil else {
+            crashes += 1
+            guard network.downloader.pivot != nil else {
                 _ = try network.finish()
                 break
             }
             network.restart()
         }
-        #expect(deaths > 5)
+        #expect(crashes > 5)
         try source.check(source.pivots[0].block, in: network.chain)
         let state = try source.chain.state(after: source.pivots[0].block.hash)
         var count = (accounts: 0, slots: 0)
@@ -262,8 +263,8 @@ struct StateDownloaderTests {
         #expect(network.stored == count)
     }
 
-    /// Changes one byte, cuts, or empties a response.
-    private static func spoil(_ message: SnapMessage, _ random: inout NodeRandom) -> SnapMessage? {
+    /// Drops, truncates or empties a response, or changes one byte.
+    private static func corrupt(_ message: SnapMessage, _ random: inout NodeRandom) -> SnapMessage? {
         guard case .response(let kind, let id, var items) = message, !items.isEmpty else { return message }
         switch Int.random(in: 0..<6, using: &random) {
         case 0: return nil
@@ -274,13 +275,13 @@ struct StateDownloaderTests {
         return .response(kind, id: id, items)
     }
 
-    @Test("a proof without its entries is no offence, and the range is requested again soon")
+    @Test("a proof without entries isn't penalized, and the range is retried soon")
     func emptyRanges() throws {
         let source = try StateSource(seed: 1)
         var network = StateNetwork(seed: 1, server: source.chain, peers: 1)
-        network.answerBytes[network.peers[0].connection] = 4_000
+        network.responseBytes[network.peers[0].connection] = 4_000
         var emptied: Set<SnapMessageID> = []
-        network.lie = { _, message, random in
+        network.tamper = { _, message, random in
             guard case .response(let kind, let id, let items) = message, kind != .byteCodes else { return message }
             var reader = RLPReader(items)
             guard (try? reader.skip()) != nil, reader.remaining.count > 1, Int.random(in: 0..<3, using: &random) == 0
@@ -295,20 +296,20 @@ struct StateDownloaderTests {
         #expect(network.now - start < .seconds(30))
     }
 
-    @Test("peers that lie anywhere in a response do no harm, and honest ones aren't blamed", arguments: 0..<5)
+    @Test("tolerates responses corrupted at any byte, and penalizes no honest peer", arguments: 0..<5)
     func liars(seed: UInt64) throws {
         var source = try StateSource(seed: seed)
         var network = StateNetwork(seed: seed, server: source.chain, peers: 4)
         let liars = Set(network.peers.prefix(2).map(\.connection))
-        network.lie = { peer, message, random in
-            liars.contains(peer.connection) && Bool.random(using: &random) ? Self.spoil(message, &random) : message
+        network.tamper = { peer, message, random in
+            liars.contains(peer.connection) && Bool.random(using: &random) ? Self.corrupt(message, &random) : message
         }
         try network.follow(source.pivots[0])
         var steps = 0
         while network.finished == nil, steps < 3_000 {
             steps += 1
             #expect(try network.step())
-            guard steps % 100 == 0, steps < 1_000, network.machine.pivot != nil else { continue }
+            guard steps % 100 == 0, steps < 1_000, network.downloader.pivot != nil else { continue }
             try source.grow()
             try network.follow(source.pivots[source.pivots.count - 1])
         }

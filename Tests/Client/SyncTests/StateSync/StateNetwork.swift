@@ -9,18 +9,18 @@ import Testing
 
 @testable import Sync
 
-/// A node that fetches a state, and its peers. What happens next is random.
+/// A node that downloads a state, and its peers. Events are delivered in random order.
 struct StateNetwork {
     enum Event {
         case response(SnapMessage, Peer)
         case result(StateTask.Result)
     }
 
-    /// What the peers have.
+    /// The peers' store.
     let server: ChainStore
-    /// What the node has.
+    /// The node's store.
     let chain = ChainStore(MemoryStore())
-    var machine = StateDownloader()
+    var downloader = StateDownloader()
     var random: NodeRandom
     var now = Instant(unixSeconds: 1_000)
     var events: [Event] = []
@@ -28,21 +28,21 @@ struct StateNetwork {
     var offences: [ConnectionID: [Offence]] = [:]
     var finished: BlockID?
     var received = 0
-    /// The numbers of accounts and slots that were stored, each time that they were.
+    /// The numbers of accounts and slots stored, counting repeats.
     var stored = (accounts: 0, slots: 0)
-    /// How often the access lists aren't here yet that would repair the state.
+    /// The number of times that healing will find its access lists missing.
     var missingLists = 0
     /// Whether peers have the access lists that the node asks for.
     var haveLists = true
-    /// Why the state was fetched anew.
+    /// The reasons for which the download started over.
     var restarts: [String] = []
-    /// The size of a peer's answers in bytes, if it isn't the usual one.
-    var answerBytes: [ConnectionID: Int] = [:]
-    /// How often each peer was asked, and how often it got credit.
+    /// The size limit of a peer's responses in bytes, if it isn't the default.
+    var responseBytes: [ConnectionID: Int] = [:]
+    /// The numbers of requests and of credits per peer.
     var asked: [ConnectionID: Int] = [:]
     var credits: [ConnectionID: Int] = [:]
     /// Changes what a peer sends.
-    var lie: (Peer, SnapMessage, inout NodeRandom) -> SnapMessage? = { _, message, _ in message }
+    var tamper: (Peer, SnapMessage, inout NodeRandom) -> SnapMessage? = { _, message, _ in message }
 
     init(
         seed: UInt64, server: ChainStore, peers count: Int = 3, version: UInt64 = 1
@@ -54,23 +54,23 @@ struct StateNetwork {
             peer.version = version
             return peer
         }
-        for peer in peers { machine.peerJoined(peer, now: now) }
+        for peer in peers { downloader.peerJoined(peer, now: now) }
     }
 
-    /// A peer disconnects. What it has sent before may still come.
+    /// Disconnects a peer, and drops its undelivered responses.
     mutating func leave(_ peer: Peer) {
         peers.removeAll { $0 == peer }
-        machine.peerLeft(peer, now: now)
+        downloader.peerLeft(peer, now: now)
         events.removeAll { if case .response(_, peer) = $0 { true } else { false } }
     }
 
-    /// The process dies: what it has written stays.
+    /// Simulates a crash: only the stored data survives.
     mutating func restart() {
-        (machine, events) = (StateDownloader(), [])
-        for peer in peers { machine.peerJoined(peer, now: now) }
+        (downloader, events) = (StateDownloader(), [])
+        for peer in peers { downloader.peerJoined(peer, now: now) }
     }
 
-    /// The node has the headers that its peers have, and wants the state of this block.
+    /// Copies the peers' headers to the node, and sets the pivot.
     mutating func follow(_ pivot: StatePivot, keepsState: Bool = false) throws {
         var batch = WriteBatch()
         for number in 0...pivot.block.number {
@@ -81,20 +81,20 @@ struct StateNetwork {
             batch.putCanonical(Block(header: header, body: BlockBody()))
         }
         try chain.store.write(batch, durable: false)
-        machine.begin(keepsState: keepsState, now: now)
-        machine.follow(pivot, now: now)
+        downloader.begin(keepsState: keepsState, now: now)
+        downloader.follow(pivot, now: now)
     }
 
-    /// Carries out what the machine wants, and one thing that comes of it; false if there is nothing to do, and the state isn't
-    /// here.
+    /// Performs the downloader's actions, and delivers one event. Returns false if it is stuck with an incomplete
+    /// state.
     mutating func step() throws -> Bool {
-        for action in machine.takeActions() {
+        for action in downloader.takeActions() {
             switch action {
             case .send(.request(let id, let request), let peer):
                 asked[peer.connection, default: 0] += 1
                 let answer = try StateServer(server).response(
-                    to: request, id: id, maxBytes: answerBytes[peer.connection] ?? 40_000)
-                if let answer = lie(peer, answer, &random) { events.append(.response(answer, peer)) }
+                    to: request, id: id, maxBytes: responseBytes[peer.connection] ?? 40_000)
+                if let answer = tamper(peer, answer, &random) { events.append(.response(answer, peer)) }
             case .send: Issue.record("the machine serves nothing")
             case .run(let task): events.append(.result(result(of: task)))
             case .report(let offence, let peer): offences[peer.connection, default: []].append(offence)
@@ -105,26 +105,26 @@ struct StateNetwork {
             case .failed(let why): Issue.record("\(why)")
             }
         }
-        if let deadline = machine.deadline { #expect(deadline > now, "there is nothing to do now") }
+        if let deadline = downloader.deadline { #expect(deadline > now, "there is nothing to do now") }
         guard !events.isEmpty else {
-            guard finished == nil, let deadline = machine.deadline else { return finished != nil }
+            guard finished == nil, let deadline = downloader.deadline else { return finished != nil }
             now = max(now, deadline)
-            machine.deadlineReached(now: now)
+            downloader.deadlineReached(now: now)
             return true
         }
         now = now + .milliseconds(10)
         switch events.remove(at: Int.random(in: events.indices, using: &random)) {
         case .response(.response(let kind, let id, let items), let peer):
             received += items.count
-            machine.received(kind, requestID: id, items, from: peer, now: now)
+            downloader.received(kind, requestID: id, items, from: peer, now: now)
         case .response: break
-        case .result(let result): machine.taskCompleted(result, now: now)
+        case .result(let result): downloader.taskCompleted(result, now: now)
         }
         return true
     }
 
     private mutating func result(of task: StateTask) -> StateTask.Result {
-        if case .followLists = task.work, missingLists > 0 {
+        if case .applyLists = task.work, missingLists > 0 {
             missingLists -= 1
             return StateTask.Result(outcome: .listsMissing([]))
         }
@@ -145,7 +145,7 @@ struct StateNetwork {
         try chain.store.write(batch, durable: false)
     }
 
-    /// Goes on until the state of a block is here.
+    /// Runs until the state is complete.
     mutating func finish(location: SourceLocation = #_sourceLocation) throws -> BlockID {
         for _ in 0..<5_000 where finished == nil { guard try step() else { break } }
         return try #require(finished, "it never ends", sourceLocation: location)

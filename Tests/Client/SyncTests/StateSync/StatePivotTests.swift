@@ -5,7 +5,7 @@ import Storage
 import Sync
 import Testing
 
-@Suite("The block whose state is fetched")
+@Suite("Pivot selection")
 struct StatePivotTests {
     private let now = Instant(unixSeconds: 1_760_000_000)
 
@@ -20,7 +20,7 @@ struct StatePivotTests {
         return states
     }
 
-    @Test("it is eight blocks below the head, of which peers may not have the newest")
+    @Test("the pivot is eight blocks below the head, because peers may lack the newest blocks")
     func distance() {
         let states = states(pivot: nil)
         #expect(states.nextPivot(head: 1_000, target: 1_000) == 992)
@@ -28,17 +28,17 @@ struct StatePivotTests {
         #expect(states.nextPivot(head: 0, target: 0) == nil)
     }
 
-    @Test("none is chosen while the head is far from the newest block: peers don't have such old states")
+    @Test("no pivot is chosen while the head is far behind, because peers lack such old states")
     func nearTheTarget() {
         let states = states(pivot: nil)
         #expect(states.nextPivot(head: 1_024, target: 1_300) == nil)
         #expect(states.nextPivot(head: 1_292, target: 1_300) == 1_284)
-        // Nothing has come of what peers say.
+        // The claimed blocks never arrive.
         #expect(states.nextPivot(head: 1_024, target: 1_000_000, age: .seconds(29)) == nil)
         #expect(states.nextPivot(head: 1_024, target: 1_000_000, age: .seconds(30)) == 1_016)
     }
 
-    @Test("it is replaced before peers forget its state, after 128 blocks")
+    @Test("the pivot moves before peers prune its state after 128 blocks")
     func age() {
         var states = states(pivot: 992)
         #expect(states.nextPivot(head: 1_000, target: 1_000) == nil)
@@ -48,7 +48,7 @@ struct StatePivotTests {
         #expect(states.nextPivot(head: 1_088, target: 1_088) == nil)
     }
 
-    @Test("it is replaced at once if the chain leaves it, also while another one is being chosen")
+    @Test("the pivot moves at once after a reorg, even while another one is being chosen")
     func left() {
         var states = states(pivot: 992)
         states.chainReturned(to: 992)
@@ -63,7 +63,7 @@ struct StatePivotTests {
         #expect(states.nextPivot(head: 1_001, target: 1_001) == nil)
     }
 
-    @Test func nothingIsChosenWithoutNeed() {
+    @Test func noPivotWithoutADownload() {
         var states = states(pivot: nil)
         states.downloader = StateDownloader()
         #expect(states.nextPivot(head: 1_000, target: 1_000) == nil)

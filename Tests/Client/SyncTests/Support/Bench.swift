@@ -9,8 +9,8 @@ import Storage
 
 @testable import Sync
 
-/// A downloader whose answers, tasks and imports are given by hand. Each method gives back, in words, what the call
-/// made the downloader want.
+/// A downloader whose responses, tasks and imports are driven by the test. Each method returns descriptions of the
+/// resulting actions.
 final class Bench {
     var downloader: BlockDownloader
     let store = ChainStore(MemoryStore())
@@ -18,7 +18,7 @@ final class Bench {
     var requests: [(id: UInt64, message: EthMessage, peer: Peer)] = []
     var tasks: [DownloadTask] = []
     var imports: [(id: UInt64, blocks: [Block])] = []
-    /// In the order in which they were given; not among the words.
+    /// The credits, in order. They aren't among the returned descriptions.
     var credits: [(merit: Merit, peer: Peer, bytes: Int, latency: Duration)] = []
     let chain: TestChain
 
@@ -53,7 +53,7 @@ final class Bench {
         return note()
     }
 
-    /// Lets time pass, and the deadline come.
+    /// Advances the clock, and calls `deadlineReached`.
     func wait(_ duration: Duration) -> [String] {
         now = now + duration
         downloader.deadlineReached(now: now)
@@ -92,7 +92,7 @@ final class Bench {
         return note()
     }
 
-    /// Ends the import underway, with success unless there is a reason.
+    /// Completes the running import; it fails if `reason` is given.
     func imported(_ reason: ImportError.Reason? = nil) -> [String] {
         let (id, blocks) = imports.removeFirst()
         var outcome = ImportOutcome()

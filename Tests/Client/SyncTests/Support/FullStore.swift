@@ -1,6 +1,6 @@
 import KeyValue
 
-/// A store on a full disk: it has what another one has, and takes no writes.
+/// A store on a full disk: it reads from another store, and fails all writes.
 final class FullStore: KeyValueStore {
     private let store: any KeyValueStore
 

@@ -5,7 +5,7 @@ import Primitives
 import Storage
 import Trie
 
-/// Blocks that follow each other and have bodies of their own, but no state and no seal: what a download handles.
+/// Linked blocks with distinct bodies, but without state or seals, which is enough for a download.
 struct TestChain: Sendable {
     /// `blocks[n]` has number n.
     var blocks: [Block]
@@ -53,7 +53,7 @@ struct TestChain: Sendable {
 
     var tip: Block { blocks[blocks.count - 1] }
 
-    /// Of the branch up to block `number`.
+    /// The total difficulty up to block `number`.
     func totalDifficulty(_ number: Int) -> UInt256 {
         blocks[...number].reduce(UInt256.zero) { $0 &+ $1.header.difficulty }
     }
@@ -76,7 +76,7 @@ struct TestChain: Sendable {
         try chain.store.write(batch, durable: false)
     }
 
-    /// A few signatures are enough for as many transactions as bodies need: no one here checks nonces.
+    /// Bodies reuse a few signed transactions, because nothing here checks nonces.
     private static let pool: [Transaction] = {
         guard let key = try? PrivateKey([UInt8](repeating: 7, count: 32)) else { return [] }
         return (0..<40).map {

@@ -25,16 +25,16 @@ struct TestNetwork {
     private var count = 0
     private(set) var offences: [String] = []
     private(set) var trace: [String] = []
-    private(set) var mostBlocks = 0
-    private(set) var mostBytes = 0
+    private(set) var peakBlocks = 0
+    private(set) var peakBytes = 0
     private(set) var imports = 0
     /// The hash of a block that the importer refuses.
     var invalidBlock: Hash32?
-    /// Blocks that are in the future until a moment.
+    /// A block that the importer rejects as a future block until this time.
     var futureBlock: (hash: Hash32, until: Instant)?
     /// Until this time, imports fail with a full disk.
     var diskFullUntil: Instant?
-    /// Imports in place of `importBlocks`.
+    /// Replaces `importBlocks`, if set.
     var importer: ((_ blocks: [Block], _ now: Instant) -> ImportOutcome)?
     /// How long the importer takes for a block.
     var importTime = Duration.milliseconds(1)
@@ -54,23 +54,23 @@ struct TestNetwork {
     mutating func join(_ peer: TestPeer, head: PeerHead? = nil) {
         peers[peer.peer.connection.rawValue] = peer
         downloader.peerJoined(peer.peer, head: head ?? peer.head, now: now)
-        carryOut()
+        performActions()
     }
 
     mutating func leave(_ id: UInt64) {
         guard let peer = peers.removeValue(forKey: id) else { return }
         downloader.peerLeft(peer.peer, now: now)
-        carryOut()
+        performActions()
     }
 
-    /// Tells the downloader of a peer's new head.
+    /// Notifies the downloader of a peer's new head.
     mutating func announce(_ id: UInt64, _ head: PeerHead? = nil, isWanted: Bool = false) {
         guard let peer = peers[id] else { return }
         downloader.headChanged(of: peer.peer, to: head ?? peer.head, isWanted: isWanted, now: now)
-        carryOut()
+        performActions()
     }
 
-    /// Runs until nothing is left to do, the condition holds, or time is up. The time that it took.
+    /// Runs until nothing is left to do, the condition holds, or time is up. Returns the elapsed time.
     @discardableResult
     mutating func run(for limit: Duration = .seconds(3600), until isDone: (Self) -> Bool = { _ in false }) throws
         -> Duration
@@ -81,18 +81,18 @@ struct TestNetwork {
             if let index = queue.indices.min(by: { (queue[$0].at, queue[$0].order) < (queue[$1].at, queue[$1].order) }),
                 queue[index].at <= now
             {
-                try happen(queue.remove(at: index).event)
+                try deliver(queue.remove(at: index).event)
             } else {
                 downloader.deadlineReached(now: now)
             }
-            carryOut()
+            performActions()
         }
         return now - start
     }
 
     private var nextTime: Instant? { [queue.map(\.at).min(), downloader.deadline].compactMap { $0 }.min() }
 
-    private mutating func happen(_ event: Event) throws {
+    private mutating func deliver(_ event: Event) throws {
         switch event {
         case .answer(.blockHeaders(let id, let headers), let peer):
             if peers[peer.connection.rawValue] != nil {
@@ -108,7 +108,7 @@ struct TestNetwork {
         }
     }
 
-    private mutating func carryOut() {
+    private mutating func performActions() {
         for action in downloader.takeActions() {
             trace.append("\(now.nanoseconds) \(describe(action))")
             switch action {
@@ -121,8 +121,8 @@ struct TestNetwork {
             case .credit, .started, .progress, .finished: break
             }
         }
-        mostBlocks = max(mostBlocks, downloader.held.blocks)
-        mostBytes = max(mostBytes, downloader.held.bytes)
+        peakBlocks = max(peakBlocks, downloader.held.blocks)
+        peakBytes = max(peakBytes, downloader.held.bytes)
     }
 
     private mutating func after(_ delay: Duration, _ event: Event) {
@@ -181,7 +181,7 @@ struct TestNetwork {
     }
 }
 
-/// An action in a few words, as tables of rounds have it.
+/// Returns a short description of an action, for comparison in tests.
 func describe(_ action: DownloadAction) -> String {
     switch action {
     case .send(.getBlockHeaders(_, let request), let peer):

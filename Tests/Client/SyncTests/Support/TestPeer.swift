@@ -9,21 +9,21 @@ import Storage
 
 @testable import Sync
 
-/// What is wrong with a peer.
-enum Vice: Hashable, Sendable {
+/// The way in which a test peer misbehaves.
+enum Misbehaviour: Hashable, Sendable {
     case none
-    /// Every so many requests, one isn't answered.
-    case forgetful(Int)
+    /// Ignores every nth request.
+    case lossy(Int)
     case silent
-    /// Has headers and not one body.
+    /// Serves headers, but no bodies.
     case bodiless
-    /// Announces a head that it can't show.
-    case boaster
+    /// Announces a head that it can't deliver.
+    case falseHead
     /// Bodies of other blocks.
     case falseBodies
     /// Headers that don't follow each other.
     case brokenLinks
-    /// Bytes that are no bodies.
+    /// Malformed bodies.
     case garbage
     /// More items than asked for.
     case excess
@@ -37,15 +37,17 @@ struct TestPeer: Sendable {
     let peer: Peer
     var chain: TestChain
     let store: ChainStore
-    var vice: Vice
+    var misbehaviour: Misbehaviour
     var latency: Duration
     var answered = 0
     var bodiesServed = 0
 
-    init(_ id: UInt64, chain: TestChain, vice: Vice = .none, latency: Duration = .milliseconds(50)) throws {
+    init(_ id: UInt64, chain: TestChain, misbehaviour: Misbehaviour = .none, latency: Duration = .milliseconds(50))
+        throws
+    {
         peer = Peer.numbered(id)
         self.chain = chain
-        self.vice = vice
+        self.misbehaviour = misbehaviour
         self.latency = latency
         store = ChainStore(MemoryStore())
         try chain.store(upTo: chain.blocks.count - 1, in: store)
@@ -53,7 +55,7 @@ struct TestPeer: Sendable {
 
     /// As eth/68 announces it.
     var head: PeerHead {
-        if vice == .boaster { return PeerHead(hash: Hash32(filledWith: 0xee), totalDifficulty: .max) }
+        if misbehaviour == .falseHead { return PeerHead(hash: Hash32(filledWith: 0xee), totalDifficulty: .max) }
         return PeerHead(hash: chain.tip.hash, totalDifficulty: chain.totalDifficulty(chain.blocks.count - 1))
     }
 
@@ -65,37 +67,39 @@ struct TestPeer: Sendable {
         try chain.store(upTo: chain.blocks.count - 1, in: store)
     }
 
-    /// The answer to a request; nil for none at all.
+    /// Returns the response to a request; nil if the peer ignores it.
     mutating func answer(_ message: EthMessage) -> EthMessage? {
         answered += 1
-        if vice == .silent { return nil }
-        if case .forgetful(let every) = vice, answered.isMultiple(of: every) { return nil }
+        if misbehaviour == .silent { return nil }
+        if case .lossy(let every) = misbehaviour, answered.isMultiple(of: every) { return nil }
         let honest = ChainServer(store).answer(to: message, version: .eth69)
         switch honest {
         case .blockBodies(let id, let bodies):
-            let answer = spoiled(bodies)
+            let answer = corrupted(bodies)
             bodiesServed += answer.count
             return .blockBodies(requestID: id, answer)
         case .blockHeaders(let id, let headers):
 
-            return .blockHeaders(requestID: id, spoiled(headers))
+            return .blockHeaders(requestID: id, corrupted(headers))
         default: return honest
         }
     }
 
-    private func spoiled(_ bodies: EncodedList<BlockBody>) -> EncodedList<BlockBody> {
-        switch vice {
+    private func corrupted(_ bodies: EncodedList<BlockBody>) -> EncodedList<BlockBody> {
+        switch misbehaviour {
         case .bodiless: EncodedList(encoded: [[UInt8]]())
         case .falseBodies: EncodedList(encoded: bodies.items().map { _ in TestChain.genesis.body.rlp })
         case .garbage: EncodedList(encoded: [[0x83, 1, 2, 3]])
         case .excess: EncodedList(encoded: bodies.items() + [TestChain.genesis.body.rlp[...]])
-        case .none, .forgetful, .silent, .boaster, .brokenLinks, .limited: bodies
+        case .none, .lossy, .silent, .falseHead, .brokenLinks, .limited: bodies
         }
     }
 
-    private func spoiled(_ headers: EncodedList<Header>) -> EncodedList<Header> {
-        if case .limited(let count) = vice { return EncodedList(encoded: headers.items().prefix(count)) }
-        guard vice == .brokenLinks, var changed = try? headers.decoded(), changed.count > 40 else { return headers }
+    private func corrupted(_ headers: EncodedList<Header>) -> EncodedList<Header> {
+        if case .limited(let count) = misbehaviour { return EncodedList(encoded: headers.items().prefix(count)) }
+        guard misbehaviour == .brokenLinks, var changed = try? headers.decoded(), changed.count > 40 else {
+            return headers
+        }
         changed[changed.count - 2].extraData = [99]
         return EncodedList(changed)
     }

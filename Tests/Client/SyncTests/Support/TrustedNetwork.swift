@@ -9,12 +9,12 @@ import Storage
 
 @testable import Sync
 
-/// The download of trusted headers and of bodies in virtual time, from peers of all kinds. It counts how often each header and each
-/// body arrives.
+/// The download of trusted headers and of bodies in virtual time, from honest and faulty peers. It counts how often
+/// each header and each body arrives.
 struct TrustedNetwork {
-    enum Vice {
+    enum Misbehaviour {
         case none
-        /// Changes a header in the middle of each answer, and a body in each.
+        /// Corrupts the header or body in the middle of each response.
         case broken
         /// Has a well-linked chain of its own.
         case otherChain
@@ -24,8 +24,8 @@ struct TrustedNetwork {
     struct Server {
         let peer: Peer
         let store: ChainStore
-        let vice: Vice
-        /// The time to an answer, and for each item in it.
+        let misbehaviour: Misbehaviour
+        /// The latency of a response, and the additional time per item.
         let latency: Duration
         let perItem: Duration
     }
@@ -47,7 +47,7 @@ struct TrustedNetwork {
     private(set) var honestHeaders = 0
     private(set) var allHeaders = 0
     private(set) var allBodies = 0
-    private(set) var mostParts = 0
+    private(set) var peakParts = 0
     private(set) var offences: [String] = []
     private(set) var found: [UInt64] = []
 
@@ -61,17 +61,17 @@ struct TrustedNetwork {
         servers[server.peer.connection] = server
         headers.peerJoined(server.peer, latest: nil, now: now)
         bodies.peerJoined(server.peer, now: now)
-        carryOut()
+        performActions()
     }
 
     mutating func trust(_ hash: Hash32, headers given: [Header] = []) {
         headers.trust(hash, headers: given, now: now)
-        carryOut()
+        performActions()
     }
 
     mutating func want(_ blocks: WantedBlocks) {
         bodies.wantedChanged(to: blocks, now: now)
-        carryOut()
+        performActions()
     }
 
     /// Runs until the condition holds, nothing is left to do, or time is up.
@@ -81,12 +81,12 @@ struct TrustedNetwork {
             now = max(now, next)
             let due = queue.indices.filter { queue[$0].at <= now }.min { queue[$0].order < queue[$1].order }
             if let due {
-                happen(queue.remove(at: due).event)
+                deliver(queue.remove(at: due).event)
             } else {
                 headers.deadlineReached(now: now)
                 bodies.deadlineReached(now: now)
             }
-            carryOut()
+            performActions()
         }
     }
 
@@ -94,7 +94,7 @@ struct TrustedNetwork {
         [queue.map(\.at).min(), headers.deadline, bodies.deadline].compactMap { $0 }.min()
     }
 
-    private mutating func happen(_ event: Event) {
+    private mutating func deliver(_ event: Event) {
         switch event {
         case .headers(let result): headers.taskCompleted(result, now: now)
         case .bodies(let result): bodies.taskCompleted(result, now: now)
@@ -103,7 +103,7 @@ struct TrustedNetwork {
             switch message {
             case .blockHeaders(let id, let list):
                 allHeaders += list.count
-                if server.vice == .none { honestHeaders += list.count }
+                if server.misbehaviour == .none { honestHeaders += list.count }
                 headers.headersReceived(list, requestID: id, from: peer, now: now)
             case .blockBodies(let id, let list):
                 allBodies += list.count
@@ -113,7 +113,7 @@ struct TrustedNetwork {
         }
     }
 
-    private mutating func carryOut() {
+    private mutating func performActions() {
         while true {
             let (first, second) = (headers.takeActions(), bodies.takeActions())
             guard !first.isEmpty || !second.isEmpty else { break }
@@ -137,10 +137,10 @@ struct TrustedNetwork {
                 }
             }
         }
-        mostParts = max(mostParts, headers.window.parts.count)
+        peakParts = max(peakParts, headers.window.parts.count)
     }
 
-    /// What a peer book does: a provably false response ends the connection.
+    /// Acts like the peer book: a provably invalid response ends the connection.
     private mutating func report(_ offence: Offence, _ peer: Peer) {
         offences.append("\(offence) \(peer.connection)")
         guard offence == .invalidResponse, servers.removeValue(forKey: peer.connection) != nil else { return }
@@ -149,10 +149,10 @@ struct TrustedNetwork {
     }
 
     private mutating func send(_ message: EthMessage, to peer: Peer) {
-        guard let server = servers[peer.connection], server.vice != .silent,
+        guard let server = servers[peer.connection], server.misbehaviour != .silent,
             var answer = ChainServer(server.store).answer(to: message, version: .eth69)
         else { return }
-        if server.vice == .broken { answer = Self.broken(answer) }
+        if server.misbehaviour == .broken { answer = Self.broken(answer) }
         let count =
             switch answer {
             case .blockHeaders(_, let list): list.count

@@ -9,7 +9,7 @@ import Testing
 
 @testable import Sync
 
-/// Whole downloads of trusted headers, from several peers at once.
+/// End-to-end downloads of trusted headers, from several peers in parallel.
 @Suite("Headers from peers that are slow, lie or stall")
 struct HeaderDownloadTests {
     private static let length = 3_000
@@ -23,12 +23,13 @@ struct HeaderDownloadTests {
     }
 
     private static func server(
-        _ id: UInt64, _ vice: TrustedNetwork.Vice = .none, milliseconds: Int = 50,
+        _ id: UInt64, _ misbehaviour: TrustedNetwork.Misbehaviour = .none, milliseconds: Int = 50,
         perItem: Duration = .microseconds(20),
         store: ChainStore? = nil
     ) throws -> TrustedNetwork.Server {
         TrustedNetwork.Server(
-            peer: .numbered(id), store: try #require(store ?? served), vice: vice, latency: .milliseconds(milliseconds),
+            peer: .numbered(id), store: try #require(store ?? served), misbehaviour: misbehaviour,
+            latency: .milliseconds(milliseconds),
             perItem: perItem)
     }
 
@@ -40,7 +41,7 @@ struct HeaderDownloadTests {
         }
     }
 
-    @Test("a block that no peer knows is named after a while, and found if a peer with it comes")
+    @Test("reports a block that no peer has, and downloads it once a peer with it connects")
     func unknownBlock() throws {
         let store = try Self.store(of: Self.chain, upTo: 0)
         var network = try TrustedNetwork(store)
@@ -69,7 +70,7 @@ struct HeaderDownloadTests {
         network.trust(Self.chain.tip.hash)
         network.run { !$0.found.isEmpty }
         #expect(network.found == [UInt64(Self.length)])
-        // The stalling peer is named when its time is over.
+        // The stalling peer is reported at its timeout.
         network.run { $0.offences.contains("requestTimeout #3") }
         try expectComplete(store)
         let repeats = network.honestHeaders - Self.length
@@ -77,7 +78,7 @@ struct HeaderDownloadTests {
         #expect(network.allHeaders - network.honestHeaders < 1_500, "what liars have sent")
         #expect(network.offences.contains("invalidResponse #4") && network.offences.contains("requestTimeout #3"))
         #expect(!network.offences.contains { $0.hasPrefix("invalidResponse") && !$0.hasSuffix("#4") })
-        #expect(network.mostParts <= 48, "memory is bounded")
+        #expect(network.peakParts <= 48, "memory is bounded")
     }
 
     @Test("a restart continues with the headers that are stored")
@@ -96,7 +97,7 @@ struct HeaderDownloadTests {
         #expect(next.allHeaders == Int(stored.low) - 1, "only those below \(stored.low)")
     }
 
-    @Test("new heads while old headers are still to come, also of another branch: nothing is fetched again")
+    @Test("refetches nothing when the trusted head moves or reorganizes during the download")
     func movingHead() throws {
         let store = try Self.store(of: Self.chain, upTo: 0)
         var network = try TrustedNetwork(store)
@@ -104,7 +105,7 @@ struct HeaderDownloadTests {
         let branch = Self.chain.branch(after: 2_500, length: 30, salt: 5)
         network.join(try Self.server(3, store: try Self.store(of: branch, upTo: 2_530)))
         network.trust(Self.chain.blocks[2_000].hash)
-        // Each head comes when the headers of the one before have, and older ones are missing.
+        // Each head is set once the previous one's header is stored, while older headers are still missing.
         for number in [2_001, 2_002, 2_400] {
             network.run { $0.headers.chain.unfinished?.top.number ?? 0 >= 2_000 }
             network.trust(Self.chain.blocks[number].hash)
@@ -151,7 +152,7 @@ struct HeaderDownloadTests {
         #expect(network.found == [300])
     }
 
-    @Test("bodies come from all peers, beside each other; a liar and one that stalls are replaced")
+    @Test("downloads bodies from all peers in parallel, and replaces lying and stalling peers")
     func bodies() throws {
         let chain = TestChain(length: 400)
         let full = try Self.store(of: chain, upTo: 400)
@@ -162,8 +163,10 @@ struct HeaderDownloadTests {
         }
         try store.store.write(batch, durable: false)
         var network = try TrustedNetwork(store)
-        for (id, vice) in [(1, .none), (2, .none), (3, .silent), (4, .broken)] as [(UInt64, TrustedNetwork.Vice)] {
-            network.join(try Self.server(id, vice, store: full))
+        for (id, misbehaviour) in [(1, .none), (2, .none), (3, .silent), (4, .broken)]
+            as [(UInt64, TrustedNetwork.Misbehaviour)]
+        {
+            network.join(try Self.server(id, misbehaviour, store: full))
         }
         network.want(WantedBlocks(last: 400, trusted: 1..<401))
         network.run { $0.bodies.firstMissing == 401 }

@@ -31,27 +31,27 @@ struct TrustedHeadersTests {
 
     /// Answers requests from `served`, and runs tasks, until nothing is left to do.
     ///
-    /// - Parameter change: what a peer does to its headers.
-    private func settle(
-        _ machine: inout TrustedHeaders, _ store: ChainStore, serving served: ChainStore,
+    /// - Parameter change: modifies the headers that a peer sends.
+    private func runUntilIdle(
+        _ downloader: inout TrustedHeaders, _ store: ChainStore, serving served: ChainStore,
         _ change: (Peer, [Header]) -> [Header] = { $1 }
     ) throws -> [TrustedHeaders.Action] {
         var others: [TrustedHeaders.Action] = []
         for _ in 0..<100 {
-            let actions = machine.takeActions()
+            let actions = downloader.takeActions()
             guard !actions.isEmpty else { return others }
             for action in actions {
                 switch action {
                 case .send(.getBlockHeaders(let id, let request), let peer):
                     let headers = try ChainServer(served).headers(request).decoded()
-                    machine.headersReceived(
+                    downloader.headersReceived(
                         EncodedList(change(peer, headers)), requestID: id, from: peer, now: now)
-                case .run(let task): machine.taskCompleted(task.run(on: store), now: now)
+                case .run(let task): downloader.taskCompleted(task.run(on: store), now: now)
                 case .credit: break
                 case .report(.invalidResponse, let peer):
                     others.append(action)
                     // It has enough points for a ban.
-                    machine.peerLeft(peer, now: now)
+                    downloader.peerLeft(peer, now: now)
                 default: others.append(action)
                 }
             }
@@ -60,49 +60,49 @@ struct TrustedHeadersTests {
         return others
     }
 
-    private func machine(followsPeers: Bool = false, peers count: Int = 1) -> TrustedHeaders {
-        var machine = TrustedHeaders(TrustedChain(), followsPeers: followsPeers, random: NodeRandom(seed: 1))
-        for peer in peers.prefix(count) { machine.peerJoined(peer, latest: 1_200, now: now) }
-        return machine
+    private func downloader(followsPeers: Bool = false, peers count: Int = 1) -> TrustedHeaders {
+        var downloader = TrustedHeaders(TrustedChain(), followsPeers: followsPeers, random: NodeRandom(seed: 1))
+        for peer in peers.prefix(count) { downloader.peerJoined(peer, latest: 1_200, now: now) }
+        return downloader
     }
 
     @Test func theHashesBelowATrustedBlockAreStored() throws {
         let (store, served) = (try store(upTo: 100), try store(upTo: 1_200))
-        var machine = machine()
-        machine.trust(Self.chain.blocks[1_100].hash, now: now)
-        let actions = try settle(&machine, store, serving: served)
+        var downloader = downloader()
+        downloader.trust(Self.chain.blocks[1_100].hash, now: now)
+        let actions = try runUntilIdle(&downloader, store, serving: served)
         guard case .found(let head, 101)? = actions.last else { return #expect(Bool(false), "\(actions)") }
-        #expect(head.number == 1_100 && machine.chain.head == head && machine.chain.unfinished == nil)
+        #expect(head.number == 1_100 && downloader.chain.head == head && downloader.chain.unfinished == nil)
         for number in 101...1_100 {
             let block = Self.chain.blocks[number]
             #expect(try store.trustedHash(block.number) == block.hash)
             #expect(try store.header(number: block.number, hash: block.hash) == block.header)
         }
-        #expect(try store.trustedHash(1_101) == nil && store.trustedChain() == machine.chain)
+        #expect(try store.trustedHash(1_101) == nil && store.trustedChain() == downloader.chain)
         // A later block costs the headers between the two.
-        machine.trust(Self.chain.tip.hash, now: now)
-        _ = try settle(&machine, store, serving: served)
-        #expect(machine.chain.head?.number == 1_200)
+        downloader.trust(Self.chain.tip.hash, now: now)
+        _ = try runUntilIdle(&downloader, store, serving: served)
+        #expect(downloader.chain.head?.number == 1_200)
     }
 
-    @Test("the headers of another branch than the local one are found down to where it begins")
+    @Test("downloads the headers of another branch down to the fork point")
     func otherBranch() throws {
         let other = Self.chain.branch(after: 50, length: 30, salt: 1)
         let store = try store(other, upTo: 80)
-        var machine = machine()
-        machine.trust(Self.chain.blocks[70].hash, now: now)
-        let actions = try settle(&machine, store, serving: try self.store(upTo: 1_200))
+        var downloader = downloader()
+        downloader.trust(Self.chain.blocks[70].hash, now: now)
+        let actions = try runUntilIdle(&downloader, store, serving: try self.store(upTo: 1_200))
         guard case .found(_, let changed)? = actions.last else { return #expect(Bool(false), "\(actions)") }
-        #expect(changed == 51 && machine.chain.joined?.numbers == 51..<71)
+        #expect(changed == 51 && downloader.chain.joined?.numbers == 51..<71)
     }
 
-    @Test("wrong headers are an offence, whatever is in them, and others are asked")
+    @Test("penalizes invalid headers, and retries with other peers")
     func liars() throws {
         let hostile: [(Header) -> Header] = [
             {
                 var header = $0; header.extraData = [9]; return header
             },
-            // Its successor has no number.
+            // The next block number would overflow.
             {
                 var header = $0; header.number = .max; return header
             },
@@ -110,10 +110,11 @@ struct TrustedHeadersTests {
         for change in hostile {
             for position in [0, 7] {
                 let store = try store(upTo: 100)
-                var machine = machine(peers: 2)
-                machine.trust(Self.chain.tip.hash, now: now)
+                var downloader = downloader(peers: 2)
+                downloader.trust(Self.chain.tip.hash, now: now)
                 var liar: Peer?
-                let actions = try settle(&machine, store, serving: try self.store(upTo: 1_200)) { peer, headers in
+                let actions = try runUntilIdle(&downloader, store, serving: try self.store(upTo: 1_200)) {
+                    peer, headers in
                     liar = liar ?? peer
                     guard peer == liar, headers.count > position else { return headers }
                     var headers = headers
@@ -124,20 +125,20 @@ struct TrustedHeadersTests {
                     if case .report(.invalidResponse, let peer) = action { peer } else { nil }
                 }
                 #expect(blamed == [try #require(liar)])
-                #expect(machine.chain.head?.number == 1_200, "the other peer has the headers")
+                #expect(downloader.chain.head?.number == 1_200, "the other peer has the headers")
             }
         }
     }
 
     @Test func aPeerMayContinueOnItsCanonicalChainAfterTheRequestedHash() throws {
         let canonical = Self.chain.branch(after: 105, length: 10, salt: 1)
-        var machine = machine()
-        machine.trust(Self.chain.blocks[110].hash, now: now)
-        let actions = try settle(&machine, try store(upTo: 100), serving: try store(upTo: 110)) { _, headers in
+        var downloader = downloader()
+        downloader.trust(Self.chain.blocks[110].hash, now: now)
+        let actions = try runUntilIdle(&downloader, try store(upTo: 100), serving: try store(upTo: 110)) { _, headers in
             headers.prefix(1) + headers.dropFirst().map { canonical.blocks[Int($0.number)].header }
         }
         #expect(!actions.contains { if case .report(.invalidResponse, _) = $0 { true } else { false } })
-        #expect(machine.chain.joined?.numbers == 101..<111)
+        #expect(downloader.chain.joined?.numbers == 101..<111)
     }
 
     @Test func aBlockOfAnotherGenesisIsRefused() throws {
@@ -146,38 +147,38 @@ struct TrustedHeadersTests {
         header.extraData = [7]
         other.blocks[0] = Block(header: header, body: BlockBody())
         let store = try store(other)
-        var machine = machine()
-        machine.trust(Self.chain.blocks[5].hash, now: now)
-        let actions = try settle(&machine, store, serving: try self.store(upTo: 1_200))
+        var downloader = downloader()
+        downloader.trust(Self.chain.blocks[5].hash, now: now)
+        let actions = try runUntilIdle(&downloader, store, serving: try self.store(upTo: 1_200))
         guard case .failed(let why)? = actions.last else { return #expect(Bool(false), "\(actions)") }
-        #expect(why.contains("different genesis") && machine.chain.unfinished == nil)
+        #expect(why.contains("different genesis") && downloader.chain.unfinished == nil)
     }
 
     @Test("the operator's block stays wanted until a peer has it")
-    func lateEnough() throws {
+    func trustedBlockStaysWanted() throws {
         let store = try store()
-        var machine = machine(peers: 0)
-        machine.trust(Self.chain.blocks[70].hash, now: now)
-        machine.deadlineReached(now: now + .seconds(3_600))
-        machine.peerJoined(peers[0], latest: 1_200, now: now + .seconds(3_600))
-        _ = try settle(&machine, store, serving: try self.store(upTo: 1_200))
-        #expect(machine.chain.head?.number == 70)
+        var downloader = downloader(peers: 0)
+        downloader.trust(Self.chain.blocks[70].hash, now: now)
+        downloader.deadlineReached(now: now + .seconds(3_600))
+        downloader.peerJoined(peers[0], latest: 1_200, now: now + .seconds(3_600))
+        _ = try runUntilIdle(&downloader, store, serving: try self.store(upTo: 1_200))
+        #expect(downloader.chain.head?.number == 70)
     }
 
-    @Test("when the disk was full, the search goes on by itself")
+    @Test("resumes after the disk was full")
     func fullDisk() throws {
         let (store, served) = (try store(upTo: 100), try store(upTo: 1_200))
-        var machine = machine()
-        machine.trust(Self.chain.tip.hash, now: now)
-        let actions = try settle(&machine, ChainStore(FullStore(store.store)), serving: served)
+        var downloader = downloader()
+        downloader.trust(Self.chain.tip.hash, now: now)
+        let actions = try runUntilIdle(&downloader, ChainStore(FullStore(store.store)), serving: served)
         guard case .failed(let why)? = actions.last else { return #expect(Bool(false), "\(actions)") }
-        #expect(why.contains("the disk is full") && machine.chain == TrustedChain())
-        machine.deadlineReached(now: try #require(machine.deadline))
-        _ = try settle(&machine, store, serving: served)
-        #expect(machine.chain.head?.number == 1_200)
+        #expect(why.contains("the disk is full") && downloader.chain == TrustedChain())
+        downloader.deadlineReached(now: try #require(downloader.deadline))
+        _ = try runUntilIdle(&downloader, store, serving: served)
+        #expect(downloader.chain.head?.number == 1_200)
     }
 
-    @Test func aPollNeedsMoreThanHalf() {
+    @Test func aPollNeedsAMajority() {
         let (a, b, c) = (Hash32(filledWith: 1), Hash32(filledWith: 2), Hash32(filledWith: 3))
         func result(_ answers: [[Hash32]]) -> Hash32? {
             var poll = HeadPoll()

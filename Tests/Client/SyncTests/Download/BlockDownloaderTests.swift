@@ -11,8 +11,8 @@ import Testing
 
 @testable import Sync
 
-/// The downloader as a table: each line is one call, and all that it makes the downloader want.
-struct DownloadRoundsTests {
+/// Step-by-step tests of the downloader: each line is one call, and the actions that it produces.
+struct BlockDownloaderTests {
     private static let chain = TestChain(length: 400, emptyEvery: 0)
     private let a = Peer.numbered(1)
     private let b = Peer.numbered(2)
@@ -23,30 +23,30 @@ struct DownloadRoundsTests {
         let top = Self.chain.blocks[...110]
         #expect(bench.join(a, at: 110) == ["find"])
         #expect(bench.downloader.progress == nil)
-        // Unknown here: compare the last 32 headers, and reach beyond.
+        // The head is unknown: request the last 32 local headers and those beyond.
         #expect(bench.work() == ["headers 69+192 #1"])
         #expect(bench.answer(top[69...]) == ["decode 42 headers"])
-        // Short, so there is nothing more; the bodies at once.
+        // The response is short, so there are no more headers, and the bodies are requested at once.
         #expect(bench.work() == ["bodies 10 #1"])
         #expect(bench.answer() == ["decode 10 bodies"])
         #expect(bench.work() == ["import 101...110"])
         #expect(bench.downloader.held.blocks == 10)
-        // So few that it isn't worth a word; and the head that it announced has become ours.
+        // Too few blocks to report progress; the announced head is now the local one.
         #expect(bench.imported() == [])
         #expect(bench.downloader.progress == nil && bench.downloader.deadline == nil)
     }
 
-    @Test("who promises most isn't followed for that: it is drawn among those that promise anything")
-    func loudestIsNotFirst() {
-        let boast = PeerHead(hash: Hash32(filledWith: 9), number: 1_000)
+    @Test("the sync peer is chosen at random among peers that are ahead, not by the highest claim")
+    func syncPeerIsRandom() {
+        let falseHead = PeerHead(hash: Hash32(filledWith: 9), number: 1_000)
         var followed: [Peer: Int] = [:]
         for seed in UInt64(0)..<40 {
             var downloader = BlockDownloader(
                 genesis: TestChain.genesis.hash, head: Self.chain.head(100), random: NodeRandom(seed: seed))
-            // Both wait for a grace after their first head, so that they are drawn at one moment.
+            // Both get the same grace period, so that they become candidates at the same time.
             for peer in [a, b] { downloader.peerJoined(peer, head: known, now: now) }
             downloader.headChanged(of: a, to: PeerHead(hash: Self.chain.blocks[101].hash, number: 101), now: now)
-            downloader.headChanged(of: b, to: PeerHead(hash: boast.hash, number: 105), now: now)
+            downloader.headChanged(of: b, to: PeerHead(hash: falseHead.hash, number: 105), now: now)
             downloader.deadlineReached(now: now + .seconds(2))
             if let peer = downloader.followedPeer { followed[peer, default: 0] += 1 }
         }
@@ -56,12 +56,12 @@ struct DownloadRoundsTests {
     private var known: PeerHead { PeerHead(hash: Self.chain.blocks[100].hash, number: 100) }
     private var now: Instant { Instant(unixSeconds: 1_000_000) }
 
-    @Test("while a peer takes its time with headers, another one is followed; it isn't blamed before its time is over")
+    @Test("switches peers when headers are late, and penalizes only at the timeout")
     func patience() throws {
         let bench = try Bench(Self.chain, upTo: 100)
         #expect(bench.join(a, at: 110) == ["find"])
         #expect(bench.work() == ["headers 69+192 #1"])
-        // Alone it may take all of its time.
+        // The only peer gets the full timeout.
         #expect(bench.wait(.milliseconds(4_999)) == [])
         #expect(bench.wait(.milliseconds(1)).first?.contains("requestTimeout") == true)
 
@@ -69,7 +69,7 @@ struct DownloadRoundsTests {
         _ = joined.join(a, at: 110)
         _ = joined.work()
         #expect(joined.wait(.milliseconds(1_500)) == [])
-        #expect(joined.join(b, at: 110) == ["find"], "whom to follow instead has come only now")
+        #expect(joined.join(b, at: 110) == ["find"], "an alternative peer has only now connected")
 
         let other = try Bench(Self.chain, upTo: 100)
         _ = other.join(a, at: 110)
@@ -79,16 +79,16 @@ struct DownloadRoundsTests {
         #expect(other.wait(.milliseconds(1)) == ["find"])
         #expect(other.downloader.followedPeer == b)
         #expect(other.work() == ["headers 69+192 #2"])
-        // The late answer is no offence, and of no use any more.
+        // The late response is ignored without a penalty.
         #expect(other.answer(Self.chain.blocks[69...110]) == [])
         #expect(other.answer(Self.chain.blocks[69...110]) == ["decode 42 headers"])
     }
 
-    @Test("a peer that has come to nothing before gets more time, but not where another one hasn't")
+    @Test("a peer with failures gets more time, unless another peer has fewer")
     func patienceWithFailures() throws {
         for isOtherFresh in [false, true] {
             let bench = try Bench(Self.chain, upTo: 100)
-            // Each comes to nothing once, the first one alone.
+            // Each peer times out once, while it is the only candidate.
             for peer in isOtherFresh ? [a] : [b, a] {
                 #expect(bench.join(peer, at: 110) == ["find"])
                 _ = bench.work()
@@ -109,7 +109,7 @@ struct DownloadRoundsTests {
         }
     }
 
-    @Test("where nobody sends the body that everything waits for, another peer is followed after four seconds")
+    @Test("switches peers after four seconds if nobody delivers the first body")
     func stalls() throws {
         for isThereAnother in [false, true] {
             let bench = try Bench(Self.chain, upTo: 100)
@@ -121,7 +121,7 @@ struct DownloadRoundsTests {
             let asked = bench.wait(.seconds(2))
             #expect(asked == (isThereAnother ? ["bodies 10 #2"] : []))
             if isThereAnother {
-                // It has none of them, as with blocks that somebody has made up.
+                // It has none of them, as with forged headers.
                 #expect(bench.bodies([], id: bench.requests[1].id, from: b) == [])
             }
             #expect(bench.wait(.milliseconds(1_999)) == [])
@@ -132,16 +132,16 @@ struct DownloadRoundsTests {
     }
 
     @Test(
-        "where those that promise more come to nothing, one that promises nothing is asked; that it has nothing is no offence"
+        "probes other peers when better chains aren't delivered, without a penalty for an empty result"
     )
     func probes() throws {
         let bench = try Bench(Self.chain, upTo: 100)
-        // What it once said is known by now, and it tells of its blocks to others.
+        // Its announced head is known, and it announces new blocks only to other peers.
         #expect(bench.join(b, at: 100) == [])
-        #expect(bench.wait(.seconds(60)) == [], "nobody promises more")
+        #expect(bench.wait(.seconds(60)) == [], "no peer claims a better chain")
         #expect(bench.join(a, at: 100) == [])
-        let boast = PeerHead(hash: Hash32(filledWith: 9), number: 1_000)
-        #expect(bench.announce(a, boast) == ["find"])
+        let falseHead = PeerHead(hash: Hash32(filledWith: 9), number: 1_000)
+        #expect(bench.announce(a, falseHead) == ["find"])
         #expect(bench.work() == ["headers 69+192 #1"])
         #expect(bench.wait(.milliseconds(4_999)) == [])
         let lost = bench.wait(.milliseconds(1))
@@ -152,7 +152,7 @@ struct DownloadRoundsTests {
         #expect(bench.wait(.milliseconds(1_999)) == [])
         #expect(bench.wait(.milliseconds(1)) == ["headers 99+192 #2"])
         #expect(bench.answer(Self.chain.blocks[99...110]) == ["decode 12 headers"])
-        #expect(bench.work() == ["bodies 10 #2"], "the one that showed the headers comes first")
+        #expect(bench.work() == ["bodies 10 #2"], "the peer that sent the headers is asked first")
     }
 
     @Test(arguments: [(90, true), (30, false)])
@@ -167,7 +167,7 @@ struct DownloadRoundsTests {
         #expect(bench.work() == ["bodies 1 #2"])
     }
 
-    @Test("a body that everything waits for is asked of another peer after two seconds; whichever comes first counts")
+    @Test("requests the first body from another peer after two seconds, and uses the earlier response")
     func bodiesPatience() throws {
         for isLate in [false, true] {
             let bench = try Bench(Self.chain, upTo: 100)
@@ -179,7 +179,7 @@ struct DownloadRoundsTests {
             #expect(bench.wait(.milliseconds(1_999)) == [])
             #expect(bench.wait(.milliseconds(1)) == ["bodies 10 #2"])
             if isLate {
-                // The first one's answer has all, and is taken whole.
+                // The first peer's response is complete, and is used in full.
                 #expect(bench.answer() == ["decode 10 bodies"])
                 #expect(bench.work() == ["import 101...110"])
                 #expect(bench.answer() == [])
@@ -187,7 +187,7 @@ struct DownloadRoundsTests {
                 let blocks = Array(Self.chain.blocks[101...101])
                 #expect(bench.bodies(blocks, id: bench.requests[1].id, from: b).first == "decode 1 bodies")
                 #expect(bench.work().contains("import 101...101"))
-                // Only its roots show which body belongs to the imported block. That one is no offence, and the rest is taken.
+                // The body of the imported block is matched by its roots and isn't penalized; the others are used.
                 _ = bench.imported()
                 #expect(bench.answer() == ["decode 10 bodies"])
                 #expect(bench.work() == ["import 102...110"])
@@ -195,7 +195,7 @@ struct DownloadRoundsTests {
         }
     }
 
-    @Test("what a peer answers is to its credit, with size and time")
+    @Test("credits responses with their size and latency")
     func credits() throws {
         let bench = try Bench(Self.chain, upTo: 100)
         _ = bench.join(a, at: 110)
@@ -211,35 +211,35 @@ struct DownloadRoundsTests {
         #expect(bench.credits.last?.bytes == EncodedList(Self.chain.blocks[101...110].map(\.body)).payload.count)
     }
 
-    @Test("a peer whose head is known is left alone")
+    @Test("doesn't sync from a peer whose head is known")
     func knownHeads() throws {
         let bench = try Bench(Self.chain, upTo: 100)
         // The same head; genesis only.
         #expect(bench.join(a, at: 100) == [])
         #expect(bench.join(b, at: 0) == [])
-        // Behind, on the same chain: the store knows.
+        // Behind, on the same chain: the head is found in the store.
         #expect(bench.announce(b, 60) == [])
         #expect(bench.wait(.seconds(2)) == ["find"])
         #expect(bench.work() == [])
         #expect(bench.downloader.deadline == nil)
-        // Lower total difficulty on an unknown branch: of no interest, until a block of it is pushed.
+        // Lower total difficulty on an unknown branch: ignored until the peer gossips one of its blocks.
         let branch = PeerHead(hash: Hash32(filledWith: 3), number: 101, totalDifficulty: 7)
         #expect(bench.announce(b, branch) == [])
         #expect(bench.wait(.seconds(3)) == [])
         #expect(bench.announce(b, branch, isWanted: true) == ["find"])
     }
 
-    @Test("an announcement gives gossip two seconds, a large gap none")
+    @Test("waits two seconds for gossip after an announcement, unless the peer is far ahead")
     func grace() throws {
         let bench = try Bench(Self.chain, upTo: 100)
         _ = bench.join(a, at: 100)
         #expect(bench.announce(a, 101) == [])
         #expect(bench.downloader.deadline == bench.now + .seconds(2))
-        // Gossip has brought it.
+        // Gossip has delivered it.
         #expect(bench.localHead(101) == [])
         #expect(bench.downloader.deadline == nil)
         #expect(bench.announce(a, 109) == [])
-        // The wait doesn't begin again with the next one.
+        // The next announcement doesn't restart the wait.
         #expect(bench.wait(.seconds(1)) == [])
         #expect(bench.announce(a, 110) == [])
         #expect(bench.wait(.seconds(1)) == ["find"])
@@ -249,7 +249,7 @@ struct DownloadRoundsTests {
         #expect(other.announce(a, 109) == ["find"])
     }
 
-    @Test("a hash that only the downloader would follow waits for half a second")
+    @Test("waits half a second after an announcement that only the downloader handles")
     func hashGrace() throws {
         let bench = try Bench(Self.chain, upTo: 100)
         _ = bench.join(a, at: 100)
@@ -258,11 +258,11 @@ struct DownloadRoundsTests {
         #expect(bench.wait(.milliseconds(1)) == ["find"])
     }
 
-    @Test("bodies are spread over the peers that have them, and a slow peer's share is asked of others")
+    @Test("spreads bodies over the peers that have them, and reassigns those of a slow peer")
     func spreadsBodies() throws {
         let bench = try Bench(Self.chain, upTo: 0)
         #expect(bench.join(a, at: 400) == ["find"])
-        // Has a quarter of it, and promises less.
+        // It has only a quarter of the chain.
         #expect(bench.join(b, at: 100) == [])
         #expect(bench.work() == ["headers 1+192 #1"])
         #expect(bench.answer() == ["decode 192 headers"])
@@ -283,14 +283,14 @@ struct DownloadRoundsTests {
         _ = bench.answer()
         #expect(
             bench.wait(.seconds(8)) == ["report requestTimeout #2", "report requestTimeout #1", "bodies 64 #1"])
-        // What comes late is no offence; what nobody asked for is one.
+        // A late response isn't penalized; an unsolicited one is.
         let late = Array(Self.chain.blocks[17...32])
         #expect(bench.bodies(late, id: silent.id, from: b) == [])
         #expect(bench.bodies(late, id: 999, from: b) == ["report unsolicitedResponse #2"])
     }
 
-    @Test("the peer that is followed leaves: what is queued is completed by others")
-    func masterLeaves() throws {
+    @Test("other peers complete the queued blocks when the sync peer disconnects")
+    func syncPeerDisconnects() throws {
         let bench = try Bench(Self.chain, upTo: 0)
         _ = bench.join(a, at: 400)
         _ = bench.join(b, at: 300)
@@ -299,7 +299,7 @@ struct DownloadRoundsTests {
         #expect(bench.work() == ["headers 193+192 #1", "bodies 16 #1", "bodies 16 #2"])
         bench.requests.removeFirst(2)
         #expect(bench.leave(a) == [])
-        // The bodies that #1 owed come first.
+        // The bodies that were requested from #1 come first.
         #expect(bench.answer() == ["decode 16 bodies", "bodies 32 #2"])
         guard case .getBlockBodies(_, let hashes) = bench.requests[0].message else {
             Issue.record("not a request of bodies")
@@ -313,12 +313,12 @@ struct DownloadRoundsTests {
             if !bench.requests.isEmpty { _ = bench.answer() }
         }
         #expect(finished == ["finished 192"])
-        // Then #2 is followed.
+        // Then #2 becomes the sync peer.
         #expect(bench.downloader.followedPeer == b)
     }
 
     @Test(
-        "an import that fails: whose fault it is decides",
+        "a failed import is penalized only if the peer caused it",
         arguments: [
             (ImportError.Reason.header(.brokenRule(.seal)), ["report invalidBlock #1"]),
             (.block(.stateRoot), ["report invalidBlock #1"]),
@@ -338,14 +338,14 @@ struct DownloadRoundsTests {
         #expect(bench.work() == ["import 101...110"])
         #expect(bench.imported(reason) == actions)
         #expect(bench.downloader.held.blocks == 0)
-        // Tried again after a while: after five seconds, or when the block's time has come.
+        // Retried after five seconds, or at a future block's timestamp.
         var wait = Duration.seconds(5)
         if case .header(.futureBlock) = reason { wait = .seconds(7) }
         #expect(bench.downloader.deadline == bench.now + wait)
         #expect(bench.wait(wait) == ["find"])
     }
 
-    @Test("the node is said to be behind only once blocks have turned out valid, with more to come")
+    @Test("reports syncing only after valid blocks, with more to come")
     func announcesProgress() throws {
         let bench = try Bench(Self.chain, upTo: 0)
         _ = bench.join(a, at: 300)
@@ -374,8 +374,8 @@ struct DownloadRoundsTests {
         #expect(lied.downloader.progress == nil)
     }
 
-    @Test("made-up headers behind a few true ones don't make a signer think that it is behind", arguments: [7, 8])
-    func fewTrueBlocks(count: Int) throws {
+    @Test("forged headers after a few valid blocks don't make the node report syncing", arguments: [7, 8])
+    func fewValidBlocks(count: Int) throws {
         let bench = try Bench(Self.chain, upTo: 100)
         _ = bench.join(a, at: 120)
         _ = bench.work()
@@ -387,7 +387,7 @@ struct DownloadRoundsTests {
         #expect((bench.downloader.progress != nil) == (count == 8))
     }
 
-    @Test("nothing else begins while an import is underway")
+    @Test("no session starts during an import")
     func waitsForImport() throws {
         let bench = try Bench(Self.chain, upTo: 100)
         _ = bench.join(a, at: 110)
@@ -402,7 +402,7 @@ struct DownloadRoundsTests {
         #expect(bench.imported() == ["find"])
     }
 
-    @Test("a peer that is of no use is left alone longer each time")
+    @Test("backs off exponentially from a failing peer")
     func backOff() throws {
         let bench = try Bench(Self.chain, upTo: 100)
         _ = bench.join(a, at: 110)
@@ -415,7 +415,7 @@ struct DownloadRoundsTests {
         }
     }
 
-    @Test("headers that lie end the session; a peer that has just moved to another branch doesn't lie")
+    @Test("invalid headers end the session, but a reorg of the peer's chain isn't penalized")
     func lyingHeaders() throws {
         let branch = Self.chain.branch(after: 150, length: 250, salt: 4)
         func followed() throws -> Bench {
@@ -439,11 +439,11 @@ struct DownloadRoundsTests {
         #expect(mixed.work() == ["report invalidResponse #1"])
         let excess = try followed()
         #expect(excess.answer(Self.chain.blocks[193...385]) == ["report protocolBreach #1"])
-        // What had come before is still completed.
+        // The blocks queued earlier are still completed.
         #expect(excess.downloader.held.blocks == 192)
     }
 
-    @Test("an answer of the wrong kind is a breach, and the right one isn't awaited any more")
+    @Test("a response of the wrong kind is a protocol breach, and ends the request")
     func wrongKind() throws {
         let bench = try Bench(Self.chain, upTo: 100)
         _ = bench.join(a, at: 110)
