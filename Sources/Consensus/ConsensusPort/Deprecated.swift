@@ -1,7 +1,7 @@
 public import DevP2P
 
 extension ConsensusDriver {
-    /// Tells the operator that the response is lost.
+    /// Reports to the operator that the response has no handler.
     @available(
         *, deprecated,
         message:

@@ -57,7 +57,7 @@ struct Attendance: Sendable {
 
     mutating func built(_ block: Hash32) { height?.built?.insert(block) }
 
-    /// Records a valid message of a validator.
+    /// Records a valid message from a validator.
     mutating func heard(_ validator: Address) {
         missing.remove(validator)
         height?.heard.insert(validator)

@@ -3,7 +3,7 @@ import EthCrypto
 import Primitives
 import Storage
 
-/// The agreement of the validators on the next block, as one of them takes part in it.
+/// One validator's QBFT state machine for one height.
 ///
 ///     waiting -> round 0 -> round 1 -> …      the next round if no block was committed in time
 ///                   |          |
@@ -11,20 +11,20 @@ import Storage
 ///
 ///     a round:  proposal -> judged -> prepare -> a quorum of prepares: locked -> commit -> a quorum of commits: decided
 ///
-/// **Why no height gets two blocks.** A committed block was locked by a quorum. The proposer of a later round needs the round
-/// changes of a quorum. Any two quorums share an honest validator, who proves its lock in its round change; then only that
-/// block may be proposed.
+/// **Safety.** A committed block was locked by a quorum. The proposer of a later round needs the round changes of a
+/// quorum. Any two quorums share an honest validator, which proves its lock in its round change, so only that block may
+/// be proposed.
 ///
-/// **Why it goes on.** The time of a round begins when a quorum has entered it. So a validator without a connection to the
-/// others stays in its round, and rounds don't drift apart. Besu's validators do go on alone; whoever sees that more
-/// validators than may be faulty have reached a later round, joins them. A round whose proposer is already in a later one is
-/// left at once. If fewer validators are ahead, but the quorum needs them, the others catch up in steps (`RoundObstacle`).
+/// **Liveness.** A round's timer starts once a quorum has entered the round. So a partitioned validator stays in its
+/// round, and rounds don't drift apart. Besu's validators do advance alone; a validator that sees f + 1 validators in a
+/// later round joins them. A round whose proposer is already in a later one is skipped. If fewer validators are ahead,
+/// but the quorum needs them, the others catch up in steps (`RoundObstacle`).
 struct HeightAgreement: Sendable {
-    /// What the driver has to do, in this order.
+    /// An effect for the engine to perform, in order.
     enum Action: Hashable, Sendable {
         /// A round has begun.
         case entered(round: UInt64)
-        /// Call `expired` when the time of this round is over.
+        /// Call `expired` when this round times out.
         case startTimer(round: UInt64)
         /// Build a block, and call `built`.
         case build
@@ -32,9 +32,9 @@ struct HeightAgreement: Sendable {
         case judge(Block)
         /// Write the lock to disk, and call `saved`.
         case save(PreparedBlock)
-        /// Send to the other validators, once the disk protects it (`VotingJournal`).
+        /// Broadcast to the other validators, once `VotingJournal` allows it.
         case send(QBFTMessage)
-        /// Send what was said in this round to a validator in an earlier one.
+        /// Resend this round's messages to a validator in an earlier round.
         case inform(Address)
         /// Add the block to the chain.
         case commit(Block)
@@ -42,8 +42,8 @@ struct HeightAgreement: Sendable {
     }
 
     private enum Phase: Hashable, Sendable {
-        /// The block period isn't over. The round is the last one that this validator had voted in or left before it was
-        /// restarted.
+        /// The block period hasn't elapsed. `spent` is the last round that this validator voted in or left before a
+        /// restart.
         case waiting(spent: UInt64?)
         case deciding
         case decided
@@ -56,13 +56,13 @@ struct HeightAgreement: Sendable {
         var commit: Commit?
     }
 
-    /// The proposal of the round.
+    /// The round's proposal.
     private struct Candidate: Hashable, Sendable {
         let block: Block
         let digest: Hash32
         /// Whether the block was executed, and is valid.
         var isValid: Bool
-        /// Whether a quorum has prepared it in an earlier round.
+        /// Whether a quorum prepared the block in an earlier round.
         let wasPrepared: Bool
     }
 
@@ -72,39 +72,39 @@ struct HeightAgreement: Sendable {
         var candidate: Candidate?
         var hasTimer = false
         var hasProposed = false
-        /// The messages of this validator.
-        var said: [QBFTMessage] = []
+        /// This validator's messages.
+        var ownMessages: [QBFTMessage] = []
     }
 
     let parent: ChainHead
     let validators: ValidatorSet
-    /// Nil for a node that only listens.
+    /// Nil on a non-validator.
     private let key: PrivateKey?
     private let address: Address?
     private var phase: Phase
     private var current = Round(number: 0)
-    /// The votes of each validator in the latest round after this one.
+    /// Each validator's votes in its highest future round.
     private var laterVotes: [Address: Votes] = [:]
     /// The newest round change of each validator.
     private var roundChanges: [Address: JustifiedRoundChange] = [:]
     private var lock: PreparedBlock?
-    /// The validators in earlier rounds that were informed, with the round.
+    /// The round in which each lagging validator was last sent this validator's messages.
     private var informed: [Address: UInt64] = [:]
-    /// The last round that was given up because of an obstacle, until a message of it or of an earlier round arrives.
+    /// The last round that was abandoned because of a `RoundObstacle`. Cleared when a message for it or an earlier
+    /// round arrives.
     private var abandoned: UInt64?
-    /// How often such a message has arrived: a validator that seemed absent was only slow.
+    /// The number of such late messages. Each shows that a validator that seemed absent was only slow.
     private(set) var lateArrivals: UInt64 = 0
     /// While true, the validator only collects messages (`ChainPort.maySign`). Call `release`.
     var isHeld: Bool = false
-    private var heldProposal: (statement: Statement, author: Address)?
-    /// For the driver, which removes them.
+    private var heldProposal: (verified: VerifiedMessage, author: Address)?
+    /// Pending effects, which the engine drains.
     var actions: [Action] = []
 
     /// - Parameters:
-    ///   - key: the key of this node, which only listens if it isn't a validator's.
-    ///   - spent: the last round that this validator had voted in or left before it was restarted. It resumes in the next
-    ///     one.
-    ///   - lock: the block that it had prepared before.
+    ///   - key: this node's key. The node only observes unless it is a validator's.
+    ///   - spent: the last round that this validator voted in or left before a restart. It resumes in the next one.
+    ///   - lock: the block that it had prepared before the restart.
     init(
         parent: ChainHead, validators: ValidatorSet, key: PrivateKey?, spent: UInt64? = nil, lock: PreparedBlock? = nil
     ) {
@@ -129,10 +129,10 @@ struct HeightAgreement: Sendable {
     var hasProposal: Bool { current.candidate != nil }
     /// Whether the proposer's prepare has overtaken its proposal, as it does if that is large.
     var isProposalUnderway: Bool { !hasProposal && proposer.flatMap { current.votes[$0]?.prepare } != nil }
-    /// The messages of this validator in the current round.
-    var said: [QBFTMessage] { current.said }
+    /// This validator's messages in the current round.
+    var ownMessages: [QBFTMessage] { current.ownMessages }
 
-    /// The round that each validator is known to have reached, in the order of their addresses.
+    /// The highest known round of each validator, ordered by address.
     var rounds: [(validator: Address, round: UInt64?)] {
         validators.all.map { validator in
             let known = [
@@ -145,7 +145,7 @@ struct HeightAgreement: Sendable {
 
     // MARK: Rounds
 
-    /// The block period is over.
+    /// Starts the first round. Call it when the block period has elapsed.
     mutating func begin() {
         guard case .waiting(let spent) = phase, isValidator, !isHeld else { return }
         phase = .deciding
@@ -158,10 +158,10 @@ struct HeightAgreement: Sendable {
 
     mutating func release() {
         isHeld = false
-        if let (statement, author) = heldProposal.take() { received(statement, by: author) }
+        if let (verified, author) = heldProposal.take() { received(verified, by: author) }
     }
 
-    /// The time of a round is over.
+    /// Handles a round timeout.
     mutating func expired(round: UInt64) {
         guard round == self.round, phase == .deciding else { return }
         let obstacle: RoundObstacle? = RoundObstacle(self)
@@ -169,7 +169,7 @@ struct HeightAgreement: Sendable {
         if case .quorumAhead(let target) = obstacle { change(to: target) } else { change(to: round + 1) }
     }
 
-    /// The block of the last `commit` can't be added to the chain.
+    /// Resumes the round after the block of the last `commit` action failed to import.
     mutating func commitFailed() {
         guard phase == .decided else { return }
         phase = .deciding
@@ -182,7 +182,7 @@ struct HeightAgreement: Sendable {
         actions.append(.entered(round: next))
     }
 
-    /// Enters a round, and tells the others.
+    /// Enters a round, and broadcasts a round change.
     private mutating func change(to next: UInt64) {
         guard let key, let address else { return }
         enter(next)
@@ -192,15 +192,15 @@ struct HeightAgreement: Sendable {
         let content = RoundChange(height: height, round: next, prepared: prepared)
         let change = JustifiedRoundChange(signed: Signed(content, by: key), prepared: lock)
         roundChanges[address] = change
-        say(change.message)
+        broadcast(change.message)
         considerRoundChanges()
     }
 
-    /// Joins others in a later round, or proposes a block in this one, if the round changes allow it.
+    /// Skips to a later round, or proposes a block in this one, if the round changes allow it.
     private mutating func considerRoundChanges() {
         guard phase == .deciding, isValidator else { return }
         let reached = roundChanges.values.map(\.signed.content.round).sorted(by: >)
-        // At least one of so many validators is honest.
+        // At least one of f + 1 validators is honest.
         if reached.count > validators.maxFaulty, reached[validators.maxFaulty] > round {
             return change(to: reached[validators.maxFaulty])
         }
@@ -218,8 +218,8 @@ struct HeightAgreement: Sendable {
         actions.append(.startTimer(round: round))
     }
 
-    private mutating func say(_ message: QBFTMessage) {
-        current.said.append(message)
+    private mutating func broadcast(_ message: QBFTMessage) {
+        current.ownMessages.append(message)
         actions.append(.send(message))
     }
 
@@ -227,18 +227,18 @@ struct HeightAgreement: Sendable {
         actions.append(.accuse(validator, kind, round: round))
     }
 
-    /// The votes of different validators, in the order of their addresses.
-    private func counted<Vote>(_ votes: [Address: Vote]) -> [Vote] {
+    /// Returns the votes ordered by their authors' addresses.
+    private func sortedByAuthor<Vote>(_ votes: [Address: Vote]) -> [Vote] {
         votes.sorted { $0.key < $1.key }.map(\.value)
     }
 
     // MARK: Proposals
 
-    /// Proposes a block in this round, once it may begin: the one that was prepared last, or else a new one.
+    /// Proposes a block once the round is justified: the one prepared in the highest round, or else a new one.
     ///
     /// - Parameter new: the new block; nil if it must be built first.
     private mutating func propose(_ new: Block? = nil) {
-        let changes = counted(roundChanges.filter { $0.value.signed.content.round == round })
+        let changes = sortedByAuthor(roundChanges.filter { $0.value.signed.content.round == round })
         guard round == 0 || changes.count >= validators.quorum, current.candidate == nil,
             !current.hasProposed || new != nil, let key
         else { return }
@@ -248,7 +248,7 @@ struct HeightAgreement: Sendable {
             let digest = block.header.bftDigest(round: round)
         else { return actions.append(.build) }
         let signed = Signed(Proposal(height: height, round: round, block: block), by: key)
-        say(
+        broadcast(
             JustifiedProposal(
                 signed: signed, roundChanges: round == 0 ? [] : changes.map(\.signed),
                 prepares: prepared?.prepares ?? []
@@ -258,13 +258,13 @@ struct HeightAgreement: Sendable {
         if prepared == nil { judged(block.hash, isValid: true) } else { actions.append(.judge(block)) }
     }
 
-    /// A block was built, as `build` has asked for.
+    /// Handles the result of a `build` action.
     mutating func built(_ block: Block) {
         guard phase == .deciding, current.hasProposed, block.header.parentHash == parent.hash else { return }
         propose(block)
     }
 
-    /// A proposed block was checked.
+    /// Handles the result of a `judge` action.
     mutating func judged(_ block: Hash32, isValid: Bool) {
         guard phase == .deciding, let key, let address, let candidate = current.candidate,
             candidate.block.hash == block,
@@ -278,31 +278,32 @@ struct HeightAgreement: Sendable {
         let round = round
         let prepare = Signed(Prepare(height: height, round: round, digest: candidate.digest), by: key)
         current.votes[address, default: Votes(round: round)].prepare = prepare
-        say(QBFTMessage(prepare))
-        count()
+        broadcast(QBFTMessage(prepare))
+        checkQuorums()
     }
 
-    /// A proposed block exceeds this node's limits. If a quorum has prepared it, it is valid, and no other block may take its place.
+    /// Handles a proposal that exceeds this node's limits. If a quorum has prepared it, it is valid, and no other block
+    /// may replace it.
     mutating func exceededLimits(_ block: Hash32) {
         if current.candidate?.wasPrepared == true { judged(block, isValid: true) }
     }
 
     // MARK: Votes
 
-    /// Takes what another validator has said.
-    mutating func received(_ statement: Statement, by author: Address) {
+    /// Handles a verified message from another validator.
+    mutating func received(_ verified: VerifiedMessage, by author: Address) {
         guard author != address, phase != .decided else { return }
-        if let last = abandoned, statement.round <= last { (abandoned, lateArrivals) = (nil, lateArrivals + 1) }
-        guard statement.round >= round else { return inform(author) }
-        switch statement {
+        if let last = abandoned, verified.round <= last { (abandoned, lateArrivals) = (nil, lateArrivals + 1) }
+        guard verified.round >= round else { return inform(author) }
+        switch verified {
         case .proposal where isHeld:
-            if statement.round >= heldProposal?.statement.round ?? 0 { heldProposal = (statement, author) }
+            if verified.round >= heldProposal?.verified.round ?? 0 { heldProposal = (verified, author) }
         case .proposal(let proposal, let digest): received(proposal, digest, by: author)
         case .prepare(let prepare):
             add(author, prepare.content.round, \.prepare, prepare) { $0.content.digest == $1.content.digest }
         case .commit(let commit): add(author, commit.round, \.commit, commit) { $0.digest == $1.digest }
         case .roundChange(let change):
-            guard roundChanges[author].map({ $0.signed.content.round < statement.round }) ?? true else { return }
+            guard roundChanges[author].map({ $0.signed.content.round < verified.round }) ?? true else { return }
             roundChanges[author] = change
             considerRoundChanges()
         }
@@ -330,7 +331,7 @@ struct HeightAgreement: Sendable {
         actions.append(.judge(block))
     }
 
-    /// Keeps the first vote of each kind in a round.
+    /// Records a validator's first vote of each kind in a round, and reports equivocation.
     private mutating func add<Vote>(
         _ author: Address, _ round: UInt64, _ kind: WritableKeyPath<Votes, Vote?>, _ vote: Vote,
         isSame: (Vote, Vote) -> Bool
@@ -344,27 +345,27 @@ struct HeightAgreement: Sendable {
         }
         votes[keyPath: kind] = vote
         if round == self.round { current.votes[author] = votes } else { laterVotes[author] = votes }
-        count()
+        checkQuorums()
     }
 
     /// Locks the proposal once a quorum has prepared it, and commits it once a quorum has locked it.
-    private mutating func count() {
+    private mutating func checkQuorums() {
         guard phase == .deciding, let candidate = current.candidate, candidate.isValid else { return }
-        let prepares = counted(
+        let prepares = sortedByAuthor(
             current.votes.compactMapValues { $0.prepare?.content.digest == candidate.digest ? $0.prepare : nil })
         if prepares.count >= validators.quorum, lock?.round != round {
             let lock = PreparedBlock(round: round, block: candidate.block, prepares: prepares)
             self.lock = lock
             actions.append(.save(lock))
         }
-        let commits = counted(
+        let commits = sortedByAuthor(
             current.votes.compactMapValues { $0.commit?.digest == candidate.digest ? $0.commit : nil })
         guard commits.count >= validators.quorum else { return }
         phase = .decided
         actions.append(.commit(candidate.block.sealed(round: round, commits.map(\.seal))))
     }
 
-    /// The lock of a round is on disk, so the block may be committed.
+    /// Broadcasts the commit vote, now that the round's lock is on disk.
     mutating func saved(lockOf round: UInt64) {
         guard let key, let address, round == self.round, lock?.round == round, let candidate = current.candidate,
             current.votes[address]?.commit == nil
@@ -372,11 +373,11 @@ struct HeightAgreement: Sendable {
         let commit = Commit(
             height: height, round: round, digest: candidate.digest, seal: key.sign(candidate.digest))
         current.votes[address, default: Votes(round: round)].commit = commit
-        say(QBFTMessage(Signed(commit, by: key)))
-        count()
+        broadcast(QBFTMessage(Signed(commit, by: key)))
+        checkQuorums()
     }
 
-    /// Tells a validator that is still in an earlier round about this one, once.
+    /// Resends this round's messages to a validator that is in an earlier round, once per round.
     private mutating func inform(_ validator: Address) {
         guard phase == .deciding, isValidator, informed[validator] != round else { return }
         informed[validator] = round

@@ -8,18 +8,18 @@ import RLP
 import SansIO
 import Storage
 
-/// Checks the messages about one block, on a worker thread.
+/// Validates the messages for one height, on a worker thread.
 ///
-/// First comes who has signed a message. Only if it is a validator, and hasn't said too much (`VoteBounds`), is the rest decoded and
-/// checked, which for a proposal is a block and two signatures for each validator.
+/// The signer is recovered first. The rest is decoded and checked only if the signer is a validator within its
+/// `VoteBounds`, because a proposal carries a block and two signatures per validator.
 struct MessageCheck: Sendable {
     enum Verdict: Hashable, Sendable {
-        case valid(Statement, by: Address)
-        /// Of no use to this node. Others may accept it.
+        case valid(VerifiedMessage, by: Address)
+        /// Of no use to this node, though other nodes may accept it.
         case useless
         /// Its author has exceeded `VoteBounds`. A later copy may be admitted.
         case throttled
-        /// Nobody has signed it, so no honest node sends or relays it.
+        /// The signature is invalid, so no honest node sends or relays it.
         case unsigned
         case offence(ValidatorOffence.Kind, by: Address)
     }
@@ -28,7 +28,7 @@ struct MessageCheck: Sendable {
     /// The parent of the block.
     let parent: ChainHead
     let validators: ValidatorSet
-    /// The time of day.
+    /// The wall-clock time.
     let now: Instant
 
     private var height: UInt64 { parent.number + 1 }
@@ -45,12 +45,12 @@ struct MessageCheck: Sendable {
             return bounds.admit(entry.message, by: author, isOwn: isOwn, maxFaulty: validators.maxFaulty, now: moment)
         }
         guard bounds.refusedCount == refusedBefore else { return (entry, .throttled) }
-        guard case .valid(let statement, _) = verdict, let message = statement.reencoded, message != entry.message
+        guard case .valid(let verified, _) = verdict, let message = verified.reencoded, message != entry.message
         else { return (entry, verdict) }
         return (MessageQueue.Entry(message: message, source: entry.source, step: entry.step, isStripped: true), verdict)
     }
 
-    /// - Parameter admits: whether to go on with a message of this validator. If not, it is useless.
+    /// - Parameter admits: whether to check a message from this validator further. If not, the verdict is `useless`.
     func verdict(on message: QBFTMessage, admits: (Address) -> Bool = { _ in true }) -> Verdict {
         guard let kind = message.kind, message.height == height else { return .useless }
         do throws(RLPError) {
@@ -84,7 +84,7 @@ struct MessageCheck: Sendable {
         }
     }
 
-    /// Calls `body` with the author of a message, if it is a validator and may say that.
+    /// Recovers a message's author, and calls `body` if it is a validator that `admits` accepts.
     ///
     /// - Parameter list: the elements of the message.
     private func signed<Content: SignedContent>(
@@ -122,7 +122,7 @@ struct MessageCheck: Sendable {
         }
     }
 
-    /// Whether the round may begin, and with this block.
+    /// Whether the proposal's round changes and prepares justify its round and its block.
     private func isJustified(_ proposal: JustifiedProposal, by author: Address) -> Bool {
         let content = proposal.signed.content
         let isNew = proposal.prepares.isEmpty && content.block.header.beneficiary == author
@@ -136,7 +136,7 @@ struct MessageCheck: Sendable {
             && isPrepared(content.block, newest, before: content.round, by: proposal.prepares)
     }
 
-    /// Whether a quorum has accepted the block in an earlier round.
+    /// Whether the prepares prove that a quorum prepared the block in an earlier round.
     private func isPrepared(
         _ block: Block, _ prepared: RoundChange.Prepared, before round: UInt64, by prepares: [Signed<Prepare>]
     ) -> Bool {

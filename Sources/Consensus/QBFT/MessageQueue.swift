@@ -2,12 +2,12 @@ import DevP2P
 import EthCrypto
 import SansIO
 
-/// Messages that wait until they are checked, or until their height begins. Each peer has a share.
+/// Messages that await validation or their height. Each peer has a quota.
 struct MessageQueue: Sendable {
-    /// Where a message has come from.
+    /// The origin of a message.
     enum Source: Hashable, Sendable {
         case peer(Peer)
-        /// A topic, which waits for a verdict.
+        /// A topic, which awaits a validation verdict.
         case topic(TopicMessageID, Peer)
 
         var peer: Peer {
@@ -22,13 +22,13 @@ struct MessageQueue: Sendable {
     struct Entry: Hashable, Sendable {
         let message: QBFTMessage
         let source: Source
-        /// The step of a message of a topic (`QBFT.validatorTopic`).
+        /// The rebroadcast step of a topic message (`QBFT.validatorTopic`).
         var step: UInt8 = 0
         /// Whether the check has removed unsigned bytes, so that the message as it arrived must not be forwarded.
         var isStripped: Bool = false
     }
 
-    /// A message of a topic with unsigned parts, of which anybody can make more.
+    /// Identifies a topic message with unsigned parts, of which anyone can create variants.
     private struct Relayed: Hashable, Sendable {
         let signature: Signature
         let step: UInt8
@@ -36,24 +36,24 @@ struct MessageQueue: Sendable {
         var isStripped: Bool = false
     }
 
-    /// Proposals and round changes may have a block, of up to 10 MiB.
+    /// Proposals and round changes may carry a block of up to 10 MiB.
     private static let limits = TurnQueue<ConnectionID, Entry>.Limits(
         maxCount: 4096, maxBytes: 64 << 20, shareCount: 512, shareBytes: 24 << 20)
-    /// A node that is so many blocks behind doesn't vote before it has them.
+    /// The number of future heights whose messages are kept. A node that is further behind must sync before it votes.
     private static let maxLead: UInt64 = 2
-    /// The number of messages that are checked in one job.
+    /// The maximum number of messages checked in one job.
     private static let maxBatch = 64
 
     private var ready = TurnQueue<ConnectionID, Entry>(limits: limits)
     private var early = TurnQueue<ConnectionID, Entry>(limits: limits)
     /// The signatures of valid messages: the same message may arrive from several peers.
     private var known = RecentSet<Signature>(capacity: 4096)
-    /// The valid messages without unsigned parts, with all of their bytes.
+    /// The complete bytes of the valid messages that have no unsigned parts.
     private var votes = RecentSet<[UInt8]>(capacity: 1024)
     private var relayed = RecentSet<Relayed>(capacity: 1024)
     /// The number of messages that were dropped because a limit was reached.
     private(set) var droppedCount: UInt64 = 0
-    /// Those among them for which the topic awaits a verdict. The driver removes them.
+    /// The dropped topic messages that still need a verdict. The engine drains this list.
     var evicted: [TopicMessageID] = []
 
     var isEmpty: Bool { ready.isEmpty }
@@ -64,7 +64,7 @@ struct MessageQueue: Sendable {
         message.kind?.isWrapped == false && votes.contains([message.id] + message.payload)
     }
 
-    /// Whether the nodes of the topic have a valid copy of this message, for this step.
+    /// Whether a valid copy of this message was already relayed on the topic for this step.
     func isRelayed(_ message: QBFTMessage, step: UInt8, isStripped: Bool = false) -> Bool {
         message.signature.map { relayed.contains(Relayed(signature: $0, step: step, isStripped: isStripped)) } ?? false
     }
@@ -98,7 +98,7 @@ struct MessageQueue: Sendable {
         return batch
     }
 
-    /// Called when a message was found to be valid. Until then a copy may be better: a part of it isn't signed.
+    /// Records a valid message. Copies aren't deduplicated before that, because their unsigned parts may differ.
     ///
     /// - Returns: whether it is the first copy.
     @discardableResult

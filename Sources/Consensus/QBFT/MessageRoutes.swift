@@ -12,7 +12,7 @@ struct MessageRoutes {
         let peers: [Peer]
         /// Whether it is also passed to `sendToValidators`.
         var isRelayed: Bool = false
-        /// Whether that happens later, if the block isn't decided by then.
+        /// Whether it is passed to `sendToValidators` later, if the block isn't decided by then.
         var isDeferred: Bool = false
     }
 
@@ -35,7 +35,8 @@ struct MessageRoutes {
         return Route(peers: validators, isDeferred: needsRelays)
     }
 
-    /// The route for the first valid copy of another validator's message. Besu's validators rely on peers to pass messages on.
+    /// The route for the first valid copy of another validator's message. Besu's validators rely on peers to forward
+    /// messages.
     func route(of entry: MessageQueue.Entry, by author: Address) -> Route {
         let (message, source) = (entry.message, entry.source.peer)
         let others = validators.filter { $0 != source && $0.publicKey.address != author }

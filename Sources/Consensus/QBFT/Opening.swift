@@ -5,13 +5,13 @@ import Primitives
 import RLP
 import Storage
 
-/// What a validator reads from disk before it decides on the next block.
+/// The state that a node loads from disk at the start of a height.
 struct Opening: Sendable {
     struct State: Sendable {
         let tally: ValidatorTally
-        /// The record on disk. Round 0 counts as spent from now on, so nothing need be written when it begins.
+        /// The record on disk. It already covers round 0, so that round starts without a write.
         let record: VotingRecord
-        /// Whether the validator had begun to decide on this block before it was restarted.
+        /// Whether the validator had already started this height before a restart.
         let isResumed: Bool
     }
 
@@ -30,11 +30,11 @@ struct Opening: Sendable {
                 return
             }
             do throws(StorageError) {
-                // A record that can't be read is as good as none.
+                // An undecodable record is treated as absent.
                 let last = try records.get(VotingRecord.name).flatMap { try? VotingRecord(rlp: $0) }
                 if var last, last.height == height {
-                    // A transition may have been added since. Nobody would accept a round change with a block that it makes
-                    // invalid, and no chain under the new rules has that block.
+                    // A transition may have been added since. No validator would accept a round change with a block
+                    // that it invalidates, and no chain under the new rules has that block.
                     if let header = last.lock?.block.header,
                         header.bft?.validators != tally.validators
                             || header.timestamp < head.timestamp + rules.minPeriod(of: header, parent: head)

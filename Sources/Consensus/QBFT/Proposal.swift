@@ -1,7 +1,7 @@
 import Chain
 import RLP
 
-/// The proposer of a round proposes a block.
+/// The signed content of a proposal message.
 struct Proposal: SignedContent {
     static let kind = QBFTMessage.Kind.proposal
 
@@ -32,12 +32,13 @@ extension Proposal {
     }
 }
 
-/// A proposal with the proof that its round has begun, and that no other block may have been committed before.
+/// A proposal with its justification: proof that its round has started, and that no other block can have been
+/// committed.
 struct JustifiedProposal: Hashable, Sendable {
     let signed: Signed<Proposal>
     /// The round changes of a quorum; none in round 0.
     let roundChanges: [Signed<RoundChange>]
-    /// If one of these names a prepared block: the prepares of a quorum for the newest of them.
+    /// If a round change names a prepared block: the prepare quorum for the one with the highest round.
     let prepares: [Signed<Prepare>]
 
     var message: QBFTMessage {

@@ -9,7 +9,7 @@ struct ProposalLimit: Sendable {
 
     /// The limit for the transactions of the next proposal; `.max` for none.
     private(set) var bytes: Int = .max
-    /// The size of the own proposal in the current round.
+    /// The size of this validator's proposal in the current round.
     private var pending: Int?
     private var halvings: Int = 0
 

@@ -10,10 +10,10 @@ import Storage
 
 // Performs the actions of the agreement: timers, blocks, messages and the voting record.
 extension QBFT {
-    mutating func carryOut(_ node: inout CapabilityContext<Self>) {
+    mutating func drainActions(_ node: inout CapabilityContext<Self>) {
         while let action = agreement?.actions.first {
             agreement?.actions.removeFirst()
-            carryOut(action, &node)
+            perform(action, &node)
         }
         updateRoundTimer(&node)
         save(&node)
@@ -28,7 +28,7 @@ extension QBFT {
         setTimer(.expired(round: agreement.round), at: deadline, &node)
     }
 
-    private mutating func carryOut(_ action: HeightAgreement.Action, _ node: inout CapabilityContext<Self>) {
+    private mutating func perform(_ action: HeightAgreement.Action, _ node: inout CapabilityContext<Self>) {
         guard let agreement else { return }
         switch action {
         case .entered(let round):
@@ -39,7 +39,7 @@ extension QBFT {
             guard round > 0 else { break }
             proposalLimit.roundFailed()
             node.emit(history.entered(agreement))
-            awaitAnswers(&node)
+            scheduleRebroadcast(&node)
         case .startTimer: roundTimer.start(now: node.now)
         case .build: build(&node)
         case .judge(let block):
@@ -48,7 +48,7 @@ extension QBFT {
         case .save(let lock): journal.lock(lock)
         case .send(let message): if journal.submit(message) { send(message, &node) }
         case .inform(let validator):
-            repeatAll(to: node.peers.filter { $0.publicKey.address == validator }, &node)
+            resendOwnMessages(to: node.peers.filter { $0.publicKey.address == validator }, &node)
         case .commit(let block):
             proposalLimit.decided(isPrompt: !roundTimer.isPastHalf(now: node.now))
             roundTimer.stop(now: node.now)
@@ -85,7 +85,7 @@ extension QBFT {
             agreement?.built(built.block)
         case .judged(let block, nil): agreement?.judged(block.hash, isValid: true)
         case .judged(let block, let error?):
-            // If the error is this node's, the block may be valid.
+            // A local error doesn't show that the block is invalid.
             if case .sender = error.cause { agreement?.judged(block.hash, isValid: false) }
             if error.exceedsVotingLimits { agreement?.exceededLimits(block.hash) }
             chain.reportFailure("\(error)")
@@ -93,7 +93,7 @@ extension QBFT {
             agreement?.commitFailed()
         default: break
         }
-        carryOut(&node)
+        drainActions(&node)
     }
 
     mutating func accuse(
@@ -113,7 +113,7 @@ extension QBFT {
         send(message, by: route, step: isRepeated ? step(at: node.unixTime) : 0, &node)
     }
 
-    mutating func passOn(_ entry: MessageQueue.Entry, by author: Address, _ node: inout CapabilityContext<Self>) {
+    mutating func forward(_ entry: MessageQueue.Entry, by author: Address, _ node: inout CapabilityContext<Self>) {
         guard let agreement, entry.message.height == agreement.height else { return }
         send(
             entry.message, by: MessageRoutes(agreement, own: producer, peers: node.peers).route(of: entry, by: author),
@@ -136,27 +136,27 @@ extension QBFT {
         sendToValidators([step, message.id] + message.payload, carrying: message.isLarge ? message.block : nil)
     }
 
-    private mutating func awaitAnswers(_ node: inout CapabilityContext<Self>) {
+    private mutating func scheduleRebroadcast(_ node: inout CapabilityContext<Self>) {
         setTimer(.unanswered, at: node.now + .seconds(Int64(settings.requestTimeout)), &node)
     }
 
     /// Rebroadcasts this validator's votes. A relay may have been offline, and consensus could stall without them.
-    mutating func repeatVotes(_ node: inout CapabilityContext<Self>) {
-        guard let agreement, !agreement.said.isEmpty else { return }
-        for message in agreement.said where !journal.holds(message) { send(message, isRepeated: true, &node) }
-        awaitAnswers(&node)
+    mutating func rebroadcastVotes(_ node: inout CapabilityContext<Self>) {
+        guard let agreement, !agreement.ownMessages.isEmpty else { return }
+        for message in agreement.ownMessages where !journal.holds(message) { send(message, isRepeated: true, &node) }
+        scheduleRebroadcast(&node)
     }
 
-    /// Sends what this validator has said in the current round.
-    mutating func repeatAll(to peers: [Peer], _ node: inout CapabilityContext<Self>) {
-        for message in agreement?.said ?? [] where !journal.holds(message) {
+    /// Resends this validator's messages of the current round.
+    mutating func resendOwnMessages(to peers: [Peer], _ node: inout CapabilityContext<Self>) {
+        for message in agreement?.ownMessages ?? [] where !journal.holds(message) {
             send(
                 message,
                 by: MessageRoutes.Route(peers: peers.filter { !$0.fetches(message) || message.isOnlyForPeers }), &node)
         }
     }
 
-    // MARK: The record
+    // MARK: Voting record
 
     private mutating func save(_ node: inout CapabilityContext<Self>) {
         guard let record = journal.next() else { return }
@@ -169,23 +169,23 @@ extension QBFT {
 
     mutating func saved(_ record: VotingRecord?, _ node: inout CapabilityContext<Self>) {
         journal.end()
-        // The chain has gone on meanwhile.
+        // The head has changed in the meantime.
         guard agreement != nil else { return open(&node) }
         guard let record else {
-            // Without the record no vote may leave. The agreement begins anew, as after a restart. Otherwise, if the disks of
-            // all validators are full, nobody enters the next round, and nothing would ever begin it.
+            // No vote may be sent without the record, so restart the height as after a node restart. Otherwise, if all
+            // validators' disks are full, none enters the next round, and nothing would ever start it.
             agreement = nil
             chain.reportFailure("votes can't be saved, so this validator doesn't vote")
             return setTimer(.open, at: node.now + Self.retryDelay, &node)
         }
         for message in journal.saved(record) { send(message, &node) }
         if let lock = record.lock { agreement?.saved(lockOf: lock.round) }
-        carryOut(&node)
+        drainActions(&node)
     }
 }
 
 extension Peer {
-    /// Whether it is a Besu since version 26.1 (`QBFTMessage.withAccessList`).
+    /// Whether the peer runs Besu 26.1 or later (`QBFTMessage.withAccessList`).
     fileprivate var expectsAccessLists: Bool {
         guard clientID.hasPrefix("besu/v") else { return false }
         let numbers = clientID.dropFirst(6).split(separator: ".").prefix(2).map { Int($0) ?? 0 }

@@ -5,7 +5,7 @@ import KeyValue
 import Primitives
 import Storage
 
-// What the operator of a node sees and can do.
+// Metrics, commands and JSON-RPC methods.
 extension QBFT {
     public typealias Event = QBFTEvent
 
@@ -32,7 +32,7 @@ extension QBFT {
             proposals.append(vote)
         case .discard(let subject): proposals.removeAll { $0.recipient == subject }
         }
-        setBeginning(&node)
+        scheduleFirstRound(&node)
     }
 
     /// Besu's methods, and `qbft_status`.
@@ -58,15 +58,15 @@ extension QBFT {
 
     public mutating func handleRPC(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
         do throws(ConsensusCallError) {
-            if let value = try answer(call, &node) { node.reply(.success(value), to: call.receiver) }
+            if let value = try respond(to: call, &node) { node.reply(.success(value), to: call.receiver) }
         } catch {
             node.reply(.failure(error), to: call.receiver)
         }
     }
 
-    /// - Returns: nil if a job answers the call.
-    private mutating func answer(
-        _ call: ConsensusCall, _ node: inout CapabilityContext<Self>
+    /// - Returns: nil if a job will reply to the call.
+    private mutating func respond(
+        to call: ConsensusCall, _ node: inout CapabilityContext<Self>
     ) throws(ConsensusCallError) -> ConsensusValue? {
         switch call.method {
         case "qbft_status": return history.status(height: chain.head.number + 1, agreement, tally)
@@ -89,19 +89,19 @@ extension QBFT {
             commandReceived(.discard(try call.address(0)), &node)
             return .bool(true)
         case "qbft_getValidatorsByBlockNumber" where call.arguments.first == .string("pending"):
-            answerWithNextValidators(call, &node)
+            replyWithNextValidators(call, &node)
         case "qbft_getValidatorsByBlockNumber":
             let number = try call.blockNumber(0, head: chain.head.number)
-            answer(call, &node) { (chain) throws(StorageError) in try chain.header(number: number) }
+            replyWithValidators(call, &node) { (chain) throws(StorageError) in try chain.header(number: number) }
         case "qbft_getValidatorsByBlockHash":
             let hash = try call.hash(0)
-            answer(call, &node) { (chain) throws(StorageError) in try chain.header(hash) }
+            replyWithValidators(call, &node) { (chain) throws(StorageError) in try chain.header(hash) }
         default: throw .failed("the method \(call.method) is unknown")
         }
         return nil
     }
 
-    private func answerWithNextValidators(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
+    private func replyWithNextValidators(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
         node.run("read the validators") { [rules, head = chain.head, store = chain.store] in
             do throws(ConsensusError) {
                 let validators = try rules.validators(after: head, chain: store).all
@@ -112,8 +112,8 @@ extension QBFT {
         }
     }
 
-    /// Answers a call with the validators that a header lists.
-    private func answer(
+    /// Replies with the validators that a header lists.
+    private func replyWithValidators(
         _ call: ConsensusCall, _ node: inout CapabilityContext<Self>,
         _ read: @escaping @Sendable (ChainStore) throws(StorageError) -> Header?
     ) {

@@ -7,7 +7,8 @@ import Storage
 //
 //     step | id | payload
 //
-// Nodes relay the same bytes only once. So the step is 0 at first, and later the time, for those who have missed it.
+// Nodes relay identical bytes only once. So the step is 0 in the first broadcast, and derived from the time in
+// rebroadcasts, which reach nodes that missed the message.
 extension QBFT {
     public static let validatorTopic = Topic("istanbul/votes")
 
@@ -16,7 +17,7 @@ extension QBFT {
         UInt8(truncatingIfNeeded: 1 + time.unixSeconds / settings.requestTimeout % 255)
     }
 
-    /// Whether a message may have this step now, with clocks that differ a little. Otherwise anybody could have the same message relayed
+    /// Whether a step is current, allowing for some clock skew. Otherwise anyone could have the same message relayed
     /// 255 times.
     private func isTimely(_ step: UInt8, at now: Instant) -> Bool {
         step == 0 || [0, 1, 254].contains((255 + Int(step) - Int(self.step(at: now))) % 255)
@@ -34,7 +35,7 @@ extension QBFT {
         guard isTimely(step, at: node.unixTime), !useless.isExceeded(by: message.peer.connection, now: node.now) else {
             return discard(message.id)
         }
-        // This node may have it from its author. Others wait for it.
+        // This node may have it directly from its author, but other nodes still need it.
         if queue.isKnown(decoded) { return .accept }
         if queue.isEarly(decoded, at: chain.head.number + 1) { return postpone(message) }
         let entry = MessageQueue.Entry(message: decoded, source: .topic(message.id, message.peer), step: step)

@@ -10,7 +10,7 @@ extension QBFT {
 }
 
 extension ValidatorTally {
-    /// Returns the vote for a block: one of the proposals that have an effect and that the chain survives.
+    /// Returns the vote for a block: one of the proposals that have an effect and wouldn't halt the chain.
     ///
     /// Votes that aren't counted yet come first, so each is cast within as many turns as there are proposals. Then the oldest is
     /// repeated, because a majority that results from the removal of a validator takes effect only with another vote.

@@ -8,9 +8,10 @@ import RLP
 import SansIO
 import Storage
 
-/// A validator of a QBFT chain, or a node that only follows one. It speaks with Besu (`istanbul/100`).
+/// The QBFT consensus engine, for validators and for nodes that only follow the chain. It interoperates with Besu
+/// (`istanbul/100`).
 ///
-/// `HeightAgreement` decides what to say; this driver carries it out. It begins a new agreement for each block:
+/// `HeightAgreement` is the state machine, and this engine performs its actions. Each height has a new agreement:
 ///
 ///     chainChanged -> opening (a job reads validators and record) -> agreement, until its block is in the chain
 ///     messages -> queue -> check (a job) -> agreement -> actions
@@ -19,7 +20,7 @@ import Storage
 public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
     public typealias Message = QBFTMessage
 
-    /// A request by the program that runs the node.
+    /// A command from the application that runs the node.
     public enum Command: Sendable {
         /// Vote for this change in each block that this node proposes, as long as the vote has an effect.
         case propose(BFTExtraData.Vote)
@@ -27,7 +28,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
         case discard(Address)
     }
 
-    /// The result of a job of this driver.
+    /// The result of one of this engine's jobs.
     public struct JobResult: Sendable {
         enum Content: Sendable {
             case opened(Opening)
@@ -41,10 +42,10 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
     }
 
     enum Timer: Sendable {
-        /// The block period is over.
+        /// The block period has elapsed.
         case begin
         case expired(round: UInt64)
-        /// Most validators aren't in this round yet, so it has no end.
+        /// No quorum has entered this round yet, so it has no timeout. Rebroadcast the votes.
         case unanswered
         /// Try again to read the chain.
         case open
@@ -73,13 +74,13 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
     var proposalLimit = ProposalLimit()
     /// The votes and locks on disk, and the messages that wait for them.
     var journal = VotingJournal()
-    /// The own votes that only direct peers have got, and when they go to all validators.
+    /// This validator's votes that were sent only to direct peers, and when to relay them to all validators.
     var deferred: (votes: [QBFTMessage], until: Instant)?
     /// The block that is being built.
     var draft: BlockDraft?
     /// The validators and votes before the next block.
     var tally = ValidatorTally(validators: [])
-    /// The changes of the validators that this node votes for.
+    /// The validator set changes that this node votes for.
     var proposals: [BFTExtraData.Vote] = []
     var history = VotingHistory()
 
@@ -88,7 +89,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
         self.init(rules, key: key)
     }
 
-    /// Creates the driver of a chain with these rules.
+    /// Creates the engine for a chain with these rules.
     init(_ rules: QBFTRules, key: PrivateKey?) {
         self.rules = rules
         self.key = key
@@ -102,7 +103,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
 
     public var manifestKey: PrivateKey? { key }
 
-    public static func validate(genesis: Genesis) -> String? { QBFTConfig.obstacle(in: genesis.config) }
+    public static func validate(genesis: Genesis) -> String? { QBFTConfig.unsupportedReason(in: genesis.config) }
 
     public static func configure(_ genesis: inout Genesis, producers: [Address], period: UInt64) {
         genesis.config.clique = nil
@@ -118,12 +119,12 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
     public mutating func started(_ node: inout CapabilityContext<Self>) { open(&node) }
 
     public mutating func chainChanged(_ node: inout CapabilityContext<Self>) {
-        // While blocks are downloaded, the head moves. An agreement that has begun goes on until then.
+        // The head moves during sync. A running agreement continues until it does.
         guard agreement?.parent.hash == chain.head.hash else { return open(&node) }
         guard chain.maySign, agreement?.isHeld == true else { return }
         agreement?.release()
-        setBeginning(&node)
-        carryOut(&node)
+        scheduleFirstRound(&node)
+        drainActions(&node)
     }
 
     public mutating func stopping(_ node: inout CapabilityContext<Self>) {
@@ -131,7 +132,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
         node.deadline = nil
     }
 
-    /// Ends the agreement, and starts the job that prepares the next one.
+    /// Ends the current agreement, and starts the job that loads the state for the next height.
     mutating func open(_ node: inout CapabilityContext<Self>) {
         proposalLimit.decided(isPrompt: !roundTimer.isPastHalf(now: node.now))
         agreement = nil
@@ -166,14 +167,14 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
                 spent: state.isResumed ? state.record.round : nil, lock: state.isResumed ? state.record.lock : nil)
             agreement?.isHeld = !chain.maySign
             queue.begin(opening.parent.number + 1)
-            setBeginning(&node)
+            scheduleFirstRound(&node)
             check(&node)
         }
     }
 
-    /// Sets the timer to the end of the block period. A block without transactions may have another one, unless this validator is the one
-    /// to propose it, and has a vote to cast.
-    mutating func setBeginning(_ node: inout CapabilityContext<Self>) {
+    /// Sets the timer to the end of the block period. Without pending transactions the empty-block period applies,
+    /// unless this validator is the proposer and has a vote to cast.
+    mutating func scheduleFirstRound(_ node: inout CapabilityContext<Self>) {
         guard let agreement, agreement.isWaiting, agreement.isValidator else { return }
         let isVoting = agreement.proposer == producer && vote(at: agreement.height) != nil
         let period =
@@ -183,9 +184,9 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
         setTimer(.begin, at: max(node.now, node.now + (start - node.unixTime)), &node)
     }
 
-    public mutating func clockSet(_ node: inout CapabilityContext<Self>) { setBeginning(&node) }
+    public mutating func clockSet(_ node: inout CapabilityContext<Self>) { scheduleFirstRound(&node) }
 
-    public mutating func transactionsReady(_ node: inout CapabilityContext<Self>) { setBeginning(&node) }
+    public mutating func transactionsReady(_ node: inout CapabilityContext<Self>) { scheduleFirstRound(&node) }
 
     mutating func setTimer(_ timer: Timer, at moment: Instant, _ node: inout CapabilityContext<Self>) {
         self.timer = timer
@@ -196,11 +197,11 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
         switch timer {
         case .begin: agreement?.begin()
         case .expired(let round): agreement?.expired(round: round)
-        case .unanswered: return repeatVotes(&node)
+        case .unanswered: return rebroadcastVotes(&node)
         case .open: return open(&node)
         case .relay: for vote in deferred.take()?.votes ?? [] { relay(vote) }
         }
-        carryOut(&node)
+        drainActions(&node)
     }
 
     // MARK: Messages
@@ -214,7 +215,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
     }
 
     public mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
-        if let agreement, agreement.validators.contains(peer.publicKey.address) { repeatAll(to: [peer], &node) }
+        if let agreement, agreement.validators.contains(peer.publicKey.address) { resendOwnMessages(to: [peer], &node) }
     }
 
     /// Starts the job that checks the next messages.
@@ -239,15 +240,15 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
     ) {
         var topicVerdict = TopicVerdict.ignore
         switch verdict {
-        case .valid(let statement, let author):
+        case .valid(let verified, let author):
             history.attendance.heard(author)
             if entry.source.needsVerdict,
                 !queue.isRelayed(entry.message, step: entry.step, isStripped: entry.isStripped)
             {
                 if entry.isStripped { relay(entry.message, step: entry.step) } else { topicVerdict = .accept }
             }
-            if queue.checked(entry, now: node.now) { passOn(entry, by: author, &node) }
-            if entry.message.height == agreement?.height { agreement?.received(statement, by: author) }
+            if queue.checked(entry, now: node.now) { forward(entry, by: author, &node) }
+            if entry.message.height == agreement?.height { agreement?.received(verified, by: author) }
         case .useless: noteUseless(entry, now: node.now)
         case .throttled:
             noteUseless(entry, now: node.now)
@@ -260,7 +261,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
             if case .peer(let peer) = entry.source { node.report(.malformedMessage, by: peer) }
         case .offence(let kind, let author):
             noteUseless(entry, now: node.now)
-            // Whoever relays a message can remove the proof.
+            // Any relay can strip the justification, so blame the author only if it sent the message itself.
             guard kind != .noProof || entry.source.peer.publicKey.address == author else { break }
             accuse(author, kind, round: entry.message.round, &node)
         }
@@ -268,7 +269,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
     }
 
     private mutating func noteUseless(_ entry: MessageQueue.Entry, now: Instant) {
-        // The last votes about a block often come when it is decided. They cost nothing.
+        // The last votes for a block often arrive after it is decided. They don't count against the quota.
         if entry.message.height > chain.head.number { useless.note(entry.source.peer.connection, now: now) }
     }
 
@@ -280,7 +281,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
             isChecking = false
             self.bounds = bounds
             for (entry, verdict) in checked { self.checked(entry, verdict, &node) }
-            carryOut(&node)
+            drainActions(&node)
             check(&node)
         case .answered(let call, let answer): node.reply(answer, to: call.receiver)
         }

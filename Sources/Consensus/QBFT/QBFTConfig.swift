@@ -4,19 +4,19 @@ import Chain
 public struct QBFTConfig: Hashable, Sendable {
     /// The time between blocks in seconds (`blockperiodseconds`).
     public var period: UInt64 = 1
-    /// The time after which a block without transactions is proposed, in seconds (`emptyblockperiodseconds` in GoQuorum; Besu has an x
-    /// in front). It has no effect if it is shorter than `period`.
+    /// The time in seconds after which an empty block is proposed (`emptyblockperiodseconds` in GoQuorum,
+    /// `xemptyblockperiodseconds` in Besu). It has no effect if it is shorter than `period`.
     public var emptyPeriod: UInt64 = 0
-    /// How long round 0 may take, in seconds (`requesttimeoutseconds`). The timeout doubles with each round that times out.
+    /// The timeout of round 0 in seconds (`requesttimeoutseconds`). It doubles with each round that times out.
     public var requestTimeout: UInt64 = 1
-    /// The number of blocks after which votes about validators expire (`epochlength`; `epoch` in GoQuorum).
+    /// The number of blocks after which validator set votes expire (`epochlength`; `epoch` in GoQuorum).
     public var epoch: UInt64 = 30_000
 
-    /// The longest that a round may take, unless `requestTimeout` is longer. Besu has no limit: there, a network that has
-    /// stood still for an hour may need another one to go on.
+    /// The maximum round timeout, unless `requestTimeout` is longer. Besu has no limit, so a network that has stalled
+    /// for an hour may need another hour to recover.
     static let maxTimeout: UInt64 = 60
 
-    /// How long a round may take, in seconds, from when a quorum has entered it.
+    /// Returns the round timeout in seconds, counted from when a quorum has entered the round.
     func timeout(afterFailures failures: UInt64) -> UInt64 {
         min(requestTimeout << min(failures, 16), max(requestTimeout, Self.maxTimeout))
     }
@@ -24,14 +24,14 @@ public struct QBFTConfig: Hashable, Sendable {
     /// The section's name, which is also that of the consensus.
     static let title = "qbft"
 
-    /// The settings of a chain; nil if it has another consensus, or rules that this implementation lacks (`obstacle`).
+    /// Reads a chain's settings. Fails if it has another consensus, or unsupported features (`unsupportedReason`).
     init?(_ config: ChainConfig) {
-        guard let section = config.section(Self.title), Self.obstacle(in: config) == nil else { return nil }
+        guard let section = config.section(Self.title), Self.unsupportedReason(in: config) == nil else { return nil }
         epoch = section["epochlength"] ?? section["epoch"] ?? epoch
         guard readTimes(from: section) else { return nil }
     }
 
-    /// Takes the periods and the timeout that a section has, and returns whether they are in range.
+    /// Reads the periods and the timeout that a section sets, and returns whether they are in range.
     mutating func readTimes(from section: ConfigSection) -> Bool {
         period = section["blockperiodseconds"] ?? period
         emptyPeriod = section["xemptyblockperiodseconds"] ?? section["emptyblockperiodseconds"] ?? emptyPeriod
@@ -39,8 +39,8 @@ public struct QBFTConfig: Hashable, Sendable {
         return period > 0 && period <= UInt64(UInt32.max) && requestTimeout <= UInt64(UInt32.max)
     }
 
-    /// Why a chain can't be followed although its config names QBFT; nil if it can.
-    static func obstacle(in config: ChainConfig) -> String? {
+    /// Returns why a QBFT chain's config isn't supported; nil if it is.
+    static func unsupportedReason(in config: ChainConfig) -> String? {
         guard let section = config.section(title) else { return nil }
         let texts = section.others.map { (key: $0.key.lowercased(), value: $0.value) }
         func has(_ key: String) -> Bool { (section[key] ?? 0) != 0 || texts.contains { $0.key == key } }

@@ -1,11 +1,11 @@
 public import ConsensusPort
 public import Primitives
 
-/// What a QBFT validator tells the program that runs it.
+/// An event that the QBFT engine reports to the application.
 public enum QBFTEvent: Hashable, Accusation, CustomStringConvertible {
-    /// A round after the first one has begun, because no block was committed in time.
+    /// A round change: no block was committed in time.
     case round(QBFTRound)
-    /// A validator has broken the protocol.
+    /// A validator has violated the protocol.
     case offence(ValidatorOffence)
 
     public var accused: Address? { if case .offence(let offence) = self { offence.validator } else { nil } }
@@ -19,13 +19,13 @@ public enum QBFTEvent: Hashable, Accusation, CustomStringConvertible {
     }
 }
 
-/// A round, and which round each validator has reached as far as this node knows.
+/// This node's round, and the highest known round of each validator.
 public struct QBFTRound: Hashable, Sendable, CustomStringConvertible {
     /// A validator and its round.
     public struct Position: Hashable, Sendable {
         /// The validator.
         public let validator: Address
-        /// Nil if nothing was heard of it since the last block.
+        /// Nil if no message from it has arrived since the last block.
         public let round: UInt64?
     }
 
@@ -33,11 +33,11 @@ public struct QBFTRound: Hashable, Sendable, CustomStringConvertible {
     public let height: UInt64
     /// The round of this node.
     public let round: UInt64
-    /// Who proposes a block in this round.
+    /// The proposer of this round.
     public let proposer: Address?
     /// The number of validators that must agree.
     public let quorum: Int
-    /// All validators, by their addresses.
+    /// All validators, ordered by address.
     public let validators: [Position]
 
     init(_ agreement: HeightAgreement) {

@@ -4,10 +4,10 @@ public import DevP2P
 import EthCrypto
 public import RLP
 
-/// A message of `istanbul/100`, as Besu's validators exchange them.
+/// An `istanbul/100` message, in Besu's wire format.
 ///
-/// Only its height, its round and its author's signature are decoded. The rest, which may be a whole block, stays encoded
-/// until it is known that a validator has signed it (`MessageCheck`).
+/// Only the height, round and signature are decoded. The rest, which may be a whole block, stays encoded until
+/// `MessageCheck` has verified that a validator signed it.
 public struct QBFTMessage: CapabilityMessage, RoundMessage, Hashable, CustomStringConvertible {
     /// The messages of QBFT. The other ids belong to older protocols.
     enum Kind: UInt8 {
@@ -31,9 +31,9 @@ public struct QBFTMessage: CapabilityMessage, RoundMessage, Hashable, CustomStri
     private static let maxRound = UInt64(Int32.max)
 
     public let id: UInt8
-    /// The number of the block that it is about.
+    /// The number of the block being decided.
     public let height: UInt64
-    /// The round that it belongs to; of a round change, the round that its author enters.
+    /// The message's round; for a round change, the target round.
     public let round: UInt64
     /// The author's signature; nil for a message of an older protocol.
     let signature: Signature?
@@ -91,11 +91,11 @@ public struct QBFTMessage: CapabilityMessage, RoundMessage, Hashable, CustomStri
 
     public func encode(into writer: inout RLPWriter) { writer.writeRaw(payload) }
 
-    /// A round change as Besu expects it since version 26.1: with an element for the access list of the prepared block,
-    /// which is always empty here. Other messages are the same in both forms.
+    /// The round change in the format of Besu 26.1 and later: with an element for the prepared block's access list,
+    /// which is always empty here. Other messages are the same in both formats.
     var withAccessList: QBFTMessage { roundChange(itemCount: 4) }
 
-    /// A round change as older versions of Besu expect it, which refuse the other form.
+    /// The round change in the format of older Besu versions, which reject the newer one.
     var withoutAccessList: QBFTMessage { roundChange(itemCount: 3) }
 
     /// - Parameter itemCount: 4 with an element for the access list, which comes third, otherwise 3.

@@ -7,8 +7,8 @@ import RLP
 public import SansIO
 public import Storage
 
-/// The rules of QBFT, in the form of Besu and GoQuorum: a quorum of the validators has sealed each block, so it is final
-/// at once. The validators change by votes in the headers.
+/// The rules of QBFT, compatible with Besu and GoQuorum. A quorum of validators seals each block, which gives instant
+/// finality. The validator set changes through votes in the headers.
 public struct QBFTRules: ConsensusRules {
     /// The config of the chain.
     public let chainConfig: ChainConfig
@@ -16,7 +16,7 @@ public struct QBFTRules: ConsensusRules {
     public let config: QBFTConfig
     private let transitions: [QBFTTransition]
 
-    /// The rules of a chain; nil if its genesis names another consensus, or needs what this one lacks.
+    /// Creates a chain's rules. Fails if its genesis names another consensus, or needs an unsupported feature.
     public init?(_ genesis: Genesis) {
         guard let config = QBFTConfig(genesis.config), let extra = genesis.header(stateRoot: .zero).bft,
             !extra.validators.isEmpty, let transitions = QBFTTransition.all(in: genesis.config, initial: config)
@@ -50,7 +50,7 @@ public struct QBFTRules: ConsensusRules {
     public var period: UInt64? { config.period }
     public var isFinalAtOnce: Bool { true }
 
-    /// The validator who has made the block first. In a later round another one may have proposed it again.
+    /// The block's original proposer. Another validator may have proposed it again in a later round.
     public func author(of header: Header) -> Address { header.beneficiary }
 
     /// Whether the first proposer succeeded.
@@ -61,8 +61,8 @@ public struct QBFTRules: ConsensusRules {
         return BlockProducers(all: validators.all, next: validators.all, needed: validators.quorum)
     }
 
-    /// The author, if more validators than may be faulty have sealed the block. The validators of another height are
-    /// rarely others, unless a transition has replaced them.
+    /// The author, if at least f + 1 validators have sealed the block. The validator set rarely differs between
+    /// heights, unless a transition has replaced it.
     public func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
         let replaced = transitions.last { $0.validators != nil && head.number < $0.block && $0.block <= header.number }
         let scheduled = replaced?.validators.map(ValidatorSet.init)

@@ -1,7 +1,7 @@
 import Chain
 import Primitives
 
-/// A change of the settings or validators that the genesis file schedules: a section `qbft@BLOCK` of the config.
+/// A change to the settings or the validator set that the genesis file schedules: a section `qbft@BLOCK` of the config.
 struct QBFTTransition: Sendable {
     /// The first block that it applies to, or the timestamp of that block's parent.
     let block: UInt64

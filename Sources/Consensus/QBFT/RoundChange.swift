@@ -2,11 +2,11 @@ import Chain
 import Primitives
 import RLP
 
-/// A validator gives up the rounds before this one.
+/// The signed content of a round change message: its author abandons all earlier rounds.
 struct RoundChange: SignedContent {
-    /// The block that its author has prepared last.
+    /// The author's most recently prepared block.
     struct Prepared: Hashable, Sendable {
-        /// The round in which a quorum accepted it.
+        /// The round in which a quorum prepared it.
         let round: UInt64
         /// The block's `bftDigest` in that round.
         let digest: Hash32
@@ -15,7 +15,7 @@ struct RoundChange: SignedContent {
     static let kind = QBFTMessage.Kind.roundChange
 
     let height: UInt64
-    /// The round that its author enters.
+    /// The target round.
     let round: UInt64
     let prepared: Prepared?
 
@@ -44,10 +44,10 @@ extension RoundChange {
     }
 }
 
-/// A block that a quorum has accepted in a round, with the proof.
+/// A prepared certificate: a block, and the quorum of prepares that it received in a round.
 ///
-/// A validator that has one keeps to the block: other validators may have committed it, so no other block may come to
-/// this height. It says so in each round change, and the next proposer has to propose the block again.
+/// A validator that has one is locked on the block, because other validators may have committed it. The validator
+/// includes the certificate in each round change, and the next proposer must propose the block again.
 struct PreparedBlock: Hashable, Sendable {
     let round: UInt64
     let block: Block
@@ -77,7 +77,7 @@ extension PreparedBlock: RLPEncodable, RLPDecodable {
     }
 }
 
-/// A round change with the proof of what its author has prepared.
+/// A round change with its author's prepared certificate.
 struct JustifiedRoundChange: Hashable, Sendable {
     let signed: Signed<RoundChange>
     /// Nil if the author has prepared none.
@@ -98,7 +98,7 @@ struct JustifiedRoundChange: Hashable, Sendable {
         let prepares = try list.readList(of: Signed<Prepare>.self, limit: limit)
         try list.expectEnd()
         guard let round = signed.content.prepared?.round else {
-            // A proof without a claim.
+            // A round change that names no prepared block must not carry a certificate.
             guard item.count == 1, prepares.isEmpty else { throw .invalidValue }
             prepared = nil
             return

@@ -2,7 +2,7 @@ import Primitives
 
 /// The reason why the current round is unlikely to decide a block, judging by the rounds that the validators have reached.
 enum RoundObstacle: Hashable, Sendable {
-    /// There is only a quorum with validators that are in later rounds, and those can't return. `target` is the round to change to.
+    /// A quorum needs validators that are in later rounds, and those can't go back. `target` is the round to change to.
     case quorumAhead(target: UInt64)
     /// The proposer hasn't entered the round.
     case absentProposer
@@ -11,7 +11,7 @@ enum RoundObstacle: Hashable, Sendable {
     /// remain within reach of the others. The next step needs a quorum that has reached the new round.
     static let maxStep: UInt64 = 8
 
-    /// Returns nil if nothing is in the way, and in round 0, which validators enter without a message.
+    /// Returns nil if there is no obstacle, and in round 0, which validators enter without a message.
     init?(_ agreement: HeightAgreement) {
         let (round, quorum): (UInt64, Int) = (agreement.round, agreement.validators.quorum)
         guard round > 0 else { return nil }

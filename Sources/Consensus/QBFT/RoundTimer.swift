@@ -3,8 +3,8 @@ import SansIO
 
 /// The round timeout of one height, with exponential back-off.
 ///
-/// The timeout doubles with each round that had its time and failed. It doesn't depend on the round number, which also grows by
-/// restarts and by catching up, and then says nothing about the network's latency.
+/// The timeout doubles with each round that timed out. It doesn't depend on the round number, which also grows through
+/// restarts and catching up, and then says nothing about the network's latency.
 ///
 /// A round with a `RoundObstacle` gets a shorter timeout. That one doubles whenever it proves too short, so slow validators are
 /// eventually waited for, whatever faulty ones claim about their rounds.

@@ -2,14 +2,14 @@ import EthCrypto
 import Primitives
 import RLP
 
-/// The fields of a message that its author signs.
+/// The signed fields of a message.
 protocol SignedContent: RLPEncodable, RLPDecodable, Hashable, Sendable {
     static var kind: QBFTMessage.Kind { get }
     var height: UInt64 { get }
     var round: UInt64 { get }
 }
 
-/// Fields with the signature of their author, who isn't named: `[content, signature]`.
+/// Signed fields, encoded as `[content, signature]`. The author is recovered from the signature.
 ///
 /// The encoding is kept as it was signed. Versions of Besu differ in how they write some fields.
 struct Signed<Content: SignedContent>: Hashable, Sendable {
@@ -23,13 +23,13 @@ struct Signed<Content: SignedContent>: Hashable, Sendable {
         signature = key.sign(Self.signingHash(encoded[...]))
     }
 
-    /// The address that has signed it; nil if nobody has.
+    /// The signer; nil if the signature is invalid.
     ///
     /// - Complexity: hashes the content, and recovers a public key.
     var author: Address? { Self.author(of: encoded[...], signature) }
 
-    /// The address that has signed encoded fields; nil if nobody has. As in Besu, a signature with a high `s` counts for
-    /// nobody: there would be two signatures of one message.
+    /// Recovers the signer of encoded fields; nil if the signature is invalid. As in Besu, a high `s` is invalid,
+    /// because one message would otherwise have two signatures.
     static func author(of encoded: ArraySlice<UInt8>, _ signature: Signature) -> Address? {
         guard signature.hasLowS else { return nil }
         return (try? signature.recover(signingHash(encoded)))?.address
@@ -64,7 +64,7 @@ extension Signed: RLPEncodable, RLPDecodable {
     }
 }
 
-/// A validator accepts the proposal of a round.
+/// A prepare vote: the validator accepts the round's proposal.
 struct Prepare: SignedContent {
     static let kind = QBFTMessage.Kind.prepare
 
@@ -90,7 +90,7 @@ extension Prepare {
     }
 }
 
-/// A validator has seen that a quorum accepts the proposal, and seals the block.
+/// A commit vote: the validator has seen a quorum of prepares, and seals the block.
 struct Commit: SignedContent {
     static let kind = QBFTMessage.Kind.commit
 

@@ -1,14 +1,14 @@
 import Chain
 import Primitives
 
-/// The validators who decide on one block.
+/// The validators of one height.
 struct ValidatorSet: Hashable, Sendable {
     /// In ascending order.
     let all: [Address]
 
     init(_ all: [Address]) { self.all = all }
 
-    /// The number of faulty validators that the protocol tolerates.
+    /// The number of faulty validators that the protocol tolerates: f.
     var maxFaulty: Int { max(0, all.count - 1) / 3 }
 
     /// The number of validators that must agree.
@@ -16,18 +16,18 @@ struct ValidatorSet: Hashable, Sendable {
 
     func contains(_ address: Address) -> Bool { all.contains(address) }
 
-    /// Whether these are the authors of a quorum of votes: enough validators, each of them once, and nobody else. A nil
-    /// stands for a signature without a signer.
+    /// Whether the authors form a quorum, with no duplicates and no non-validators. nil stands for an invalid
+    /// signature.
     func isQuorum(_ authors: [Address?]) -> Bool {
         let members = Set(authors.compactMap { author in author.flatMap { contains($0) ? $0 : nil } })
         return authors.count >= quorum && members.count == authors.count
     }
 
-    /// The validator who proposes a block in a round: they take turns, beginning after the author of the parent (Besu's
-    /// `ProposerSelector`). Nil if there are no validators.
+    /// Returns a round's proposer: round-robin, starting after the parent's author (Besu's `ProposerSelector`). Nil if
+    /// there are no validators.
     func proposer(after parent: Header, round: UInt64) -> Address? {
         guard !all.isEmpty else { return nil }
-        // If the author isn't a validator any more, it is the turn of the next address.
+        // If the author is no longer a validator, start at the next address.
         let first = all.firstIndex { $0 > parent.beneficiary } ?? 0
         return all[Int((UInt64(first) &+ round % UInt64(all.count)) % UInt64(all.count))]
     }

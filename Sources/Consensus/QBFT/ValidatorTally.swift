@@ -2,7 +2,7 @@ import Chain
 import Primitives
 import RLP
 
-/// The validators after a block, and the votes about them that are pending.
+/// The validator set after a block, and the pending votes to change it.
 ///
 /// Only stored if it doesn't follow from the block's header, which lists the validators before its own vote.
 struct ValidatorTally: Hashable, Sendable {
@@ -25,7 +25,8 @@ struct ValidatorTally: Hashable, Sendable {
 
     /// Counts the vote in the header of the next block (Besu's `VoteTally`).
     ///
-    /// More than half of the validators must agree. Each `epoch` blocks all votes expire; such a block has no vote.
+    /// A change needs more than half of the validators. All votes expire every `epoch` blocks, and a vote in such a
+    /// block is ignored.
     mutating func apply(_ vote: BFTExtraData.Vote?, by voter: Address, number: UInt64, epoch: UInt64) {
         if epoch > 0, number.isMultiple(of: epoch) {
             votes = []

@@ -2,26 +2,27 @@ import EthCrypto
 import Primitives
 import SansIO
 
-/// Bounds what a node checks, takes and relays of one validator, who can sign votes for any number of rounds, and any number of votes in
-/// one round.
+/// Limits the messages that a node checks, accepts and relays per validator. A faulty validator can sign any number of
+/// votes, for any number of rounds.
 ///
-/// An honest validator says one thing of each kind in a round. It stays in a round for a second or longer, except where it leaves those out
-/// whose proposers have given them up, of which there are at most as many as may be faulty. So each validator may enter some rounds at once,
-/// and then one a second. How high a round is doesn't matter: after a long standstill all are in a high one, and a validator that comes back
-/// has to believe them.
+/// An honest validator sends one message of each kind per round. It stays in a round for at least a second, except when
+/// it skips rounds that their proposers have left, which are at most f. So each validator may enter a burst of rounds,
+/// and then one per second. The round number isn't limited: it is high after a long stall, and a returning validator
+/// must accept that.
 ///
-/// What a validator sends itself is counted apart. Otherwise somebody who replays its votes of earlier rounds could keep its newest ones away.
+/// Messages that come directly from their author have a separate budget. Otherwise replays of its old votes could crowd
+/// out its newest ones.
 struct VoteBounds: Sendable {
-    /// The number of rounds that a validator may enter at once, if nobody is faulty.
+    /// The burst of rounds that a validator may enter, to which f is added.
     static let maxRounds = 7
-    /// Two votes of a kind in one round prove that their author is faulty. More say nothing new.
+    /// Two votes of one kind in a round prove equivocation. Further ones add nothing.
     static let maxVotes = 2
-    /// The number of rounds of a validator whose votes are remembered, the latest ones.
+    /// The number of recent rounds whose votes are remembered per validator.
     private static let rememberedRounds = 16
 
     private struct Round: Sendable {
         let number: UInt64
-        var said: [QBFTMessage.Kind: [Signature]] = [:]
+        var signatures: [QBFTMessage.Kind: [Signature]] = [:]
     }
 
     private struct Voter: Sendable {
@@ -36,7 +37,7 @@ struct VoteBounds: Sendable {
     /// The number of messages that were refused.
     private(set) var refusedCount: UInt64 = 0
 
-    /// Called when a new height begins. The rounds that a validator may enter aren't renewed by that.
+    /// Called when a new height begins. This doesn't refill the round budgets.
     mutating func begin(_ height: UInt64, _ validators: ValidatorSet) {
         voters = voters.filter { validators.contains($0.key) }
         guard height != self.height else { return }
@@ -47,9 +48,9 @@ struct VoteBounds: Sendable {
     /// Counts a message that a validator has signed.
     ///
     /// - Parameters:
-    ///   - isOwn: whether the validator has sent it itself.
+    ///   - isOwn: whether the message came directly from its author.
     ///   - maxFaulty: the number of validators that may be faulty.
-    /// - Returns: false if it is more than an honest validator says.
+    /// - Returns: false if it exceeds what an honest validator sends.
     mutating func admit(
         _ message: QBFTMessage, by author: Address, isOwn: Bool, maxFaulty: Int, now: Instant
     ) -> Bool {
@@ -66,24 +67,24 @@ struct VoteBounds: Sendable {
         var voter = voters[author] ?? Voter(sent: full, relayed: full)
         defer { voters[author] = voter }
         if let index = voter.rounds.firstIndex(where: { $0.number == message.round }) {
-            let said = voter.rounds[index].said[kind] ?? []
-            guard !said.contains(signature) else { return true }
-            guard said.count < Self.maxVotes else { return false }
-            voter.rounds[index].said[kind] = said + [signature]
+            let seen = voter.rounds[index].signatures[kind] ?? []
+            guard !seen.contains(signature) else { return true }
+            guard seen.count < Self.maxVotes else { return false }
+            voter.rounds[index].signatures[kind] = seen + [signature]
             return true
         }
         let isFull = voter.rounds.count == Self.rememberedRounds
-        // The validator has left it long ago, unless it has lost its data.
+        // The validator left this round long ago, unless it has lost its data.
         let isOld = isFull && voter.rounds.first.map { message.round < $0.number } ?? false
         if isOld, !isOwn { return false }
-        // Each height has a first round.
+        // Round 0 is free, because every height has one.
         if message.round > 0 {
             guard isOwn ? voter.sent.take(now: now) : voter.relayed.take(now: now) else { return false }
         }
         if isOld { return true }
         if isFull { voter.rounds.removeFirst() }
-        let place = voter.rounds.firstIndex { $0.number > message.round } ?? voter.rounds.endIndex
-        voter.rounds.insert(Round(number: message.round, said: [kind: [signature]]), at: place)
+        let index = voter.rounds.firstIndex { $0.number > message.round } ?? voter.rounds.endIndex
+        voter.rounds.insert(Round(number: message.round, signatures: [kind: [signature]]), at: index)
         return true
     }
 }

@@ -1,8 +1,8 @@
-/// What a node has seen of the agreement on blocks since it started, for its operator.
+/// Consensus statistics since the node started, for its operator.
 struct VotingHistory: Sendable {
     private static let maxOffences = 64
 
-    /// The rounds after the first one, over all blocks.
+    /// The number of round changes, over all heights.
     private(set) var roundChanges: UInt64 = 0
     private(set) var offenceCount: UInt64 = 0
     /// The newest offences, the newest last.
@@ -14,7 +14,7 @@ struct VotingHistory: Sendable {
         return .round(QBFTRound(agreement))
     }
 
-    /// - Returns: false if it is known.
+    /// - Returns: false if the offence is already recorded.
     mutating func add(_ offence: ValidatorOffence) -> Bool {
         guard !offences.contains(offence) else { return false }
         offenceCount += 1

@@ -7,7 +7,7 @@
 /// - A round change to round r needs round r - 1 and its lock on disk. It only promises not to vote in earlier rounds. After a
 ///   restart the validator sends the same round change again and may still vote in round r, so restarts don't advance the round.
 struct VotingJournal: Sendable {
-    /// What is on disk; nil before it was read.
+    /// The record on disk; nil until it is read.
     private var written: VotingRecord?
     private var wanted: VotingRecord?
     /// Whether a job reads or writes the record.
@@ -21,7 +21,7 @@ struct VotingJournal: Sendable {
         return true
     }
 
-    /// The job has ended.
+    /// Releases the record when the job has completed.
     mutating func end() { isBusy = false }
 
     /// Starts over from the record on disk, for a new agreement. Held messages are discarded even if the height is the same, as after

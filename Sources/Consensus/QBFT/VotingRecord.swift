@@ -1,6 +1,6 @@
 import RLP
 
-/// What a validator must remember over a restart, so that it doesn't contradict itself.
+/// The state that a validator persists so that it doesn't equivocate after a restart.
 struct VotingRecord: Hashable, Sendable {
     /// The name of the record in the store.
     static let name = "voting"
@@ -10,7 +10,7 @@ struct VotingRecord: Hashable, Sendable {
     /// The last round in which the validator must not vote after a restart: it may have voted in it, or has left it with a round
     /// change. A higher value is always safe; earlier releases stored the round that they had entered.
     var round: UInt64
-    /// The block that it had prepared last.
+    /// Its most recently prepared block.
     var lock: PreparedBlock?
 }
 

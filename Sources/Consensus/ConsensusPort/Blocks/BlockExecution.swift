@@ -4,11 +4,10 @@ package import Execution
 package import Primitives
 package import Storage
 
-/// The result of executing a block on its parent's state: the receipts, and the changes of the state, which aren't
-/// stored yet.
+/// The result of executing a block on its parent's state: the receipts, and the state changes, which aren't stored yet.
 ///
-/// It doesn't depend on the seal. So if a block was built or judged before it was sealed, the import needn't execute
-/// it again.
+/// The result doesn't depend on the seal, so importing a block that was built or validated before sealing doesn't
+/// execute it again.
 public struct BlockExecution: Sendable {
     private let parent: Hash32
     private let transactionsRoot: Hash32
@@ -18,9 +17,9 @@ public struct BlockExecution: Sendable {
     package let receiptsRoot: Hash32
     /// The sender of each transaction.
     package let senders: [Address]
-    /// What the block changes in the state.
+    /// The block's state changes.
     package let state: StateDiff
-    /// The accounts that the block may have changed, as they are after it. Their storage roots may be older.
+    /// The post-state of the accounts that the block may have changed. Their storage roots may be stale.
     package let accounts: [Address: Account]
 
     /// - Parameters:
@@ -45,18 +44,18 @@ public struct BlockExecution: Sendable {
         receiptsRoot = root[0]
     }
 
-    /// Whether executing the block of this header gives this result: parent, body and context are the same.
+    /// Whether this is the result for the header's block: parent, body and context all match.
     package func isOf(_ header: Header, context: BlockContext) -> Bool {
         parent == header.parentHash && transactionsRoot == header.transactionsRoot
             && withdrawalsRoot == header.withdrawalsRoot && self.context == context
     }
 
-    /// Whether the header has the hash of the block's access list (EIP-7928).
+    /// Whether the header commits to the block's access list (EIP-7928).
     package func hasAccessList(of header: Header) -> Bool {
         outcome.accessList.map { Keccak256.hash($0) } == header.blockAccessListHash
     }
 
-    /// The first rule about the execution that the header breaks; nil if its values are right.
+    /// Returns the first post-execution check that the header fails; nil if it passes all.
     package func brokenRule(of header: Header) -> BlockRule? {
         if outcome.gasUsed != header.gasUsed { return .gasUsed }
         if outcome.blobGasUsed != header.blobGasUsed ?? 0 { return .blobGasUsed }

@@ -5,7 +5,7 @@ public import Execution
 public struct BuiltBlock: Sendable {
     /// The block.
     public var block: Block
-    /// The result of executing the block. With it, the import of the sealed block needn't execute the block again.
+    /// The execution result, which lets the import of the sealed block skip execution.
     public var execution: BlockExecution
     /// The transactions that couldn't be executed. Those that didn't fit are neither here nor in the block.
     public var skipped: [SkippedTransaction]
@@ -16,10 +16,10 @@ public struct BuiltBlock: Sendable {
 
     /// The receipts of the block's transactions.
     public var receipts: [Receipt] { execution.outcome.receipts }
-    /// The block's requests to the beacon chain, each with its type in front (EIP-7685); nil before Prague.
+    /// The block's execution requests, each prefixed with its type (EIP-7685); nil before Prague.
     public var requests: [[UInt8]]? { execution.outcome.requests }
 
-    /// Why transactions are missing that may be valid: the executor has failed. Nil if it hasn't.
+    /// The executor failure that excluded possibly valid transactions; nil if there was none.
     package var hindrance: ExecutionError? { skipped.hindrance }
 }
 
@@ -54,7 +54,7 @@ public enum BuildError: Error, Hashable, Sendable {
     case baseFee
     /// The parent isn't in the store.
     case unknownParent
-    /// Too many requests of the consensus are pending.
+    /// Too many requests from the consensus engine are pending.
     case queueFull
     /// The state can't be read, or one of `BlockDraft.transactions` can't be included (`inTransaction`).
     case execution(ExecutionError)

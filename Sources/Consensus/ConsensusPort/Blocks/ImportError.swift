@@ -18,13 +18,13 @@ public struct ImportError: Error, Hashable, Sendable {
         case execution(ExecutionError)
         /// The store failed.
         case storage(StorageError)
-        /// A finalized block would leave the canonical chain.
+        /// The import would revert a finalized block.
         case finalized
-        /// Too many requests of the consensus are pending.
+        /// Too many requests from the consensus engine are pending.
         case queueFull
     }
 
-    /// Where the failure comes from, which decides whether the sender committed an offence.
+    /// The party at fault, which determines whether the sender is penalized.
     public enum Cause: Hashable, Sendable {
         /// The block is invalid and will never be valid.
         case sender
@@ -51,7 +51,7 @@ public struct ImportError: Error, Hashable, Sendable {
     /// Vote for it only if a quorum has already done so, since it may be final.
     public var exceedsVotingLimits: Bool { reason == .tooLargeToVote || reason == .tooSlowToVote }
 
-    /// Where the failure comes from.
+    /// The party at fault.
     public var cause: Cause {
         switch reason {
         case .unknownParent, .storage, .finalized, .queueFull: .local
@@ -73,11 +73,11 @@ extension ImportError.Reason {
 }
 
 extension ExecutionError {
-    /// Whether another node could execute the transaction, or this one after a repair.
+    /// Whether the failure is specific to this node, and so doesn't show that the block is invalid.
     var isLocal: Bool {
         switch self {
         case .inTransaction(_, let error): error.isLocal
-        // What a program outside the node says proves nothing against a peer.
+        // An external plugin's result is no evidence against a peer.
         case .refused, .executorFailed, .systemContract: true
         case .contractCall, .contractCreation, .unsupportedType, .unsupportedFork, .stateNotKept, .state,
             .malformedState, .storage, .identity, .notExecuting:

@@ -1,12 +1,12 @@
 public import Primitives
 
-/// An event of a driver that may say that a validator has broken the protocol. A verdict fails if it names an honest one.
+/// An engine event that may report a validator's misbehaviour. The fuzzer fails if it names an honest validator.
 public protocol Accusation: Sendable {
-    /// The validator; nil for an event that accuses nobody.
+    /// The accused validator; nil if the event reports no misbehaviour.
     var accused: Address? { get }
 }
 
-/// The event of a driver whose tally has found an `equivocation`.
+/// The event to emit when a `VoteTally` finds an `equivocation`.
 public struct TwoVotes: Accusation, CustomStringConvertible {
     public let accused: Address?
 

@@ -2,8 +2,8 @@ public import Chain
 public import Primitives
 import RLP
 
-/// The header fields that the consensus determines before a block is built. The others follow from the parent and the
-/// transactions.
+/// The header fields that the consensus engine sets before a block is built. The others are derived from the parent and
+/// the transactions.
 public struct BlockDraft: Hashable, Sendable {
     /// The hash of the block to build on.
     public var parent: Hash32
@@ -11,7 +11,7 @@ public struct BlockDraft: Hashable, Sendable {
     public var timestamp: UInt64
     /// The header's difficulty.
     public var difficulty: UInt256 = 1
-    /// The account that gets the fees.
+    /// The fee recipient.
     public var author: Address
     /// The header's beneficiary: the author, unless the consensus uses the field for something else, such as a vote.
     public var beneficiary: Address
@@ -19,23 +19,23 @@ public struct BlockDraft: Hashable, Sendable {
     public var nonce: UInt64 = 0
     /// The header's mix hash.
     public var mixHash = Hash32()
-    /// Payments from the beacon chain (EIP-4895). They have no effect before Shanghai.
+    /// Beacon chain withdrawals (EIP-4895). Ignored before Shanghai.
     public var withdrawals: [Withdrawal] = []
     /// The root of the parent beacon block (EIP-4788); zero on a chain without one. It has no effect before Cancun.
     public var parentBeaconBlockRoot = Hash32()
     /// The beacon chain's slot (EIP-7843); 0 on a chain without one. It has no effect before Amsterdam.
     package var slotNumber: UInt64 = 0
-    /// The header's extra data, including room for the seal if the consensus needs one.
+    /// The header's extra data, including space for the seal if the consensus needs one.
     public var extraData: [UInt8] = []
-    /// The maximum size of all transactions in bytes. The default is the most that a block may have.
+    /// The maximum total size of the transactions in bytes. Defaults to the block size limit.
     public var maxTransactionBytes = BlockLimits.maxBuiltTransactionBytes
     /// Whether to build a block without transactions.
     public var allowsEmptyBlock = true
     /// The time after which no further transaction is started, if that is less than the node's own limit. Set it to a fraction of a
     /// round, because the other validators need as long to check the block. External executors keep the node's limit.
     public var maxExecutionTime: Duration?
-    /// The block's transactions, in order; nil for the pool's best. They needn't be in the pool. If one is invalid there or exceeds a
-    /// limit of the block, the build fails with an error that has its index and hash.
+    /// The block's transactions, in order; nil to select the best from the pool. They needn't be in the pool. If one is
+    /// invalid at its position or exceeds a block limit, the build fails with an error that has its index and hash.
     public var transactions: [Transaction]?
 
     public init(parent: Hash32, timestamp: UInt64, author: Address) {
@@ -45,7 +45,7 @@ public struct BlockDraft: Hashable, Sendable {
         beneficiary = author
     }
 
-    /// Creates a draft whose extra data lists the validators and has room for their seals (`BFTExtraData`).
+    /// Creates a draft whose extra data lists the validators, in the format that takes their seals (`BFTExtraData`).
     ///
     /// - Parameter validators: in ascending order.
     public init(parent: Hash32, timestamp: UInt64, author: Address, validators: [Address]) {

@@ -3,9 +3,9 @@ import KeyValue
 public import Primitives
 public import Storage
 
-/// A driver's access to the chain of its node: the state of the chain, and requests to change it.
+/// A consensus engine's interface to the node's chain: the chain's current state, and requests to change it.
 ///
-/// The methods only record requests. The node executes them in order after the driver's method returns, and calls
+/// The methods only queue requests. The node executes them in order after the engine's handler returns, and calls
 /// `chainResponded` for each except `reportFailure`, `fetch` and `listTransactions`.
 public struct ChainPort: Sendable {
     /// The head of the canonical chain.
@@ -14,24 +14,25 @@ public struct ChainPort: Sendable {
     public package(set) var safe: ChainHead?
     /// The newest block that was declared finalized; nil if none was.
     public package(set) var finalized: ChainHead?
-    /// Whether the node downloads missing blocks, or `maySign` is false. Make no blocks meanwhile.
+    /// Whether the node is downloading missing blocks, or `maySign` is false. Don't produce blocks while it is true.
     public package(set) var isSyncing = false
-    /// False while a validator checks after its start that it is current. After a restore that can take any time, and `build` and
-    /// `judge` fail. Sign nothing meanwhile, but keep relaying. Once true, it stays true.
+    /// False after startup, until a validator has confirmed that it is up to date. After a restore that can take
+    /// indefinitely long, and `build` and `judge` fail. Sign nothing meanwhile, but keep relaying. Once true, it stays
+    /// true.
     public package(set) var maySign: Bool = true
-    /// Whether the node downloads missing blocks.
+    /// Whether the node is downloading missing blocks.
     public var isDownloading: Bool { isSyncing && !onlyAwaitsEvidence }
     package var onlyAwaitsEvidence: Bool = false
     /// Whether `maySign` is false because of a restore.
     package var isRecovering: Bool = false
-    /// Whether the pool has transactions that can be executed.
+    /// Whether the pool has executable transactions.
     public package(set) var hasTransactions = false
-    /// The store with blocks and states, to be read in jobs.
+    /// The block and state store. Read it in jobs.
     public package(set) var store = ChainStore(MemoryStore())
     /// The genesis block.
     public package(set) var genesis = ChainHead(hash: Hash32(), header: Header(), totalDifficulty: .zero)
-    /// What the rules get to know for their choice between branches. It applies to blocks that arrive from now on; call
-    /// `chooseHead` for those that are there.
+    /// The engine's input to fork choice. Changes apply to blocks that arrive later; call `chooseHead` to apply them to
+    /// stored blocks.
     public var forkChoice = ForkChoice()
 
     package var requests: [ChainRequest] = []
@@ -50,8 +51,8 @@ public struct ChainPort: Sendable {
     /// a seal. The block isn't stored.
     public mutating func build(_ draft: BlockDraft) { requests.append(.build(draft)) }
 
-    /// Requests a check whether a block is valid apart from its seal: whether the body matches the header, and
-    /// execution gives the header's roots. The block isn't stored. See also `ImportError.exceedsVotingLimits`.
+    /// Requests validation of a block apart from its seal: the body must match the header, and execution must produce
+    /// the header's roots. The block isn't stored. See also `ImportError.exceedsVotingLimits`.
     public mutating func judge(_ block: Block) { requests.append(.judge(block)) }
 
     /// Adds a sealed block to the chain and sends it to the peers. It becomes the head if the rules prefer it. A
@@ -67,30 +68,30 @@ public struct ChainPort: Sendable {
     /// Calls `transactionsListed` with the pool's candidates for the block after the head.
     public mutating func listTransactions() { queries.append(.transactions) }
 
-    /// Makes a stored block the head, even if the rules prefer another one. This fails if a finalized block would
-    /// leave the chain.
+    /// Makes a stored block the head, even if the rules prefer another one. Fails if that would revert a finalized
+    /// block.
     ///
-    /// The block stays in the chain against any other branch until the next `setHead` or `chooseHead`, or a restart.
+    /// The block is pinned: it stays canonical until the next `setHead` or `chooseHead`, or a restart.
     public mutating func setHead(_ hash: Hash32) {
         forkChoice.held = hash
         requests.append(.setHead(hash))
     }
 
-    /// Ends the hold of `setHead`, and makes the block the head that the rules prefer, among the head and the stored blocks
-    /// in `forkChoice.votes`. The response is `headSet` with `ForkChoice.preferred`.
+    /// Unpins the block of `setHead`, and runs fork choice over the head and the stored blocks in `forkChoice.votes`.
+    /// The response is `headSet` with `ForkChoice.preferred`.
     public mutating func chooseHead() {
         forkChoice.held = nil
         requests.append(.setHead(ForkChoice.preferred))
     }
 
-    /// Declares a canonical block and all of its ancestors safe or finalized. A safe, or justified, block stays in the chain
-    /// against longer branches, and only `setHead` leaves it. Nothing leaves a finalized one.
+    /// Declares a canonical block and all of its ancestors safe or finalized. A safe (justified) block stays canonical
+    /// against longer branches, and only `setHead` can revert it. A finalized block is never reverted.
     public mutating func declare(_ finality: Finality, _ hash: Hash32) { requests.append(.declare(finality, hash)) }
 
-    /// Reports to the operator why this node makes no block now.
+    /// Reports to the operator why this node can't produce a block.
     public mutating func reportFailure(_ why: String) { requests.append(.reportFailure(why)) }
 
-    /// Reports once that the driver has caused something for which it has no method.
+    /// Reports a missing handler, once per handler.
     mutating func reportMissing(_ hook: String, after event: String) {
         guard missingHooks.insert(hook).inserted else { return }
         reportFailure("\(event), but the consensus engine has no method \(hook); check its name and its parameters")

@@ -2,13 +2,13 @@ public import Chain
 public import Primitives
 public import Storage
 
-/// A request of a consensus to its node's chain. A driver uses the methods of `ChainPort`; a program outside the
-/// node's home loop sends these values.
+/// A request from a consensus engine to the node's chain. A `ConsensusDriver` uses the methods of `ChainPort`; code
+/// outside the node's home loop sends these values.
 public indirect enum ChainRequest: Sendable {
     case build(BlockDraft)
     case judge(Block)
     case commit(Block)
-    /// Stores a block whose source is trusted, and executes it if the node can. The head stays.
+    /// Stores a block from a trusted source, and executes it if the node can. The head doesn't change.
     case insert(HandedBlock)
     /// With `ForkChoice.preferred`, the rules choose the block.
     case setHead(Hash32)
@@ -16,7 +16,7 @@ public indirect enum ChainRequest: Sendable {
     case reportFailure(String)
 }
 
-/// A block that a consensus outside the node has handed over, for instance by the Engine API.
+/// A block from an external consensus client, for example over the Engine API.
 public struct HandedBlock: Sendable {
     /// The block.
     public var block: Block
@@ -53,7 +53,7 @@ package enum ChainQuery: Sendable {
 }
 
 extension ChainResponse {
-    /// The block for whose absence the request has failed.
+    /// The unknown block that caused the request to fail.
     package var missingBlock: Hash32? {
         switch self {
         case .notBuilt(.unknownParent, let draft): draft.parent

@@ -1,14 +1,14 @@
 public import DevP2P
 
-/// A method that a consensus offers to the operator of its node. The node serves it by JSON-RPC.
+/// A JSON-RPC method that a consensus engine offers to the node's operator.
 public struct ConsensusMethod: Hashable, Sendable {
     /// Namespace and name, such as `rotation_vote`.
     public let name: String
     /// The names of the parameters in order. Optional ones end with `?` and come last.
     public let parameters: [String]
-    /// One sentence.
+    /// A one-sentence description.
     public let summary: String
-    /// Whether a call changes what the node does.
+    /// Whether a call changes the node's behaviour.
     public let changesNode: Bool
 
     public init(_ name: String, _ summary: String) { self.init(name, [], summary) }
@@ -25,9 +25,9 @@ public struct ConsensusMethod: Hashable, Sendable {
 public struct ConsensusCall: Sendable {
     /// The name of the method.
     public let method: String
-    /// The arguments; null for those that were left out. There are as many as the method has parameters.
+    /// One argument per parameter; null for omitted ones.
     public let arguments: [ConsensusValue]
-    /// Gets the result. Every call must be answered once.
+    /// Receives the result. Reply to every call exactly once.
     public let receiver: ReplyTo<Result<ConsensusValue, ConsensusCallError>>
 
     public init(
@@ -42,8 +42,8 @@ public struct ConsensusCall: Sendable {
 
 /// Why a call has failed.
 public enum ConsensusCallError: Error, Hashable, Sendable {
-    /// The argument at this index isn't what the text says that it must be.
+    /// The argument at this index is invalid. The text describes what is expected.
     case argument(Int, String)
-    /// The call can't be answered, for the reason that the text gives.
+    /// The call failed for the given reason.
     case failed(String)
 }

@@ -4,7 +4,7 @@ public import EthCrypto
 public import Primitives
 import RLP
 
-/// A consensus that a genesis file can choose by name, so that programs can run nodes and clusters with it.
+/// A consensus engine that a genesis file can select by name, so that the CLI can run nodes and clusters with it.
 ///
 /// By default, a section of the file's `config` names the consensus, such as `"rotation": {"period": 1}`, and the
 /// extra data lists the validators (`BFTExtraData`).
@@ -12,16 +12,16 @@ public protocol ConsensusPlugin: ConsensusDriver {
     /// The name in genesis files and on command lines. The default is the name of the capability without its version.
     static var title: String { get }
 
-    /// Creates the driver for a chain.
+    /// Creates the engine for a chain.
     ///
-    /// - Parameter key: the key by which this node makes blocks; nil for a node that only follows the chain.
-    /// - Returns: nil if the genesis chooses another consensus, or lacks a value that this one needs.
+    /// - Parameter key: the key with which this node produces blocks; nil for a node that only follows the chain.
+    /// - Returns: nil if the genesis selects another consensus, or lacks a value that this one needs.
     init?(genesis: Genesis, key: PrivateKey?)
 
-    /// Changes a genesis so that it chooses this consensus.
+    /// Configures a genesis to select this consensus.
     ///
     /// - Parameters:
-    ///   - producers: the accounts that make the blocks, in ascending order.
+    ///   - producers: the validators, in ascending order.
     ///   - period: the time between blocks in seconds.
     static func configure(_ genesis: inout Genesis, producers: [Address], period: UInt64)
 
@@ -32,12 +32,12 @@ public protocol ConsensusPlugin: ConsensusDriver {
     /// The former name of `validate(genesis:)`, whose default implementation calls it. Deprecated.
     static func obstacle(in genesis: Genesis) -> String?
 
-    /// Whether a node makes blocks with its own key, by which its peers know it. False by default; then it may have a key
-    /// for blocks alone.
+    /// Whether a node signs blocks with its node key, which identifies it to peers. False by default, which allows a
+    /// separate validator key.
     static var usesNodeKey: Bool { get }
 
-    /// Whether validators count by their weights (`GenesisValidators.weight(of:)`). False by default; then a genesis with weights is
-    /// refused.
+    /// Whether validators are weighted (`GenesisValidators.weight(of:)`). False by default, which rejects a genesis
+    /// with weights.
     static var usesWeights: Bool { get }
 }
 
@@ -48,7 +48,8 @@ extension ConsensusPlugin {
     public static func validate(genesis: Genesis) -> String? { obstacle(in: genesis) }
     public static func obstacle(in genesis: Genesis) -> String? { nil }
 
-    /// Why the weights in a genesis don't fit this consensus, as a clause about the chain; nil if they do, or if there are none.
+    /// Returns why the genesis weights are invalid for this consensus, as a clause about the chain; nil if they are
+    /// valid or absent.
     package static func obstacleOfWeights(in genesis: Genesis) -> String? {
         guard GenesisValidators.hasWeights(genesis, title: title) else { return nil }
         guard usesWeights else { return "its validators have weights, which the \(title) consensus doesn't support" }
@@ -57,9 +58,9 @@ extension ConsensusPlugin {
             : "it needs a block period, and each weight must belong to a validator and be at least 1, with a sum below 2^64"
     }
 
-    /// Gives each producer the weight at its place, after `configure`.
+    /// Assigns each producer the weight at the same index. Call it after `configure`.
     ///
-    /// - Returns: why that is impossible; nil if it is done.
+    /// - Returns: an error message; nil on success.
     package static func weigh(_ producers: [Address], by weights: [UInt64], in genesis: inout Genesis) -> String? {
         guard weights.count == producers.count else {
             return "give one weight for each of the \(producers.count) validators"

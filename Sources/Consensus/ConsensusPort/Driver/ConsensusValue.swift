@@ -1,10 +1,10 @@
 public import Primitives
 
-/// An argument or a result of a `ConsensusCall`: a value of JSON.
+/// A JSON value: an argument or the result of a `ConsensusCall`.
 public indirect enum ConsensusValue: Hashable, Sendable {
     case null
     case bool(Bool)
-    /// A number of JSON. Most numbers of Ethereum's JSON-RPC are strings, `quantity`.
+    /// A JSON number. Ethereum's JSON-RPC encodes most numbers as strings; see `quantity`.
     case number(Double)
     case string(String)
     case list([ConsensusValue])
@@ -24,7 +24,7 @@ public indirect enum ConsensusValue: Hashable, Sendable {
         }
     }
 
-    /// A number of Ethereum's JSON-RPC: `0x` and hexadecimal digits.
+    /// A JSON-RPC quantity: `0x` and hexadecimal digits.
     public static func quantity(_ value: UInt64) -> ConsensusValue { .string("0x" + String(value, radix: 16)) }
 
     /// A hash or an address: `0x` and two hexadecimal digits for each byte.
@@ -37,9 +37,9 @@ extension ConsensusValue: ExpressibleByDictionaryLiteral {
     }
 }
 
-// For drivers that answer calls. The index is that of the parameter in the method.
+// Argument parsing for RPC handlers. The index is the parameter's position.
 extension ConsensusCall {
-    /// The address in an argument.
+    /// Parses an argument as an address.
     public func address(_ index: Int) throws(ConsensusCallError) -> Address {
         guard case .string(let text) = arguments[index], let address = Address(hex: text) else {
             throw .argument(index, "an address: 0x and 40 hexadecimal digits")
@@ -47,13 +47,13 @@ extension ConsensusCall {
         return address
     }
 
-    /// The flag in an argument.
+    /// Parses an argument as a Boolean.
     public func flag(_ index: Int) throws(ConsensusCallError) -> Bool {
         guard case .bool(let flag) = arguments[index] else { throw .argument(index, "true or false") }
         return flag
     }
 
-    /// The hash in an argument.
+    /// Parses an argument as a hash.
     public func hash(_ index: Int) throws(ConsensusCallError) -> Hash32 {
         guard case .string(let text) = arguments[index], let hash = Hash32(hex: text) else {
             throw .argument(index, "a hash: 0x and 64 hexadecimal digits")
@@ -61,7 +61,7 @@ extension ConsensusCall {
         return hash
     }
 
-    /// The number of a block in an argument: a number or a tag. The head is meant if it was left out.
+    /// Parses an argument as a block number or tag. An omitted argument means the head.
     public func blockNumber(_ index: Int, head: UInt64) throws(ConsensusCallError) -> UInt64 {
         switch arguments[index] {
         case .null: return head

@@ -1,12 +1,12 @@
 public import DevP2P
 public import RLP
 
-/// A message between peers that is one RLP item, as on a topic: for drivers that send the same values both ways.
+/// A peer message that is a single RLP item, for engines that send the same values directly and on a topic.
 public struct PlainMessage: CapabilityMessage {
     public static let reservedIDs: UInt8 = 1
     public var id: UInt8 { 0 }
 
-    /// The item. That of a peer is unchecked.
+    /// The encoded item. It is unvalidated if it came from a peer.
     public let bytes: [UInt8]
 
     public init(_ value: some RLPEncodable) { bytes = value.rlp }
@@ -18,6 +18,6 @@ public struct PlainMessage: CapabilityMessage {
 
     public func encode(into writer: inout RLPWriter) { writer.writeRaw(bytes) }
 
-    /// As on a topic.
+    /// The same limit as for topic messages.
     private static let maxBytes = 1 << 20
 }

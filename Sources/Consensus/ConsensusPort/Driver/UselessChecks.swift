@@ -1,11 +1,12 @@
 public import DevP2P
 public import SansIO
 
-/// A quota per connection for messages that cost an engine a signature check and were of no use. Above it, `discard` them unchecked.
+/// A per-connection quota for messages that cost a signature check and turned out to be useless. Above it, `discard`
+/// messages unchecked.
 ///
-/// Exceeding it is no offence: an honest peer relays what it has accepted, and nodes may differ in that.
+/// Exceeding it isn't a protocol violation: an honest peer relays what it has accepted, and nodes may disagree on that.
 public struct UselessChecks: Sendable {
-    /// The number of useless messages in `period`.
+    /// The maximum number of useless messages per `period`.
     package static let limit: Int = 256
     private static let period: Duration = .seconds(10)
 
@@ -20,7 +21,7 @@ public struct UselessChecks: Sendable {
         counts[connection, default: (0, now)].count += 1
     }
 
-    /// Whether messages of this connection are dropped now.
+    /// Whether the connection has used up its quota.
     public func isExceeded(by connection: ConnectionID, now: Instant) -> Bool {
         guard let (count, since) = counts[connection] else { return false }
         return count >= Self.limit && now - since < Self.period

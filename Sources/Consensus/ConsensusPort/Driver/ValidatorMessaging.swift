@@ -10,7 +10,8 @@ public protocol ValidatorMessaging: ConsensusDriver {
     /// still reaches nodes that haven't been upgraded.
     static var validatorTopic: Topic { get }
 
-    /// Whether such nodes accept a valid message, which is withheld from them otherwise. True by default.
+    /// Whether nodes that haven't been upgraded accept a valid message. If not, it is withheld from them. True by
+    /// default.
     static func suitsLegacyPeers(_ message: [UInt8]) -> Bool
 }
 
@@ -47,8 +48,8 @@ extension ValidatorMessaging {
         return .later
     }
 
-    /// Whether `sendToValidators` takes a message of this size. It does for a block that `ChainPort.judge` has accepted, with up
-    /// to 256 KiB of further data.
+    /// Whether `sendToValidators` accepts a message of this size. It always accepts a block that passed
+    /// `ChainPort.judge`, with up to 256 KiB of further data.
     public static func canSend(byteCount: Int, carrying block: @autoclosure () -> Block?) -> Bool {
         guard byteCount > BlockLimits.maxEnvelopeBytes else { return true }
         guard let block = block(), block.isProposable else { return false }

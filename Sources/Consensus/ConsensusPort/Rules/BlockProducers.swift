@@ -1,12 +1,12 @@
 public import Primitives
 
-/// The accounts that make a chain's blocks: the signers or validators.
+/// The accounts that produce a chain's blocks: its validators, or Clique signers.
 public struct BlockProducers: Hashable, Sendable {
     /// All producers.
     public var all: [Address]
-    /// The producers that may make the next block.
+    /// The accounts that may produce the next block.
     public var next: [Address]
-    /// The minimum number of running producers without which the chain stops.
+    /// The minimum number of producers that must be online for the chain to progress.
     public var needed: Int
 
     public init(all: [Address], next: [Address], needed: Int) {

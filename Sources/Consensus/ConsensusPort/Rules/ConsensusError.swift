@@ -4,7 +4,7 @@ public import SansIO
 
 /// The reason why a header isn't accepted, or can't be verified.
 public enum ConsensusError: Error, Hashable, Sendable {
-    /// The header breaks a rule and will never be valid. Its sender has committed an offence.
+    /// The header breaks a rule and will never be valid. Sending it is a protocol violation.
     case brokenRule(HeaderRule)
     /// The header's timestamp is ahead of the clock; it may be valid from this time on.
     case futureBlock(until: Instant)

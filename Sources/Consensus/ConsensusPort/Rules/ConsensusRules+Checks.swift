@@ -3,9 +3,10 @@ package import Primitives
 package import SansIO
 package import Storage
 
-// The node asks rules about a header only through these methods, so that rules needn't think of impossible ones.
+// The node passes headers to the rules only through these methods, so rules can assume that the basic checks have
+// passed.
 extension ConsensusRules {
-    /// `verify`, for a header that can follow its parent.
+    /// Runs the checks common to all chains, then `verify`.
     @discardableResult
     package func checkAndVerify(
         _ header: Header, parent: ChainHead, chain: ChainStore, config: ChainConfig, now: Instant
@@ -14,13 +15,13 @@ extension ConsensusRules {
         return try verify(header, parent: parent, chain: chain, now: now)
     }
 
-    /// `strippingUnsignedBytes`, for a block.
+    /// Applies `strippingUnsignedBytes` to a block's header.
     package func stripped(_ block: Block) -> Block {
         let header = strippingUnsignedBytes(from: block.header)
         return header == block.header ? block : Block(header: header, body: block.body)
     }
 
-    /// `plausibleAuthor`, for a header that can follow some parent; nil for others.
+    /// Calls `plausibleAuthor` if the header's number, timestamp and gas are in range; otherwise returns nil.
     package func checkedAuthor(ofOrphan header: Header, head: ChainHead, chain: ChainStore) -> Address? {
         guard (1...HeaderRules.maxNumber).contains(header.number), header.timestamp <= HeaderRules.maxNumber,
             header.gasUsed <= header.gasLimit, (GasRules.minGasLimit...GasRules.maxGasLimit).contains(header.gasLimit)
@@ -30,10 +31,10 @@ extension ConsensusRules {
 }
 
 extension HeaderRules {
-    /// The largest number and timestamp that rules see. Sums of them, and milliseconds, fit into 63 bits.
+    /// The largest number and timestamp passed to rules. Their sums, and timestamps in milliseconds, fit in 63 bits.
     fileprivate static let maxNumber: UInt64 = 1 << 48
 
-    /// Checks what holds in every chain: link, order of the timestamps, gas, and the fields of the fork.
+    /// Runs the checks common to all chains: parent link, timestamp order, gas, and fork-specific fields.
     package static func checkPossible(
         _ header: Header, parent: ChainHead, config: ChainConfig
     ) throws(ConsensusError) {

@@ -3,15 +3,15 @@ public import Primitives
 public import SansIO
 public import Storage
 
-/// The rules of a consensus: which headers are valid, and which branch is preferred. All nodes of a chain have the
-/// same rules. Making blocks is the duty of the `ConsensusDriver`.
+/// The rules of a consensus: header validation and fork choice. All nodes of a chain have the same rules. Block
+/// production belongs to the `ConsensusDriver`.
 ///
 /// Every method is a synchronous function of its arguments and the store, without a clock, locks or mutable state,
 /// and runs in a job on a worker thread. If the rules need to remember something about a header, they return it as
 /// `records`, which are stored in the same atomic batch as the block.
 ///
-/// The node refuses impossible headers before it asks the rules. A header that `verify` sees has its parent's hash and the next
-/// number, a timestamp from the parent's up to 2^48, gas and base fee that follow from the parent, and the fields of its fork.
+/// The node runs basic checks first. A header passed to `verify` has its parent's hash and the next number, a timestamp
+/// between the parent's and 2^48, a gas limit and base fee consistent with the parent, and the fields of its fork.
 public protocol ConsensusRules: Sendable {
     /// Verifies the parts of a header that don't depend on the body or the state: its fields against the parent's,
     /// and its seal.
@@ -28,7 +28,7 @@ public protocol ConsensusRules: Sendable {
     /// relays only the result, which must have the same hash. By default nothing is removed; `SealedHeader` refuses such bytes.
     func strippingUnsignedBytes(from header: Header) -> Header
 
-    /// The author of the block, who gets its fees, according to the header. It may be zero for a genesis header.
+    /// Returns the block's author, the fee recipient, according to the header. It may be zero for a genesis header.
     func author(of header: Header) throws(ConsensusError) -> Address
 
     /// The author of a block whose parent is unknown. Return nil if the header alone doesn't prove the author, or if
@@ -42,21 +42,22 @@ public protocol ConsensusRules: Sendable {
     /// chain is better.
     ///
     /// This must be a strict order; otherwise nodes that have seen the same blocks could stay on different branches.
-    /// Whatever it says, a branch that lacks a block that the driver has decided on stays aside.
+    /// Regardless of the result, a branch that lacks a finalized or pinned block doesn't become canonical.
     func isBetter(_ candidate: ChainHead, than current: ChainHead) -> Bool
 
-    /// The same for rules that need the chain, or what the driver knows. This is the form that the node calls. By default it is the
-    /// short form, for branches that `choice` allows.
+    /// Fork choice for rules that need the chain or the engine's state. The node calls this form. By default it applies
+    /// `isBetter(_:than:)` to the branches that `choice` allows.
     ///
-    /// Return `choice.isHeavier(…)` or `choice.isLonger(…)`, or compare in your own way: then only a finalized block is sure to
-    /// stay in the chain. The ancestors of `candidate` are in the store; it may not be yet.
+    /// Return `choice.isHeavier(…)` or `choice.isLonger(…)`. With a custom comparison, only finalized blocks are
+    /// guaranteed to stay canonical. The ancestors of `candidate` are in the store; `candidate` itself may not be yet.
     func isBetter(_ candidate: ChainHead, than current: ChainHead, chain: ChainStore, choice: ForkChoice) -> Bool
 
-    /// Whether each valid block is final, because its seal proves that a quorum has agreed on it. False by default.
+    /// Whether the chain has instant finality: each valid block is final, because its seal proves a quorum. False by
+    /// default.
     var isFinalAtOnce: Bool { get }
 
-    /// The time between blocks in seconds; nil, the default, if the rules don't define it. It determines when the
-    /// node announces its head again, and when it warns the operator that the chain stands still.
+    /// The time between blocks in seconds; nil, the default, if the rules don't define it. It determines when the node
+    /// announces its head again, and when it warns the operator that the chain has stalled.
     var period: UInt64? { get }
 
     /// The time in seconds from `head` until the next block is due; `period` by default, and 0 if none is due. Implement it
@@ -65,15 +66,14 @@ public protocol ConsensusRules: Sendable {
     /// - Complexity: must be O(1), because it runs on the node's home loop.
     func blockInterval(after head: ChainHead, hasTransactions: Bool) -> UInt64?
 
-    /// Whether the producer whose turn it was has made this valid block. If not, metrics count a missed slot. True by
-    /// default.
+    /// Whether this valid block was produced in turn. If not, metrics count a missed slot. True by default.
     func isInTurn(_ header: Header) -> Bool
 
     /// The producers of the block after `head`, for reports to the operator; nil, the default, if they aren't known.
     func producers(after head: ChainHead, chain: ChainStore) throws(ConsensusError) -> BlockProducers?
 
-    /// The same rules for blocks from a trusted source, such as the operator's file or a consensus client. By default they are no
-    /// others.
+    /// The rules for blocks from a trusted source, such as the operator's file or a consensus client. Defaults to
+    /// `self`.
     var forTrustedSource: any ConsensusRules { get }
 }
 

@@ -1,14 +1,15 @@
 public import Primitives
 
-/// Votes about the producers of blocks that no chain survives, because nobody could make the next block, nor vote again.
+/// Detects validator set votes that would halt the chain permanently, because nobody could produce another block or
+/// vote again.
 ///
-/// They are valid all the same, as in other clients: a block with such a vote is accepted. But nodes don't cast them.
+/// As in other clients, a block with such a vote is valid. But Starling nodes don't cast them.
 public enum FatalVote {
-    /// Why a vote would end the chain, as a clause; nil if it wouldn't.
+    /// Returns why a vote would halt the chain, as a clause; nil if it wouldn't.
     ///
     /// - Parameters:
     ///   - adds: whether the vote is for adding the subject to the producers, or for removing it.
-    ///   - producers: those of the next block.
+    ///   - producers: the producers of the next block.
     public static func reason(against subject: Address, adds: Bool, producers: [Address]) -> String? {
         if adds {
             // The zero address, and those of precompiled contracts.

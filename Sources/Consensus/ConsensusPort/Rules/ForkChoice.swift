@@ -3,33 +3,33 @@ import KeyValue
 public import Primitives
 public import Storage
 
-/// What a driver tells its rules for the choice between branches (`ChainPort.forkChoice`), and the usual ways to choose.
+/// An engine's input to fork choice (`ChainPort.forkChoice`), with the common fork choice rules.
 ///
-/// Each import gets a copy. It is in memory only: after a restart the driver fills it again.
+/// Each import gets a copy. It isn't persisted, so the engine must fill it again after a restart.
 public struct ForkChoice: Sendable {
     /// The weight of the votes for each block, for `isHeavier`: usually `VoteTally.weights(since:for:)`.
     public var votes: [Hash32: UInt64] = [:]
-    /// Anything else that the rules should know of the driver.
+    /// Any other engine state that the rules need.
     public var state: (any Sendable)?
-    /// The block of the driver's last `setHead`; nil after `chooseHead`.
+    /// The block pinned by the engine's last `setHead`; nil after `chooseHead`.
     public package(set) var held: Hash32?
 
-    /// Stands for "the block that the rules prefer" in the request and the response of `ChainPort.chooseHead`.
+    /// A placeholder for "the block that the rules prefer" in the request and the response of `ChainPort.chooseHead`.
     public static let preferred = Hash32(filledBy: { _ = $0.initializeMemory(as: UInt8.self, repeating: 0xff) })
 
     public init() {}
 
-    /// Whether a branch has all blocks that the driver has decided on: the finalized one, the safe one, and `held`. False if the
-    /// store fails.
+    /// Whether a branch contains the finalized block and the pinned blocks: the safe one and `held`. False if the store
+    /// fails.
     ///
-    /// - Complexity: O(1) for a child of a canonical block, else O(blocks since the branch left the chain).
+    /// - Complexity: O(1) for a child of a canonical block, else O(blocks since the fork point).
     public func allows(_ candidate: ChainHead, chain: ChainStore) -> Bool {
         do throws(StorageError) {
-            var decided = try chain.newest(.safe)?.number ?? 0
-            if let held, try chain.isCanonical(held) { decided = max(decided, try chain.number(of: held) ?? 0) }
-            guard decided > 0 else { return true }
+            var pinned = try chain.newest(.safe)?.number ?? 0
+            if let held, try chain.isCanonical(held) { pinned = max(pinned, try chain.number(of: held) ?? 0) }
+            guard pinned > 0 else { return true }
             var (hash, header) = (candidate.hash, candidate.header)
-            while header.number >= decided {
+            while header.number >= pinned {
                 if try chain.isCanonical(hash) { return true }
                 guard let parent = try chain.header(header.parentHash) else { break }
                 (hash, header) = (header.parentHash, parent)
@@ -38,17 +38,18 @@ public struct ForkChoice: Sendable {
         return false
     }
 
-    /// The longest chain after the last block that the driver has decided on; of two equally long ones, that with the lower hash.
+    /// The longest-chain rule, among the branches that pass `allows`. The lower hash breaks ties.
     public func isLonger(_ candidate: ChainHead, than current: ChainHead, chain: ChainStore) -> Bool {
         candidate.isLonger(than: current) && allows(candidate, chain: chain)
     }
 
-    /// The heaviest chain by `votes` after the last block that the driver has decided on (LMD-GHOST; Buterin et al., 2020).
+    /// The heaviest-chain rule by `votes`, among the branches that pass `allows` (LMD-GHOST; Buterin et al., 2020).
     ///
-    /// A vote counts for its block and all ancestors, if the block is in the store. The branches are compared block by block from
-    /// where they part; if all weights are equal, `isLonger` decides.
+    /// A vote for a stored block counts for that block and all its ancestors. The branches are compared block by block
+    /// from the fork point; if all weights are equal, `isLonger` decides.
     ///
-    /// - Complexity: O(1) for a child of `current`, else O(blocks with votes, and their ancestors since the branches parted).
+    /// - Complexity: O(1) for a child of `current`, else O(blocks with votes, and their ancestors since the fork
+    ///   point).
     public func isHeavier(_ candidate: ChainHead, than current: ChainHead, chain: ChainStore) -> Bool {
         if candidate.header.parentHash == current.hash { return true }
         guard allows(candidate, chain: chain) else { return false }
@@ -65,7 +66,8 @@ public struct ForkChoice: Sendable {
         return candidate.isLonger(than: current)
     }
 
-    /// The blocks of two branches after their common ancestor, ascending, and the number of the first ones.
+    /// Returns the blocks of two branches after their common ancestor, in ascending order, and the height at which they
+    /// start.
     private static func branches(
         _ one: ChainHead, _ other: ChainHead, _ chain: ChainStore
     ) throws(StorageError) -> ([Hash32], [Hash32], first: UInt64)? {
@@ -81,7 +83,7 @@ public struct ForkChoice: Sendable {
         return (paths[0].reversed(), paths[1].reversed(), tips[0].header.number + 1)
     }
 
-    /// The weight of each block from a number on, with that of its descendants. `candidate` needn't be in the store.
+    /// Returns the subtree weight of each block at height `first` or above. `candidate` needn't be in the store.
     private func weights(
         from first: UInt64, _ chain: ChainStore, beside candidate: ChainHead
     ) throws(StorageError) -> [Hash32: UInt128] {

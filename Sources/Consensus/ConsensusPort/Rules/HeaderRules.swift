@@ -2,8 +2,8 @@ public import Chain
 public import SansIO
 public import Storage
 
-/// The header rules that all Ethereum chains share (Yellow Paper, section 4.4.4). The node checks link, gas and
-/// the fields of the fork before it calls `ConsensusRules.verify`.
+/// The header rules that all Ethereum chains share (Yellow Paper, section 4.4.4). The node checks the parent link, gas
+/// and fork-specific fields before it calls `ConsensusRules.verify`.
 public enum HeaderRules {
     /// Checks the number and the parent hash.
     ///
@@ -19,7 +19,7 @@ public enum HeaderRules {
     ///
     /// - Parameters:
     ///   - period: the minimum time between blocks in seconds.
-    ///   - now: the time of day. The timestamp may be up to a second ahead of it.
+    ///   - now: the wall-clock time. The timestamp may be up to a second ahead of it.
     /// - Throws: `brokenRule(.timestamp)` or `futureBlock`.
     public static func checkTime(
         _ header: Header, parent: ChainHead, period: UInt64, now: Instant
@@ -46,7 +46,7 @@ public enum HeaderRules {
         try checkBlobGas(header, parent: parent, config: config)
     }
 
-    /// Checks the blob gas (EIP-4844), as far as the genesis file has the parameters of the fork.
+    /// Checks the blob gas (EIP-4844), if the genesis file has the fork's blob parameters.
     private static func checkBlobGas(
         _ header: Header, parent: Header, config: ChainConfig
     ) throws(ConsensusError) {
@@ -64,7 +64,7 @@ public enum HeaderRules {
     /// - Throws: `brokenRule(.forkFields)`.
     public static func checkForkFields(_ header: Header, config: ChainConfig) throws(ConsensusError) {
         let fork = config.fork(number: header.number, time: header.timestamp)
-        let isRight =
+        let isValid =
             (header.withdrawalsRoot != nil) == (fork >= .shanghai)
             && (header.blobGasUsed != nil) == (fork >= .cancun)
             && (header.excessBlobGas != nil) == (fork >= .cancun)
@@ -72,11 +72,11 @@ public enum HeaderRules {
             && (header.requestsHash != nil) == (fork >= .prague)
             && (header.blockAccessListHash != nil) == (fork >= .amsterdam)
             && (header.slotNumber != nil) == (fork >= .amsterdam)
-        guard isRight else { throw .brokenRule(.forkFields) }
+        guard isValid else { throw .brokenRule(.forkFields) }
     }
 
-    /// Checks that the block pays no withdrawals (EIP-4895). Where there is no beacon chain, its author would make them up, and money with
-    /// them. Besu checks the same (`NotApplicableWithdrawals`).
+    /// Checks that the block has no withdrawals (EIP-4895). Without a beacon chain, its author could mint ether with
+    /// them. Besu has the same check (`NotApplicableWithdrawals`).
     ///
     /// - Throws: `brokenRule(.noWithdrawals)`.
     public static func checkNoWithdrawals(_ header: Header) throws(ConsensusError) {

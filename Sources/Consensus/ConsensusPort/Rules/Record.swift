@@ -3,11 +3,12 @@ public import Primitives
 public import RLP
 public import Storage
 
-/// The name of something that a consensus keeps on disk, with its type.
+/// A typed key for a value that a consensus persists.
 ///
 ///     static let lastVote = Record<Vote>("last vote")
 ///
-/// A driver has one value of it (`Records`), rules have one for each block (`VerifiedHeader.put`, `ChainStore.get`).
+/// An engine stores one value per key (`Records`). Rules store one per key and block (`VerifiedHeader.put`,
+/// `ChainStore.get`).
 public struct Record<Value: RLPEncodable & RLPDecodable>: Sendable {
     private let name: String
 
@@ -37,7 +38,7 @@ extension Records {
     /// - Throws: `malformedRecord` if it is of another type.
     public func get<Value>(_ record: Record<Value>) throws(StorageError) -> Value? { try record.get(from: self) }
 
-    /// Writes a record. When the call returns it survives a power failure.
+    /// Writes a record durably: once the call returns, it survives a power failure.
     ///
     /// Jobs run in any order, so start the next write of a record only when the last one has completed.
     public func put<Value>(_ record: Record<Value>, _ value: Value) throws(StorageError) {
@@ -53,7 +54,7 @@ extension VerifiedHeader {
 }
 
 extension ChainStore {
-    /// What the rules have stored with a block; nil if they haven't.
+    /// Returns the value that the rules stored with a block; nil if there is none.
     public func get<Value>(_ record: Record<Value>, of block: Hash32) throws(ConsensusError) -> Value? {
         let key = record.key(block)
         do throws(StorageError) {

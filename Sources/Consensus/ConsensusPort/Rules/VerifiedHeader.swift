@@ -3,7 +3,7 @@ public import Primitives
 
 /// The result of verifying a header.
 public struct VerifiedHeader: Sendable {
-    /// The author of the block, who gets its fees.
+    /// The block's author, the fee recipient.
     public var author: Address
     /// Records to store with the block, in the column `consensus`.
     public var records: WriteBatch

@@ -8,10 +8,11 @@ public struct EpochValidators: Validators, Hashable {
     /// The weight of each validator.
     public let weights: [Address: UInt64]
 
-    /// As many as a header has room for seals.
+    /// The maximum number of seals in a header.
     static let maxCount = 1_024
 
-    /// Accounts without weight are left out. Nil if none remains, or too many, or if the sum has more than 64 bits.
+    /// Drops accounts with weight 0. Fails if none or more than `maxCount` remain, or if the total weight overflows 64
+    /// bits.
     init?(_ weights: [Address: UInt64], domain: Hash32) {
         let weights = weights.filter { $0.value > 0 }
         guard (1...Self.maxCount).contains(weights.count),

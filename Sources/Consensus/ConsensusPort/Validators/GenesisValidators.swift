@@ -5,13 +5,13 @@ import RLP
 public import SansIO
 public import Storage
 
-/// Validators that are listed in the genesis and never change, with the time between their blocks: what
-/// `ConsensusPlugin.configure` writes. Rules for such a chain need to add only who may seal a block, and when.
+/// A static validator set and the block period, as `ConsensusPlugin.configure` writes them into the genesis. Rules for
+/// such a chain only need to add who may seal a block, and when.
 ///
-/// Each has the weight 1, unless the section of the consensus gives it another: `"weight.0x7e5f…": 4`.
+/// Each validator has weight 1, unless the consensus section sets another: `"weight.0x7e5f…": 4`.
 public struct GenesisValidators: Validators {
     public let accounts: [Address]
-    /// The minimum time between blocks in seconds, at most a day; 0 if they may follow each other at once.
+    /// The minimum time between blocks in seconds, at most a day; 0 for no minimum.
     public let period: UInt64
     package let members: EpochValidators
     private let config: ChainConfig
@@ -21,7 +21,7 @@ public struct GenesisValidators: Validators {
     /// Reads the validators of a chain.
     ///
     /// - Parameter title: the name of the consensus (`ConsensusPlugin.title`).
-    /// - Returns: nil if the genesis chooses another consensus, lacks a value, or has a wrong weight.
+    /// - Returns: nil if the genesis selects another consensus, lacks a value, or has an invalid weight.
     public init?(_ genesis: Genesis, title: String) {
         let header = genesis.header(stateRoot: .zero)
         guard let period = genesis.config.sections[title]?["period"], period <= 86_400,
@@ -35,8 +35,8 @@ public struct GenesisValidators: Validators {
         (self.accounts, self.period, self.members, config) = (accounts, period, members, genesis.config)
     }
 
-    /// Writes the weights of the validators into a genesis, after `ConsensusPlugin.configure`. Each is at least 1, and all together
-    /// have 64 bits at most.
+    /// Writes the validators' weights into a genesis, after `ConsensusPlugin.configure`. Each must be at least 1, and
+    /// the total must fit in 64 bits.
     public static func setWeights(_ weights: [Address: UInt64], in genesis: inout Genesis, title: String) {
         var section = genesis.config.sections[title] ?? [:]
         section.numbers = section.numbers.filter { !isWeight($0.key) }
@@ -46,13 +46,13 @@ public struct GenesisValidators: Validators {
 
     private static func isWeight(_ key: String) -> Bool { key.lowercased().hasPrefix(weightPrefix) }
 
-    /// Whether the section of a consensus has any weight, right or wrong.
+    /// Whether the consensus section has any weight entry, valid or not.
     static func hasWeights(_ genesis: Genesis, title: String) -> Bool {
         guard let section = genesis.config.sections[title] else { return false }
         return (Array(section.numbers.keys) + section.others.keys).contains(where: isWeight)
     }
 
-    /// The weight of each validator; nil if one is no number, is 0, is a stranger's, or is given twice.
+    /// Returns each validator's weight; nil if an entry isn't a number, is 0, names a non-validator, or is a duplicate.
     private static func weights(in genesis: Genesis, title: String) -> [Address: UInt64]? {
         guard let section = genesis.config.sections[title], !section.others.keys.contains(where: isWeight),
             let accounts = genesis.header(stateRoot: .zero).bft?.validators
@@ -71,11 +71,11 @@ public struct GenesisValidators: Validators {
     public var domain: Hash32 { members.domain }
     public func weight(of account: Address) -> UInt64 { members.weight(of: account) }
 
-    /// The validator whose turn it is, if each has one turn after the other.
+    /// Returns the validator for a turn in round-robin order.
     public func inTurn(_ turn: UInt64) -> Address { accounts[Int(turn % UInt64(accounts.count))] }
 
-    /// The number of validators that must agree, so that no two different blocks can reach it while less than a third of
-    /// them are faulty. With weights, use `quorumWeight`.
+    /// The number of validators that must agree. Two different blocks can't both reach it while less than a third of
+    /// the validators are faulty. With weights, use `quorumWeight`.
     public var quorum: Int { BFTExtraData.quorum(of: accounts.count) }
 
     /// Checks the timestamp of a header against the period and the clock. Call it last: a block that is only too early is kept

@@ -6,19 +6,20 @@ public import Primitives
 public import RLP
 public import Storage
 
-/// Validators that change at the end of each epoch, for rules: by a schedule, by their votes, or by a contract.
+/// A validator set that changes at the end of each epoch, according to a schedule, the validators' votes, or a
+/// contract.
 ///
-/// Ask `validators(after:chain:)` who decides on a header, and end `verify` with `verified(…)`, whose records carry the
-/// validators from block to block on each branch. Epoch `e` has the blocks `e * length + 1` to `(e + 1) * length`; epoch 0 has the
-/// validators of the genesis. A change is left out if it would leave no validator, more than 1,024, or a total weight of more than
-/// 64 bits.
+/// In `verify`, look up a header's validators with `validators(after:chain:)`, and return `verified(…)`, whose records
+/// carry the set from block to block on each branch. Epoch `e` has the blocks `e * length + 1` to `(e + 1) * length`;
+/// epoch 0 has the genesis validators. A change is ignored if it would leave no validator, more than 1,024, or a total
+/// weight that overflows 64 bits.
 public struct ValidatorEpochs: Sendable {
-    /// What decides on the validators of the next epoch.
+    /// The source of the next epoch's validators.
     public enum Source: Sendable {
-        /// A pure function of the number of the next epoch, and of the present weights.
+        /// A pure function of the next epoch's number and the current weights.
         case schedule(@Sendable (_ epoch: UInt64, _ weights: [Address: UInt64]) -> [Address: UInt64])
-        /// Each author may vote for a `ValidatorWeight` in its blocks, and its last vote of the epoch counts. The one that has a
-        /// quorum is applied.
+        /// Each proposer may vote for a `ValidatorWeight` in its blocks, and its last vote of the epoch counts. A
+        /// change that has a quorum is applied.
         case votes
         /// A contract whose first variables are `address[] validators; mapping(address => uint64) weights;`, in the state before
         /// the last block of the epoch. Nodes need that state, so they must execute all blocks (`--sync full`).
@@ -31,9 +32,9 @@ public struct ValidatorEpochs: Sendable {
         static var fields: RLPFields<Self> { RLPFields(\.voter, \.vote) }
     }
 
-    /// What is kept with each block.
+    /// The state stored with each block.
     private struct Entry: RLPStruct {
-        /// The block that has the weights; zero for those of the genesis.
+        /// The block with which the current weights are stored; zero for the genesis weights.
         var changed = Hash32()
         var ballots: [Ballot] = []
         static var fields: RLPFields<Self> { RLPFields(\.changed, \.ballots) }
@@ -52,30 +53,30 @@ public struct ValidatorEpochs: Sendable {
         (self.first, self.length, self.source) = (first.members, length, source)
     }
 
-    /// The validators of the block after `parent`. It reads the store, so a driver calls it in a job.
+    /// Returns the validators of the block after `parent`. It reads the store, so an engine must call it in a job.
     ///
     /// - Complexity: two reads, and O(validators).
     public func validators(after parent: ChainHead, chain: ChainStore) throws(ConsensusError) -> EpochValidators {
         try validators(entry(of: parent, chain), chain)
     }
 
-    /// The result of `verify` for a header that is valid otherwise.
+    /// Returns the result of `verify` for an otherwise valid header.
     ///
-    /// - Parameter vote: that of the author, from the header's content; only for `Source.votes`.
+    /// - Parameter vote: the author's vote, from the header's content; only for `Source.votes`.
     /// - Throws: `unknownAncestor` if the state that the contract is read from is missing.
     public func verified(
         _ header: Header, author: Address, vote: ValidatorWeight? = nil, parent: ChainHead, chain: ChainStore
     ) throws(ConsensusError) -> VerifiedHeader {
         var (verified, hash) = (VerifiedHeader(author: author), header.hash)
         var entry = try entry(of: parent, chain)
-        let present = try validators(entry, chain)
-        if let vote, case .votes = source, present.contains(author) {
+        let current = try validators(entry, chain)
+        if let vote, case .votes = source, current.contains(author) {
             entry.ballots = entry.ballots.filter { $0.voter != author } + [Ballot(voter: author, vote: vote)]
         }
         if header.number % length == 0 {
-            let weights = try next(header.number / length, present, entry.ballots, parent, chain)
+            let weights = try next(header.number / length, current, entry.ballots, parent, chain)
             entry.ballots = []
-            if let next = EpochValidators(weights, domain: first.domain), next != present {
+            if let next = EpochValidators(weights, domain: first.domain), next != current {
                 entry.changed = hash
                 let list = next.accounts.map { ValidatorWeight(account: $0, weight: next.weight(of: $0)) }
                 verified.put(Self.weights, list, of: hash)
@@ -102,15 +103,15 @@ public struct ValidatorEpochs: Sendable {
     }
 
     private func next(
-        _ epoch: UInt64, _ present: EpochValidators, _ ballots: [Ballot], _ parent: ChainHead, _ chain: ChainStore
+        _ epoch: UInt64, _ current: EpochValidators, _ ballots: [Ballot], _ parent: ChainHead, _ chain: ChainStore
     ) throws(ConsensusError) -> [Address: UInt64] {
         switch source {
-        case .schedule(let schedule): return schedule(epoch, present.weights)
+        case .schedule(let schedule): return schedule(epoch, current.weights)
         case .votes:
-            var weights = present.weights
+            var weights = current.weights
             // Each validator has one ballot, so one vote at most has a quorum.
             for (vote, ballots) in Dictionary(grouping: ballots, by: \.vote)
-            where present.isQuorum(ballots, signer: { $0.voter }) {
+            where current.isQuorum(ballots, signer: { $0.voter }) {
                 weights[vote.account] = vote.weight
             }
             return weights
@@ -124,7 +125,8 @@ public struct ValidatorEpochs: Sendable {
         }
     }
 
-    /// Reads by Solidity's layout of storage. Empty if there are too many validators, or a weight is too large.
+    /// Reads the weights according to Solidity's storage layout. Empty if there are too many validators, or a weight is
+    /// too large.
     private static func weights(
         in contract: Address, _ state: inout WorldState
     ) throws(ExecutionError) -> [Address: UInt64] {
@@ -145,7 +147,7 @@ public struct ValidatorEpochs: Sendable {
     }
 }
 
-/// An account with the weight that it has, or should have; 0 for one that is no validator.
+/// An account with its current or proposed weight; 0 for a non-validator.
 public struct ValidatorWeight: RLPStruct, Hashable, Sendable {
     /// The account.
     public var account = Address()

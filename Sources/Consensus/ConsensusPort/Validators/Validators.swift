@@ -1,15 +1,15 @@
 public import EthCrypto
 public import Primitives
 
-/// The validators of a block, each with a weight: `GenesisValidators`, or `EpochValidators` if they change.
+/// A weighted validator set: `GenesisValidators`, or `EpochValidators` if the set changes.
 ///
-/// They sign and check votes, and say what a quorum is.
+/// It signs and verifies votes, and defines the quorum.
 public protocol Validators: Sendable {
     /// The accounts, ascending; at least one.
     var accounts: [Address] { get }
     /// The sum of all weights; at least 1.
     var totalWeight: UInt64 { get }
-    /// Identifies the chain in signatures, so that a vote counts in no other.
+    /// The signature domain, which prevents replay of a vote on another chain.
     var domain: Hash32 { get }
 
     /// The weight of a validator, at least 1; 0 for other accounts.
@@ -23,10 +23,10 @@ extension Validators {
     /// Whether an account is a validator.
     public func contains(_ account: Address) -> Bool { weight(of: account) > 0 }
 
-    /// The validator whose turn it is, if each has one turn after the other.
+    /// Returns the validator for a turn in round-robin order.
     public func inTurn(_ turn: UInt64) -> Address { accounts[Int(turn % UInt64(accounts.count))] }
 
-    /// The winner of a lottery in which chances are as the weights. Everybody can compute it for any turn in advance.
+    /// Returns a validator drawn pseudorandomly in proportion to weight. Anyone can predict the result for any turn.
     ///
     /// - Complexity: O(validators).
     public func drawn(_ turn: UInt64) -> Address {
@@ -44,24 +44,25 @@ extension Validators {
         SignedVote(content: content, signature: key.sign(content.digest(in: domain)))
     }
 
-    /// The validator who has signed a vote for this chain; nil if none has.
+    /// Returns the validator that signed a vote for this chain; nil if no validator did.
     ///
     /// - Complexity: checks one signature.
     public func signer<Content>(of vote: SignedVote<Content>) -> Address? {
         vote.signature.signer(of: vote.content.digest(in: domain)).flatMap { contains($0) ? $0 : nil }
     }
 
-    /// Whether a quorum has signed a certificate: each validator once at most, and nobody else.
+    /// Whether a certificate's signatures form a quorum, with no duplicates and no signers outside the validator set.
     ///
-    /// - Complexity: checks a signature for each validator at most.
+    /// - Complexity: at most one signature check per validator.
     public func isQuorum<Content>(_ certificate: Certificate<Content>) -> Bool {
         let digest = certificate.content.digest(in: domain)
         return isQuorum(certificate.signatures) { $0.signer(of: digest) }
     }
 
-    /// Whether a quorum has signed votes, whatever they say: each validator one at most, and nobody else.
+    /// Whether the votes form a quorum, regardless of content, with no duplicates and no signers outside the validator
+    /// set.
     ///
-    /// - Complexity: checks a signature for each validator at most.
+    /// - Complexity: at most one signature check per validator.
     public func isQuorum<Content>(_ votes: [SignedVote<Content>]) -> Bool { isQuorum(votes) { signer(of: $0) } }
 
     package func isQuorum<Item>(_ items: [Item], signer: (Item) -> Address?) -> Bool {
@@ -76,6 +77,6 @@ extension Validators {
 }
 
 extension Signature {
-    /// The account that has signed a hash. Nil for a high `s`: anybody can make that second form of a signature.
+    /// Recovers the signer of a hash. Returns nil for a high `s`, because anyone can derive that malleated form.
     public func signer(of hash: Hash32) -> Address? { hasLowS ? (try? recover(hash))?.address : nil }
 }

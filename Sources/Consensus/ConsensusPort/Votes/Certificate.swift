@@ -1,16 +1,16 @@
 public import EthCrypto
 public import RLP
 
-/// Equal votes of several validators: `[kind, content, [signature, ...]]`.
+/// Several validators' signatures of the same vote, encoded as `[kind, content, [signature, ...]]`.
 ///
-/// `VoteTally.certificate(for:)` makes one, and `Validators.isQuorum` checks it.
+/// `VoteTally.certificate(for:)` creates one, and `Validators.isQuorum` verifies it.
 public struct Certificate<Content: VoteContent>: Hashable, Sendable {
-    /// What the votes say.
+    /// The votes' content.
     public let content: Content
-    /// The signatures, unchecked.
+    /// The unverified signatures.
     public let signatures: [Signature]
 
-    /// Without signatures it proves nothing: for the genesis, which needs no proof.
+    /// Creates a certificate. One without signatures proves nothing; use that for the genesis, which needs no proof.
     public init(_ content: Content, signatures: [Signature] = []) {
         (self.content, self.signatures) = (content, signatures)
     }

@@ -3,16 +3,17 @@ public import EthCrypto
 package import Primitives
 public import RLP
 
-/// What a validator says in a vote. With `RLPStruct` it needs no code for its encoding.
+/// The content of a vote. Conform to `RLPStruct` to get its encoding.
 public protocol VoteContent: RLPEncodable, RLPDecodable, Hashable, Sendable {
-    /// A word that no other type of vote of the consensus has. It is signed too, so no vote can pass for one of another type.
+    /// A tag that is unique among the consensus's vote types. It is signed too, so a vote can't be replayed as another
+    /// type.
     static var kind: String { get }
-    /// The round, slot or height, in which an honest validator casts one such vote.
+    /// The round, slot or height. An honest validator casts at most one vote of this type in each.
     var round: UInt64 { get }
 }
 
 extension VoteContent {
-    /// What is signed: the hash of `[domain, kind, content]`.
+    /// The digest to sign: the hash of `[domain, kind, content]`.
     package func digest(in domain: Hash32) -> Hash32 {
         var writer = RLPWriter()
         writer.list { list in
@@ -24,13 +25,13 @@ extension VoteContent {
     }
 }
 
-/// A vote with the signature of its author, who isn't named: `[kind, content, signature]`.
+/// A signed vote, encoded as `[kind, content, signature]`. The author is recovered from the signature.
 ///
-/// `Validators.sign` makes one, and `Validators.signer(of:)` checks it. Bytes of another kind don't decode.
+/// `Validators.sign` creates one, and `Validators.signer(of:)` verifies it. A vote of another kind fails to decode.
 public struct SignedVote<Content: VoteContent>: Hashable, Sendable {
-    /// What the vote says.
+    /// The vote's content.
     public let content: Content
-    /// The signature, unchecked.
+    /// The unverified signature.
     public let signature: Signature
 }
 

@@ -4,22 +4,24 @@ public import Primitives
 
 /// Counts votes of one kind by their weights.
 ///
-/// It keeps one vote of each validator: the first one of its highest round. So its memory is O(validators) whatever peers send,
-/// and a faulty validator can displace only its own votes. For votes of several rounds at once, keep a tally for each round.
+/// It keeps one vote per validator: the first one in its highest round. So memory is O(validators) whatever peers send,
+/// and a faulty validator can displace only its own votes. To count several rounds at once, keep a tally for each
+/// round.
 public struct VoteTally<Content: VoteContent>: Sendable {
-    /// What has become of a vote.
+    /// The result of adding a vote.
     public enum Outcome: Hashable, Sendable {
         /// It is the validator's newest vote.
         case counted(Address)
         /// The tally has this vote, or one of a higher round by the same validator.
         case known
-        /// The validator has signed something else in this round, which stays counted. Both votes together prove its fault.
+        /// The validator already signed a different vote in this round, which stays counted. The two votes together
+        /// prove the equivocation.
         case equivocation(Address, first: SignedVote<Content>)
-        /// No validator has signed it.
+        /// The signer isn't a validator.
         case stranger
 
-        /// The answer for a vote from a topic. Only a stranger's vote is the fault of the peer that has passed it on. If validators
-        /// change, that peer may be in another epoch: ignore such a vote.
+        /// The validation result for a vote from a topic. The forwarding peer is at fault only for a non-validator's
+        /// vote. If the validator set changes, that peer may be in another epoch, so ignore such a vote instead.
         public var verdict: TopicVerdict {
             switch self {
             case .counted: .accept
@@ -53,19 +55,19 @@ public struct VoteTally<Content: VoteContent>: Sendable {
         return .counted(signer)
     }
 
-    /// The weight of the validators whose newest vote says this.
+    /// The weight of the validators whose newest vote has this content.
     public func weight(of content: Content) -> UInt64 { contentWeights[content] ?? 0 }
 
     /// The weight of the validators whose newest vote is of this round.
     public func weight(inRound round: UInt64) -> UInt64 { roundWeights[round] ?? 0 }
 
-    /// The votes that say this; nil unless they are a quorum.
+    /// Returns a certificate for this content; nil if its votes aren't a quorum.
     public func certificate(for content: Content) -> Certificate<Content>? {
         guard weight(of: content) >= validators.quorumWeight else { return nil }
         return Certificate(content, signatures: sorted.filter { $0.content == content }.map(\.signature))
     }
 
-    /// The votes of a round, whatever they say; nil unless they are a quorum.
+    /// Returns a round's votes, regardless of content; nil if they aren't a quorum.
     public func quorum(inRound round: UInt64) -> [SignedVote<Content>]? {
         weight(inRound: round) >= validators.quorumWeight ? sorted.filter { $0.content.round == round } : nil
     }

@@ -40,7 +40,7 @@ struct AttendanceTests {
     }
 
     @Test(arguments: [(false, 0, 1), (true, 0, 0), (false, 2_000_000, 0)] as [(Bool, UInt64, UInt64)])
-    mutating func aForeignBlockWithTheOwnKeyCountsUnlessItIsFromAnEarlierRun(
+    mutating func detectsADuplicateKeyUnlessTheBlockIsFromAnEarlierRun(
         isResumed: Bool, start: UInt64, count: UInt64
     ) throws {
         try begin(isResumed: isResumed, unixTime: start)

@@ -7,9 +7,9 @@ import Testing
 
 @testable import QBFT
 
-@Suite("Validators of QBFT agree on a block")
+@Suite("QBFT: agreement on a block")
 struct HeightAgreementTests {
-    @Test("in round 0 if all is well", arguments: [1, 2, 3, 4, 7])
+    @Test("without faults, a block is decided in round 0", arguments: [1, 2, 3, 4, 7])
     func firstRound(validators: Int) throws {
         var fixture = try QBFTFixture(validators: validators)
         try fixture.beginAll()
@@ -23,27 +23,27 @@ struct HeightAgreementTests {
 
     /// Besu once sent round changes while it still waited for the block to become due.
     @Test("there is no round change before the block period is over")
-    func patience() throws {
+    func noEarlyRoundChange() throws {
         var fixture = try QBFTFixture(validators: 4)
         try fixture.call(0) { $0.expired(round: 0) }
-        #expect(fixture.timers.isEmpty && fixture.agreements[0].said.isEmpty)
-        // The others still wait when the proposal comes, and take part all the same.
+        #expect(fixture.timers.isEmpty && fixture.agreements[0].ownMessages.isEmpty)
+        // The others are still waiting when the proposal arrives, and take part anyway.
         try fixture.call(0) { $0.begin() }
         #expect(fixture.committed.count == 4 && fixture.agreements.allSatisfy { $0.round == 0 })
     }
 
-    /// Alone, a validator of Besu goes on to ever later and longer rounds.
-    @Test("a validator without connection to the others stays in its round")
-    func alone() throws {
+    /// An isolated Besu validator keeps advancing to later and longer rounds.
+    @Test("a partitioned validator stays in its round")
+    func partitioned() throws {
         var fixture = try QBFTFixture(validators: 4)
         fixture.isLost = { _, _, _ in true }
         try fixture.beginAll()
         for _ in 0..<5 { try fixture.expireAll() }
         #expect(fixture.agreements.map(\.round) == [1, 1, 1, 1] && fixture.timers.isEmpty)
-        // They are connected, and tell each other what they have said.
+        // The partition heals, and the validators resend their messages.
         fixture.isLost = { _, _, _ in false }
         for (index, message) in fixture.agreements.enumerated().flatMap({ index, agreement in
-            agreement.said.map { (index, $0) }
+            agreement.ownMessages.map { (index, $0) }
         }) {
             for other in 0..<4 where other != index { try fixture.deliver(message, to: other) }
             try fixture.call(index) { _ in }
@@ -51,7 +51,7 @@ struct HeightAgreementTests {
         #expect(fixture.committed.count == 4)
     }
 
-    @Test("rounds that have drifted apart meet in the latest one that more than the faulty have reached")
+    @Test("a validator skips to the highest round that f + 1 validators have reached")
     func drift() throws {
         var fixture = try QBFTFixture(validators: 4)
         let change = { (index: Int, round: UInt64) in
@@ -62,7 +62,7 @@ struct HeightAgreementTests {
         let (far, near) = (change(2, 9), change(3, 5))
         try fixture.call(1) { $0.begin() }
         fixture.isLost = { _, _, _ in true }
-        // One validator may say anything.
+        // A single validator may be lying.
         try fixture.call(1) { $0.received(.roundChange(far), by: far.signed.author ?? Address()) }
         #expect(fixture.agreements[1].round == 0)
         try fixture.call(1) { $0.received(.roundChange(near), by: near.signed.author ?? Address()) }
@@ -70,11 +70,11 @@ struct HeightAgreementTests {
         #expect(fixture.agreements[1].rounds.map(\.round) == [nil, 5, 9, 5])
     }
 
-    /// Besu's chains stood still because the digest of such a block was that of another round.
+    /// Besu's chains stalled because such a block had the digest of another round.
     @Test("a block that was prepared in an earlier round is proposed again")
     func preparedBlock() throws {
         var fixture = try QBFTFixture(validators: 4)
-        // Nobody hears the commits but validator 3, who then has the block.
+        // Only validator 3 receives the commits, and decides the block.
         fixture.isLost = { message, _, to in message.kind == .commit && to != 3 }
         try fixture.beginAll()
         #expect(fixture.committed.keys.sorted() == [3])
@@ -86,7 +86,7 @@ struct HeightAgreementTests {
         #expect(later.header != fixture.committed[3]?.header && fixture.add(later) == nil)
     }
 
-    @Test("a proposer that says nothing costs one round")
+    @Test("a silent proposer costs one round")
     func silence() throws {
         var fixture = try QBFTFixture(validators: 4)
         fixture.isLost = { _, from, _ in from == 0 }
@@ -97,8 +97,8 @@ struct HeightAgreementTests {
         #expect(fixture.committed[1]?.header.beneficiary == fixture.address(1))
     }
 
-    /// A late round takes half a minute and more.
-    @Test("a round whose proposer was restarted in it is left at once")
+    /// A late round takes half a minute or more to time out.
+    @Test("a round whose proposer restarted during it is skipped")
     func restartedProposer() throws {
         var fixture = try QBFTFixture(validators: 4)
         fixture.isLost = { message, _, _ in message.kind == .proposal && message.round == 0 }
@@ -112,7 +112,7 @@ struct HeightAgreementTests {
         #expect(fixture.committed.count == 4 && fixture.committed[0]?.header.bft?.round == 2)
     }
 
-    @Test("after a restart a validator votes in later rounds only, and keeps to its block")
+    @Test("after a restart a validator votes only in later rounds, and keeps its lock")
     func restart() throws {
         var fixture = try QBFTFixture(validators: 4)
         fixture.isLost = { message, _, _ in message.kind == .commit }
@@ -128,18 +128,18 @@ struct HeightAgreementTests {
             signed: Signed(Proposal(height: 1, round: 0, block: block), by: fixture.keys[0]), roundChanges: [],
             prepares: [])
         try fixture.deliver(proposal.message, to: 2)
-        #expect(fixture.agreements[2].isWaiting && fixture.agreements[2].said.isEmpty)
+        #expect(fixture.agreements[2].isWaiting && fixture.agreements[2].ownMessages.isEmpty)
         fixture.isLost = { _, _, _ in true }
         try fixture.call(2) { $0.begin() }
-        let said = try #require(fixture.agreements[2].said.first)
-        guard case .valid(.roundChange(let change), _) = fixture.verdict(on: said) else {
-            Issue.record("\(fixture.verdict(on: said))")
+        let message = try #require(fixture.agreements[2].ownMessages.first)
+        guard case .valid(.roundChange(let change), _) = fixture.verdict(on: message) else {
+            Issue.record("\(fixture.verdict(on: message))")
             return
         }
         #expect(change.signed.content.round == 1 && change.prepared == lock)
     }
 
-    @Test("who proposes or votes twice is named")
+    @Test("equivocation in proposals and votes is reported")
     func equivocation() throws {
         var fixture = try QBFTFixture(validators: 4)
         fixture.isLost = { _, _, _ in true }
@@ -156,7 +156,7 @@ struct HeightAgreementTests {
         #expect(fixture.offences == [.twoProposals, .twoVotes])
     }
 
-    @Test("validators take turns, beginning after the author of the parent")
+    @Test("proposers rotate, starting after the parent's author")
     func proposers() throws {
         let addresses = try (0..<4).map { try QBFTFixture.key($0).publicKey.address }.sorted()
         let set = ValidatorSet(addresses)

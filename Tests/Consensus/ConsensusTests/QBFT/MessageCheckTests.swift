@@ -7,14 +7,15 @@ import Testing
 
 @testable import QBFT
 
-/// Each rule of `MessageCheck` broken by itself. The first verdict of a test is that of the same message without the breach.
-@Suite("QBFT: what the message of a validator must prove")
+/// Breaks each rule of `MessageCheck` in isolation. A test's first verdict is for the same message without the
+/// violation.
+@Suite("QBFT: message validation")
 struct MessageCheckTests {
     private let fixture: QBFTFixture
 
     init() throws { fixture = try QBFTFixture(validators: 4) }
 
-    /// What a message says in the end.
+    /// A verdict without its payload.
     private enum Result: Equatable {
         case valid, useless, unsigned
         case offence(ValidatorOffence.Kind)
@@ -30,7 +31,7 @@ struct MessageCheckTests {
         }
     }
 
-    // MARK: Parts
+    // MARK: Helpers
 
     /// A block by a validator, as it is proposed in a round.
     private func block(
@@ -73,7 +74,7 @@ struct MessageCheckTests {
 
     // MARK: Proposals
 
-    @Test("a proposal has the block of its author, valid, not sealed, and of its round")
+    @Test("a proposal's block must be valid, unsealed and of its round, and come from the proposer")
     func proposals() throws {
         #expect(propose(try block()) == .valid)
         #expect(propose(try block(by: 1), by: 1) == .useless, "it's the turn of another")
@@ -88,7 +89,7 @@ struct MessageCheckTests {
         #expect(propose(try block { $0.timestamp = fixture.now.unixSeconds + 10 }) == .useless)
     }
 
-    @Test("the first round needs no proof, and takes none")
+    @Test("a proposal for round 0 must have no justification")
     func firstRound() throws {
         let refused = Result.offence(.noProof)
         #expect(propose(try block(by: 1)) == refused, "a block of another author that nobody has prepared")
@@ -96,7 +97,7 @@ struct MessageCheckTests {
         #expect(propose(try block(), [], try prepares(try block(), round: 0)) == refused)
     }
 
-    @Test("a later round has a new block of the proposer only if nobody has prepared one")
+    @Test("a later round may have a new block only if no round change names a prepared one")
     func newBlock() throws {
         let new = try block(by: 1, round: 1)
         let changes = [change(0), change(2), change(3)]
@@ -109,7 +110,7 @@ struct MessageCheckTests {
         #expect(propose(new, round: 1, [change(0), change(2), stranger]) == refused)
     }
 
-    @Test("a block that was prepared is proposed again, with the proof of exactly that")
+    @Test("a prepared block is proposed again with exactly its certificate")
     func preparedBlock() throws {
         let (old, other) = (try block(by: 0, round: 1), try block(by: 3, round: 1))
         func propose(
@@ -120,7 +121,7 @@ struct MessageCheckTests {
         let (claimed, proof) = (try claim(old, round: 0), try prepares(old, round: 0))
         #expect(propose(claimed, proof) == .valid)
         let refused = Result.offence(.noProof)
-        // A round begins before anything is prepared in it.
+        // A block can only have been prepared in an earlier round.
         for round in [1, 2] as [UInt64] {
             let late = propose(try claim(old, round: round), try prepares(old, round: round))
             #expect(late == refused, "prepared in round \(round)")
@@ -132,7 +133,7 @@ struct MessageCheckTests {
         #expect(propose(claimed, proof, try claim(other, round: 0)) == refused, "two blocks prepared in one round")
     }
 
-    @Test("of two blocks that were prepared, the later one counts")
+    @Test("the block prepared in the highest round wins")
     func newestBlock() throws {
         let (first, second) = (try block(by: 0, round: 2), try block(by: 1, round: 2))
         let changes = [change(0, to: 2, try claim(first, round: 0)), change(1, to: 2, try claim(second, round: 1))]
@@ -145,7 +146,7 @@ struct MessageCheckTests {
 
     // MARK: Round changes
 
-    @Test("a round change proves what its author has prepared")
+    @Test("a round change must carry the certificate of its prepared block")
     func roundChanges() throws {
         let (block, other) = (try block(), try block(by: 3))
         func verdict(
@@ -167,14 +168,14 @@ struct MessageCheckTests {
         #expect(verdict(claimed, swapped, proof) == refused, "another body")
         let invalid = try self.block { $0.difficulty = 2 }
         #expect(verdict(try claim(invalid, round: 0), invalid, try prepares(invalid, round: 0)) == refused)
-        // Messages that no program writes: a proof without a claim, and more prepares than there are validators.
+        // Messages that no client produces: a certificate without a prepared block, and more prepares than validators.
         #expect(verdict(nil, block, proof) == .useless)
         #expect(verdict(claimed, block, try prepares(block, round: 0, by: [0, 1, 2, 3, 0])) == .useless)
     }
 
     // MARK: Authors
 
-    @Test("a vote is taken from its author alone, once, and only if that may still say something")
+    @Test("a vote is refused if its author is throttled or its signature is malleated")
     func authors() throws {
         let vote = QBFTMessage(try #require(try prepares(try block(), round: 0).first))
         #expect(Result(fixture.verdict(on: vote)) == .valid)
@@ -182,7 +183,7 @@ struct MessageCheckTests {
         let check = MessageCheck(
             rules: fixture.rules, parent: agreement.parent, validators: agreement.validators, now: fixture.now)
         #expect(check.verdict(on: vote, admits: { $0 != fixture.address(0) }) == .useless)
-        // Everybody can make a second signature of the same key, with the other s.
+        // Anyone can malleate a signature by negating s.
         var bytes = vote.payload
         let order = try #require(UInt256("0xfffffffffffffffffffffffffffffffebaaedce6af48a03bbfd25e8cd0364141"))
         let s = try #require(Hash32(bytes.suffix(33).dropLast()))

@@ -16,7 +16,7 @@ struct ProposalLimitTests {
         return Block(header: Header(), body: BlockBody(transactions: Array(repeating: transaction, count: count)))
     }
 
-    @Test func theLimitFallsAfterAnOwnFailureAndRecovers() throws {
+    @Test func limitDropsAfterAFailedProposalAndRecovers() throws {
         var limit = ProposalLimit()
         limit.roundFailed()
         #expect(limit.bytes == .max)
@@ -41,7 +41,7 @@ struct ProposalLimitTests {
         }
     }
 
-    @Test(arguments: [(2, 1), (3, 2)]) func aLargeProposalDoublesItsRound(count: Int, factor: Int) throws {
+    @Test(arguments: [(2, 1), (3, 2)]) func aLargeProposalDoublesTheRoundTimeout(count: Int, factor: Int) throws {
         let config = try QBFTFixture(validators: 4).rules.config
         var timer = RoundTimer(config)
         let start = Instant(unixSeconds: 1)

@@ -11,7 +11,7 @@ import Testing
 
 @testable import QBFT
 
-/// A QBFT chain without network, and validators who decide on its next block.
+/// A QBFT chain without a network, and the validators that decide its next block.
 struct QBFTFixture {
     /// In the order of their addresses.
     let keys: [PrivateKey]
@@ -21,7 +21,7 @@ struct QBFTFixture {
     let builder: BlockBuilder
     let now = Instant(unixSeconds: 2_000_000)
 
-    /// What each validator has asked for, beside messages.
+    /// The results of the validators' actions, other than messages.
     var timers: [Int: UInt64] = [:]
     var committed: [Int: Block] = [:]
     var offences: [ValidatorOffence.Kind] = []
@@ -81,10 +81,10 @@ struct QBFTFixture {
 
     // MARK: Agreement
 
-    /// Calls a validator, and carries out what it and the others ask for, until nobody asks for more.
+    /// Calls a validator, then performs all resulting actions and deliveries until none remain.
     mutating func call(_ index: Int, _ body: (inout HeightAgreement) -> Void) throws {
         body(&agreements[index])
-        try carryOut(index)
+        try drainActions(index)
         while !waiting.isEmpty {
             let (message, from) = waiting.removeFirst()
             for to in agreements.indices where to != from && !isLost(message, from, to) { try deliver(message, to: to) }
@@ -93,11 +93,11 @@ struct QBFTFixture {
 
     mutating func deliver(_ message: QBFTMessage, to index: Int) throws {
         switch verdict(on: message) {
-        case .valid(let statement, let author): agreements[index].received(statement, by: author)
+        case .valid(let verified, let author): agreements[index].received(verified, by: author)
         case .offence(let kind, _): offences.append(kind)
         case .useless, .throttled, .unsigned: break
         }
-        try carryOut(index)
+        try drainActions(index)
     }
 
     func verdict(on message: QBFTMessage) -> MessageCheck.Verdict {
@@ -106,7 +106,7 @@ struct QBFTFixture {
             .verdict(on: message)
     }
 
-    private mutating func carryOut(_ index: Int) throws {
+    private mutating func drainActions(_ index: Int) throws {
         while !agreements[index].actions.isEmpty {
             switch agreements[index].actions.removeFirst() {
             case .entered: timers[index] = nil
@@ -124,7 +124,7 @@ struct QBFTFixture {
 
     mutating func beginAll() throws { for index in agreements.indices { try call(index) { $0.begin() } } }
 
-    /// The timers that run now expire.
+    /// Expires all running timers.
     mutating func expireAll() throws {
         for (index, round) in timers.sorted(by: { $0.key < $1.key }) { try call(index) { $0.expired(round: round) } }
     }

@@ -9,7 +9,7 @@ import Testing
 
 @testable import QBFT
 
-@Suite("Messages of QBFT have the bytes of Besu")
+@Suite("QBFT: messages match Besu's encoding")
 struct QBFTMessageTests {
     private static let digest = Hash32(filledBy: { bytes in for index in bytes.indices { bytes[index] = 0x11 } })
     private static let elevens = String(repeating: "11", count: 32)
@@ -36,7 +36,7 @@ struct QBFTMessageTests {
         #expect(try Signed<Prepare>(rlp: message.payload).author == Self.key().publicKey.address)
     }
 
-    @Test("a round change, in the form before Besu 26.1 and since")
+    @Test("a round change encodes in the formats before and since Besu 26.1")
     func roundChanges() throws {
         let key = try Self.key()
         let signed = Signed(RoundChange(height: 1, round: 1, prepared: nil), by: key)
@@ -46,7 +46,7 @@ struct QBFTMessageTests {
         let message = JustifiedRoundChange(signed: signed, prepared: nil).message
         #expect(Hex.encode(message.payload) == "f84b" + Self.roundChange + "c0c0")
         #expect(Hex.encode(message.withAccessList.payload) == "f84c" + Self.roundChange + "c080c0")
-        // A message that is passed on may have either form.
+        // A forwarded message may be in either format.
         #expect(message.withAccessList.withAccessList == message.withAccessList)
         #expect(message.withAccessList.withoutAccessList == message && message.withoutAccessList == message)
         for form in [message, message.withAccessList] {
@@ -78,13 +78,13 @@ struct QBFTMessageTests {
         var fixture = try QBFTFixture(validators: 4)
         fixture.isLost = { _, _, _ in true }
         try fixture.beginAll()
-        let message = try #require(fixture.agreements[0].said.first)
+        let message = try #require(fixture.agreements[0].ownMessages.first)
         guard case .valid(.proposal(let proposal, _), fixture.address(0)) = fixture.verdict(on: message) else {
             Issue.record("\(fixture.verdict(on: message))")
             return
         }
         #expect(proposal.message == message)
-        // Besu writes an element more, and signs it.
+        // Besu appends an access list element, and signs it.
         var content = proposal.signed.content
         content.hasAccessList = true
         let newer = JustifiedProposal(
@@ -96,7 +96,7 @@ struct QBFTMessageTests {
         }
     }
 
-    @Test("ids of older protocols are ignored, and what isn't a message is refused")
+    @Test("ids of older protocols are ignored, and malformed messages are rejected")
     func others() throws {
         #expect(QBFT.descriptors.map(\.messageCount) == [22] && QBFT.name.description == "istanbul/100")
         #expect(try QBFTMessage(id: 0x07, payload: [0xc0]).kind == nil)
@@ -109,7 +109,7 @@ struct QBFTMessageTests {
         }
     }
 
-    @Test("who has signed a message is known before its content is trusted")
+    @Test("the signer is checked before the content")
     func checks() throws {
         let fixture = try QBFTFixture(validators: 4)
         let prepare = Prepare(height: 1, round: 0, digest: Self.digest)
@@ -119,7 +119,7 @@ struct QBFTMessageTests {
             Issue.record("a validator's vote")
             return
         }
-        // r = 0 is nobody's signature.
+        // A signature with r = 0 is invalid.
         var bytes = message.payload
         bytes.replaceSubrange((bytes.count - 65)..<(bytes.count - 33), with: [UInt8](repeating: 0, count: 32))
         #expect(fixture.verdict(on: try QBFTMessage(id: 0x13, payload: bytes[...])) == .unsigned)
@@ -131,7 +131,7 @@ struct QBFTMessageTests {
         #expect(fixture.verdict(on: QBFTMessage(Signed(later, by: fixture.keys[1]))) == .useless)
     }
 
-    @Test("a claim without its proof counts for nothing")
+    @Test("a message without its justification is rejected")
     func proofs() throws {
         let fixture = try QBFTFixture(validators: 4)
         let block = try fixture.block(by: fixture.address(1)).sealed(round: 1, [])
@@ -171,7 +171,7 @@ struct QBFTMessageTests {
         #expect(fixture.verdict(on: bare.message) == .offence(.noProof, by: fixture.address(3)))
     }
 
-    @Test("no peer fills the queue, and later heights have a place of their own")
+    @Test("the queue has a quota per peer, and keeps messages for future heights separately")
     func queue() throws {
         let key = try Self.key()
         func peer(_ number: UInt64) -> Peer {
@@ -202,8 +202,8 @@ struct QBFTMessageTests {
         #expect(isFirst && isKnown)
     }
 
-    /// Otherwise anybody could make any number of messages of one vote, which all nodes relay.
-    @Test("a copy of a known vote with more bytes isn't known")
+    /// Otherwise anyone could derive any number of messages from one vote, and all nodes would relay them.
+    @Test("a padded copy of a known vote isn't treated as known")
     func copies() throws {
         let vote = QBFTMessage(Signed(Prepare(height: 1, round: 0, digest: Self.digest), by: try Self.key()))
         var reader = RLPReader(vote.payload)
@@ -222,7 +222,7 @@ struct QBFTMessageTests {
             endpoint: Endpoint(ip: .loopback, port: 1))
         queue.checked(.init(message: vote, source: .peer(peer)), now: Instant(unixSeconds: 1))
         #expect(queue.isKnown(vote) && !queue.isKnown(longer))
-        // Of messages with unsigned parts, one valid copy is relayed for each step.
+        // For a message with unsigned parts, one valid copy is relayed per step.
         let change = JustifiedRoundChange(
             signed: Signed(RoundChange(height: 1, round: 1, prepared: nil), by: try Self.key()), prepared: nil
         ).message

@@ -9,10 +9,10 @@ import Testing
 
 @testable import QBFT
 
-@Suite("QBFT: messages of other validators")
+@Suite("QBFT: message forwarding")
 struct QBFTRelayTests {
-    /// A validator as a host, whose jobs run at once.
-    private struct Stage {
+    /// A hosted validator whose jobs run synchronously.
+    private struct Harness {
         let fixture: QBFTFixture
         var host: CapabilityHost<QBFT>
         var context: HostContext<any Sendable>
@@ -20,10 +20,10 @@ struct QBFTRelayTests {
 
         init() throws {
             fixture = try QBFTFixture(validators: 5)
-            var driver = QBFT(fixture.rules, key: fixture.keys[0])
-            driver.chain.head = try fixture.head()
-            driver.chain.store = fixture.chain
-            host = CapabilityHost(driver)
+            var engine = QBFT(fixture.rules, key: fixture.keys[0])
+            engine.chain.head = try fixture.head()
+            engine.chain.store = fixture.chain
+            host = CapabilityHost(engine)
             context = HostContext(now: fixture.now, random: NodeRandom(seed: 1), store: fixture.chain.store)
             call(.started)
         }
@@ -52,32 +52,32 @@ struct QBFTRelayTests {
         }
     }
 
-    @Test("a valid message goes on once, not to its author or its sender, and by the topic if its author has that")
-    func passedOn() throws {
-        var stage = try Stage()
+    @Test("a valid message is forwarded once, and not to its author or its sender")
+    func forwarding() throws {
+        var harness = try Harness()
         let topics = CapabilityName("topics", version: 1)
-        for index in 1...3 { stage.join(index, sharing: [QBFT.name]) }
-        stage.join(4, sharing: [QBFT.name, topics])
-        stage.sent = []
+        for index in 1...3 { harness.join(index, sharing: [QBFT.name]) }
+        harness.join(4, sharing: [QBFT.name, topics])
+        harness.sent = []
         let prepare = Prepare(height: 1, round: 0, digest: Hash32())
         // By validator 1, from validator 2; then from its author too.
-        let message = QBFTMessage(Signed(prepare, by: stage.fixture.keys[1]))
+        let message = QBFTMessage(Signed(prepare, by: harness.fixture.keys[1]))
         for sender in [2, 1] as [UInt64] {
-            stage.call(.received(ConnectionID(rawValue: sender), index: 0, id: message.id, payload: message.payload))
+            harness.call(.received(ConnectionID(rawValue: sender), index: 0, id: message.id, payload: message.payload))
         }
-        #expect(stage.sent.map(\.peer).sorted() == [3, 4] && Set(stage.sent.map(\.id)) == [message.id])
-        stage.sent = []
-        let other = QBFTMessage(Signed(prepare, by: stage.fixture.keys[4]))
-        stage.call(.received(ConnectionID(rawValue: 4), index: 0, id: other.id, payload: other.payload))
-        #expect(stage.sent.map(\.peer).sorted() == [1, 2, 3])
-        stage.sent = []
-        // What no validator has signed goes nowhere.
+        #expect(harness.sent.map(\.peer).sorted() == [3, 4] && Set(harness.sent.map(\.id)) == [message.id])
+        harness.sent = []
+        let other = QBFTMessage(Signed(prepare, by: harness.fixture.keys[4]))
+        harness.call(.received(ConnectionID(rawValue: 4), index: 0, id: other.id, payload: other.payload))
+        #expect(harness.sent.map(\.peer).sorted() == [1, 2, 3])
+        harness.sent = []
+        // A non-validator's message isn't forwarded.
         let stranger = QBFTMessage(Signed(prepare, by: try QBFTFixture.key(99)))
-        stage.call(.received(ConnectionID(rawValue: 2), index: 0, id: stranger.id, payload: stranger.payload))
-        #expect(stage.sent.isEmpty)
+        harness.call(.received(ConnectionID(rawValue: 2), index: 0, id: stranger.id, payload: stranger.payload))
+        #expect(harness.sent.isEmpty)
     }
 
-    @Test func aLargeLockOfAnEarlierReleaseIsPassedOnByReferenceOrWhole() throws {
+    @Test func aLargeLockOfAnEarlierReleaseIsForwardedByReferenceOrWhole() throws {
         let fixture = try QBFTFixture(validators: 4)
         let peers = (1...3).map { index in
             let key = fixture.keys[index].publicKey
@@ -105,18 +105,18 @@ struct QBFTRelayTests {
 
     @Test(arguments: [(UInt64(2), true), (3, true), (4, false)])
     func messagesForTheNextHeightsArePostponed(height: UInt64, isPostponed: Bool) throws {
-        var stage = try Stage()
-        stage.join(1, sharing: [QBFT.name])
-        let vote = QBFTMessage(Signed(Prepare(height: height, round: 0, digest: Hash32()), by: stage.fixture.keys[1]))
+        var harness = try Harness()
+        harness.join(1, sharing: [QBFT.name])
+        let vote = QBFTMessage(Signed(Prepare(height: height, round: 0, digest: Hash32()), by: harness.fixture.keys[1]))
         let message = TopicMessage(
             topic: QBFT.validatorTopic, id: TopicMessageID(), bytes: [0, vote.id] + vote.payload,
-            from: stage.host.peers[0])
-        stage.call(.topicMessage(message))
-        let requests = stage.host.capability.chain.validatorRequests
+            from: harness.host.peers[0])
+        harness.call(.topicMessage(message))
+        let requests = harness.host.capability.chain.validatorRequests
         #expect(requests.contains { if case .postpone = $0 { true } else { false } } == isPostponed)
     }
 
-    @Test("a round change in either form goes on in the form that the receiver reads")
+    @Test("a round change converts between both wire formats")
     func forms() throws {
         let change = Signed(RoundChange(height: 1, round: 1, prepared: nil), by: try QBFTFixture.key(1))
         let message = JustifiedRoundChange(signed: change, prepared: nil).message
@@ -125,47 +125,53 @@ struct QBFTRelayTests {
     }
 
     /// Returns the engine's requests after a message on its topic.
-    private func requests(after bytes: [UInt8], _ stage: inout Stage) -> [ValidatorRequest] {
-        stage.host.capability.chain.validatorRequests = []
-        stage.call(
+    private func requests(after bytes: [UInt8], _ harness: inout Harness) -> [ValidatorRequest] {
+        harness.host.capability.chain.validatorRequests = []
+        harness.call(
             .topicMessage(
-                TopicMessage(topic: QBFT.validatorTopic, id: TopicMessageID(), bytes: bytes, from: stage.host.peers[0]))
+                TopicMessage(
+                    topic: QBFT.validatorTopic, id: TopicMessageID(), bytes: bytes, from: harness.host.peers[0]))
         )
-        return stage.host.capability.chain.validatorRequests
+        return harness.host.capability.chain.validatorRequests
     }
 
     @Test func aCopyThatIsNotCheckedIsDiscarded() throws {
-        var stage = try Stage()
-        stage.join(1, sharing: [QBFT.name])
+        var harness = try Harness()
+        harness.join(1, sharing: [QBFT.name])
         let prepare = Prepare(height: 1, round: 0, digest: Hash32())
-        let vote = QBFTMessage(Signed(prepare, by: stage.fixture.keys[2]))
+        let vote = QBFTMessage(Signed(prepare, by: harness.fixture.keys[2]))
         let untimely = requests(
-            after: [stage.host.capability.step(at: stage.fixture.now + .seconds(20)), vote.id] + vote.payload, &stage)
+            after: [harness.host.capability.step(at: harness.fixture.now + .seconds(20)), vote.id] + vote.payload,
+            &harness)
         let junk = QBFTMessage(Signed(prepare, by: try QBFTFixture.key(99)))
         for _ in 0..<UselessChecks.limit {
-            stage.call(.received(ConnectionID(rawValue: 1), index: 0, id: junk.id, payload: junk.payload))
+            harness.call(.received(ConnectionID(rawValue: 1), index: 0, id: junk.id, payload: junk.payload))
         }
-        let throttled = requests(after: [0, vote.id] + vote.payload, &stage)
+        let throttled = requests(after: [0, vote.id] + vote.payload, &harness)
         #expect((untimely + throttled).count { if case .discard = $0 { true } else { false } } == 2)
     }
 
     @Test func unsignedBytesAreNotRelayed() throws {
-        var stage = try Stage()
-        stage.join(1, sharing: [QBFT.name])
-        let change = Signed(RoundChange(height: 1, round: 1, prepared: nil), by: stage.fixture.keys[2])
+        var harness = try Harness()
+        harness.join(1, sharing: [QBFT.name])
+        let change = Signed(RoundChange(height: 1, round: 1, prepared: nil), by: harness.fixture.keys[2])
         let message = JustifiedRoundChange(signed: change, prepared: nil).message
         let bytes = [0, message.id] + message.payload
         #expect(
-            requests(after: bytes + [1, 2, 3], &stage).contains { if case .send(bytes, _) = $0 { true } else { false } }
+            requests(after: bytes + [1, 2, 3], &harness).contains {
+                if case .send(bytes, _) = $0 { true } else { false }
+            }
         )
     }
 
     @Test(arguments: [2, 3, 4]) func votesAreRelayedAtOnceOnlyWithoutAQuorumOfPeers(peers: Int) throws {
-        var stage = try Stage()
-        for index in 1...peers { stage.join(index, sharing: [QBFT.name]) }
-        let vote = QBFTMessage(Signed(Prepare(height: 1, round: 0, digest: Hash32()), by: stage.fixture.keys[0]))
-        let route = MessageRoutes(stage.fixture.agreements[0], own: stage.fixture.address(0), peers: stage.host.peers)
-            .route(ofOwn: vote)
-        #expect(route == .init(peers: stage.host.peers, isRelayed: peers == 2, isDeferred: peers == 3))
+        var harness = try Harness()
+        for index in 1...peers { harness.join(index, sharing: [QBFT.name]) }
+        let vote = QBFTMessage(Signed(Prepare(height: 1, round: 0, digest: Hash32()), by: harness.fixture.keys[0]))
+        let route = MessageRoutes(
+            harness.fixture.agreements[0], own: harness.fixture.address(0), peers: harness.host.peers
+        )
+        .route(ofOwn: vote)
+        #expect(route == .init(peers: harness.host.peers, isRelayed: peers == 2, isDeferred: peers == 3))
     }
 }

@@ -56,7 +56,7 @@ struct QBFTRulesTests {
         #expect(try reason { _ in } == nil)
     }
 
-    @Test("of a block without a parent, more seals than there may be faulty validators tell the author")
+    @Test("an orphan block's author is plausible with f + 1 seals")
     func plausibleAuthor() throws {
         let fixture = try QBFTFixture(validators: 4)
         let (block, head) = (try fixture.block(by: fixture.address(0)), try fixture.head())
@@ -82,7 +82,7 @@ struct QBFTRulesTests {
         #expect(fixture.add(try fixture.sealed(block, by: keys)) == nil)
     }
 
-    @Test("one validator votes a second one in, both a third, and more than half vote one out")
+    @Test("adding or removing a validator needs more than half of the votes")
     func votes() throws {
         let fixture = try QBFTFixture(validators: 1)
         let keys = try (0..<3).map { try QBFTFixture.key($0) }
@@ -97,7 +97,7 @@ struct QBFTRulesTests {
         try add(fixture, keys[1], keys[2])
         #expect(try count() == 3)
         try add(fixture, keys[0], keys[1], adds: false)
-        // A change of mind.
+        // Validator 0 reverses its vote.
         try add(fixture, keys[0], keys[1])
         try add(fixture, keys[2], keys[1], adds: false)
         #expect(try count() == 3)
@@ -119,7 +119,7 @@ struct QBFTRulesTests {
         #expect(try ValidatorTally(rlp: tally.rlp) == tally)
     }
 
-    @Test("rounds take twice as long each, up to a limit")
+    @Test("the round timeout doubles up to a limit")
     func timeouts() throws {
         var config = try QBFTFixture(validators: 1).rules.config
         #expect(config.requestTimeout == 2 && config.period == 1)
@@ -128,8 +128,8 @@ struct QBFTRulesTests {
         #expect(config.timeout(afterFailures: 0) == 100 && config.timeout(afterFailures: 9) == 100)
     }
 
-    @Test("a chain with rules that are missing here is refused with the reason")
-    func obstacles() throws {
+    @Test("a genesis with unsupported features is refused with the reason")
+    func unsupportedFeatures() throws {
         var genesis = Genesis.devnet(signers: [])
         QBFT.configure(&genesis, producers: [try QBFTFixture.key(1).publicKey.address], period: 3)
         #expect(QBFT(genesis: genesis, key: nil)?.rules.config.period == 3 && QBFT.validate(genesis: genesis) == nil)

@@ -11,18 +11,18 @@ struct RoundTimerTests {
 
     init() throws { fixture = try QBFTFixture(validators: 4) }
 
-    private func hear(_ author: Int, in round: UInt64, _ agreement: inout HeightAgreement) {
+    private func receive(_ author: Int, in round: UInt64, _ agreement: inout HeightAgreement) {
         let signed = Signed(RoundChange(height: 1, round: round, prepared: nil), by: fixture.keys[author])
         agreement.received(
             .roundChange(JustifiedRoundChange(signed: signed, prepared: nil)), by: fixture.address(author))
     }
 
     /// Validator 0 in round 1, whose proposer is validator 1, after the round changes of some others.
-    private func validator(hearing rounds: [Int: UInt64]) -> HeightAgreement {
+    private func validator(receiving rounds: [Int: UInt64]) -> HeightAgreement {
         var agreement = fixture.agreements[0]
         agreement.begin()
         agreement.expired(round: 0)
-        for (author, round) in rounds.sorted(by: { $0.key < $1.key }) { hear(author, in: round, &agreement) }
+        for (author, round) in rounds.sorted(by: { $0.key < $1.key }) { receive(author, in: round, &agreement) }
         return agreement
     }
 
@@ -36,7 +36,7 @@ struct RoundTimerTests {
             ([2: 1, 3: 1], .absentProposer, 2),
         ]
         for row in table {
-            var agreement = validator(hearing: row.rounds)
+            var agreement = validator(receiving: row.rounds)
             #expect(RoundObstacle(agreement) == row.obstacle, "\(row.rounds)")
             agreement.expired(round: 1)
             #expect(agreement.round == row.next, "\(row.rounds)")
@@ -45,15 +45,15 @@ struct RoundTimerTests {
 
     @Test("a message of an abandoned round counts as a late arrival, once")
     func lateArrivals() {
-        var agreement = validator(hearing: [1: 1, 3: 1000])
+        var agreement = validator(receiving: [1: 1, 3: 1000])
         agreement.expired(round: 1)
-        hear(1, in: 9, &agreement)
+        receive(1, in: 9, &agreement)
         #expect(agreement.lateArrivals == 0)
-        for _ in 0..<2 { hear(2, in: 1, &agreement) }
+        for _ in 0..<2 { receive(2, in: 1, &agreement) }
         #expect(agreement.lateArrivals == 1)
     }
 
-    @Test("the timeout doubles after rounds that had at least half of their time, up to a minute")
+    @Test("the timeout doubles after each round that used at least half of it, up to a minute")
     func backOff() {
         var timer = RoundTimer(fixture.rules.config)
         let table: [(timeout: Int, leftAfter: Int)] = [

@@ -66,7 +66,7 @@ struct UnusualMessageTests {
         #expect(lock.block.hash == block.hash && lock.block.header.extraData.count < 500)
     }
 
-    @Test func aRoundChangeHasNoRoomForFurtherSignedBytes() throws {
+    @Test func aRoundChangeRejectsExtraSignedFields() throws {
         func change(_ extra: [[UInt8]]) -> RoundChange? {
             var writer = RLPWriter()
             writer.list { list in
@@ -89,7 +89,7 @@ struct UnusualMessageTests {
             let proposal = JustifiedProposal(signed: signed, roundChanges: [], prepares: proof)
             agreement.received(.proposal(proposal, digest: block.hash), by: fixture.address(1))
             agreement.exceededLimits(block.hash)
-            #expect(agreement.said.map(\.kind) == (proof.isEmpty ? [] : [.prepare]))
+            #expect(agreement.ownMessages.map(\.kind) == (proof.isEmpty ? [] : [.prepare]))
         }
     }
 
@@ -115,7 +115,7 @@ struct UnusualMessageTests {
         var fixture = try QBFTFixture(validators: 4)
         for index in [2, 3] { fixture.agreements[index].isHeld = true }
         try fixture.beginAll()
-        #expect(fixture.agreements[2].said.isEmpty && fixture.committed.isEmpty)
+        #expect(fixture.agreements[2].ownMessages.isEmpty && fixture.committed.isEmpty)
         try fixture.call(2) { $0.release() }
         #expect(fixture.committed.keys.sorted() == [0, 1, 2])
     }

@@ -7,17 +7,17 @@ import Testing
 
 @testable import QBFT
 
-@Suite("QBFT: who decides")
+@Suite("QBFT: validator set")
 struct ValidatorSetTests {
     private let all: [Address]
-    private let stranger: Address
+    private let nonValidator: Address
 
     init() {
         all = Fixture.keys(7).map(\.publicKey.address)
-        stranger = Fixture.address(99)
+        nonValidator = Fixture.address(99)
     }
 
-    @Test("a quorum is so large that two of them share an honest validator")
+    @Test("any two quorums share an honest validator")
     func sizes() {
         for count in 1...100 {
             let set = ValidatorSet((0..<count).map { index in Address { $0[0] = UInt8(index + 1) } })
@@ -27,14 +27,14 @@ struct ValidatorSetTests {
         #expect(ValidatorSet([]).quorum == 1 && !ValidatorSet([]).isQuorum([]))
     }
 
-    @Test("a quorum has different validators, and nobody else")
+    @Test("a quorum has no duplicates and no non-validators")
     func quorums() {
         let set = ValidatorSet(Array(all[..<4]))
         #expect(set.isQuorum([all[0], all[1], all[3]]) && set.isQuorum(set.all))
         #expect(!set.isQuorum([all[0], all[1]]))
         #expect(!set.isQuorum([all[0], all[1], all[1]]))
         #expect(!set.isQuorum([all[0], all[1], nil]) && !set.isQuorum(set.all + [nil]))
-        #expect(!set.isQuorum([all[0], all[1], stranger]) && !set.isQuorum(set.all + [stranger]))
+        #expect(!set.isQuorum([all[0], all[1], nonValidator]) && !set.isQuorum(set.all + [nonValidator]))
         #expect(!set.isQuorum(set.all + [all[0]]))
     }
 
@@ -52,7 +52,7 @@ struct ValidatorSetTests {
         return tally.validators.compactMap { all.firstIndex(of: $0) }
     }
 
-    @Test("more than half must agree, each with its newest vote")
+    @Test("a change needs a majority of the validators' newest votes")
     func majorities() {
         #expect(validators(4, after: [(0, 5, true), (1, 5, true)]) == [0, 1, 2, 3])
         #expect(validators(4, after: [(0, 5, true), (1, 5, true), (2, 5, true)]) == [0, 1, 2, 3, 5])
@@ -61,17 +61,17 @@ struct ValidatorSetTests {
         #expect(validators(4, after: [(0, 1, false), (1, 1, false), (2, 1, true), (3, 1, false)]) == [0, 2, 3])
     }
 
-    @Test("who was voted out has no vote any more, and what was decided needs new votes")
-    func spentVotes() {
+    @Test("the votes of a removed validator, and the votes for an applied change, are discarded")
+    func discardedVotes() {
         let removal: [(Int, Int, Bool)?] = [(0, 3, false), (1, 3, false), (2, 3, false)]
-        // Two of three are more than half, but one of them is the vote of the validator that has gone.
+        // Two of three would be a majority, but one vote is the removed validator's.
         #expect(validators(4, after: [(3, 5, true)] + removal + [(0, 5, true)]) == [0, 1, 2])
         let added: [(Int, Int, Bool)?] = [(0, 5, true), (1, 5, true), (2, 5, true)]
         let removed: [(Int, Int, Bool)?] = [(1, 5, false), (2, 5, false), (3, 5, false), (4, 5, false)]
         #expect(validators(5, after: added + removed + [(1, 5, true), (2, 5, true)]) == [0, 1, 2, 3, 4])
     }
 
-    @Test("votes expire with their epoch, whose first block has none")
+    @Test("votes expire at an epoch block, whose own vote is ignored")
     func epochs() {
         let votes: [(Int, Int, Bool)?] = [(0, 5, true), (1, 5, true)]
         #expect(validators(3, after: votes, epoch: 3) == [0, 1, 2, 5])

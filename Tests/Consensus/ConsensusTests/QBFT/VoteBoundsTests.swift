@@ -8,7 +8,7 @@ import Testing
 
 @testable import QBFT
 
-@Suite("What one validator can have all nodes check and relay")
+@Suite("QBFT: message limits per validator")
 struct VoteBoundsTests {
     private let keys: [PrivateKey]
     private let validators: ValidatorSet
@@ -38,7 +38,7 @@ struct VoteBoundsTests {
         return bounds
     }
 
-    @Test("of votes for ever new rounds, a few are taken at once, and then one a second")
+    @Test("votes for new rounds are admitted in a burst, and then one per second")
     func rounds() {
         var bounds = begun()
         let atOnce = (1...1_000).count { admit(&bounds, vote($0)) }
@@ -52,33 +52,33 @@ struct VoteBoundsTests {
         #expect(admit(&bounds, vote(7, height: 2, by: 1), by: 1, after: .seconds(5)))
     }
 
-    @Test("of many votes in one round two are taken, which prove the breach")
+    @Test("only two votes per round are admitted, which prove equivocation")
     func digests() {
         for round in [0, 3] as [UInt64] {
             var bounds = begun()
             let taken = (0..<50).count { admit(&bounds, vote(round, for: $0)) }
             #expect(taken == VoteBounds.maxVotes)
-            // The same ones again cost nothing.
+            // Duplicates are free.
             #expect(admit(&bounds, vote(round, for: 1)))
         }
     }
 
-    @Test("a validator that comes back believes those who are in a high round")
-    func standstill() {
+    @Test("a returning validator accepts votes for a high round")
+    func longStall() {
         var bounds = begun()
         for key in 0..<4 { #expect(admit(&bounds, vote(5_000, by: key), by: key)) }
-        // They go on, a minute a round.
+        // The rounds advance once a minute.
         for round in 1...100 { #expect(admit(&bounds, vote(5_000 + UInt64(round)), after: .seconds(60 * round))) }
     }
 
-    @Test("whoever replays the votes of earlier rounds doesn't keep the newest away")
+    @Test("replayed votes of earlier rounds don't crowd out the newest")
     func replay() {
         var bounds = begun()
         for round in 1...100 { _ = admit(&bounds, vote(UInt64(round))) }
         #expect(admit(&bounds, vote(5_000), isOwn: true))
     }
 
-    @Test("who sends much that nobody needs isn't listened to for some seconds")
+    @Test("a peer that sends many useless messages is ignored for ten seconds")
     func useless() {
         var checks = UselessChecks()
         let (noisy, quiet) = (ConnectionID(rawValue: 1), ConnectionID(rawValue: 2))

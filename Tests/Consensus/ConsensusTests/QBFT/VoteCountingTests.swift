@@ -5,11 +5,11 @@ import Testing
 
 @testable import QBFT
 
-/// Each rule of `HeightAgreement` by itself, with one validator, whom the test tells what the others say.
+/// Tests each rule of `HeightAgreement` in isolation, by feeding one validator the others' messages.
 @Suite("QBFT: which votes a validator counts")
 struct VoteCountingTests {
     private let fixture: QBFTFixture
-    /// That of validator 0, in round 0.
+    /// Validator 0's block for round 0.
     private let block: Block
     private let other: Block
 
@@ -19,9 +19,9 @@ struct VoteCountingTests {
         other = try fixture.block(by: fixture.address(3))
     }
 
-    // MARK: Parts
+    // MARK: Helpers
 
-    /// A validator who has begun.
+    /// A validator that has started round 0.
     private func validator(_ index: Int) -> HeightAgreement {
         var agreement = fixture.agreements[index]
         agreement.begin()
@@ -56,65 +56,65 @@ struct VoteCountingTests {
         agreement.received(.proposal(proposal, digest: try digest(block, round)), by: fixture.address(proposer))
     }
 
-    private func hear(_ statement: Statement, by author: Int, _ agreement: inout HeightAgreement) {
-        agreement.received(statement, by: fixture.address(author))
+    private func receive(_ verified: VerifiedMessage, by author: Int, _ agreement: inout HeightAgreement) {
+        agreement.received(verified, by: fixture.address(author))
     }
 
     private func locks(_ agreement: HeightAgreement) -> Int {
         agreement.actions.count { if case .save = $0 { true } else { false } }
     }
 
-    private func kinds(_ agreement: HeightAgreement) -> [QBFTMessage.Kind] { agreement.said.compactMap(\.kind) }
+    private func kinds(_ agreement: HeightAgreement) -> [QBFTMessage.Kind] { agreement.ownMessages.compactMap(\.kind) }
 
     // MARK: Votes
 
-    @Test("a quorum must have prepared this block, and this validator must have found it valid")
+    @Test("locking needs a quorum of prepares for a block that this validator has validated")
     func prepares() throws {
         var agreement = validator(1)
         try propose(block, to: &agreement)
         #expect(agreement.actions == [.judge(block)])
-        hear(.prepare(try prepare(0, block)), by: 0, &agreement)
-        hear(.prepare(try prepare(2, other)), by: 2, &agreement)
+        receive(.prepare(try prepare(0, block)), by: 0, &agreement)
+        receive(.prepare(try prepare(2, other)), by: 2, &agreement)
         agreement.judged(other.hash, isValid: true)
         #expect(kinds(agreement) == [], "another block was judged")
         agreement.judged(block.hash, isValid: true)
         #expect(kinds(agreement) == [.prepare] && locks(agreement) == 0, "one of three votes is for another block")
-        hear(.prepare(try prepare(2, block)), by: 2, &agreement)
+        receive(.prepare(try prepare(2, block)), by: 2, &agreement)
         #expect(locks(agreement) == 0, "the first vote counts")
-        hear(.prepare(try prepare(3, block)), by: 3, &agreement)
+        receive(.prepare(try prepare(3, block)), by: 3, &agreement)
         #expect(locks(agreement) == 1)
     }
 
-    @Test("votes that come before the block was judged wait")
+    @Test("votes that arrive before the block is validated count afterwards")
     func earlyVotes() throws {
         var agreement = validator(1)
         try propose(block, to: &agreement)
         for author in [0, 2, 3] {
-            hear(.prepare(try prepare(author, block)), by: author, &agreement)
-            hear(.commit(try commit(author, block)), by: author, &agreement)
+            receive(.prepare(try prepare(author, block)), by: author, &agreement)
+            receive(.commit(try commit(author, block)), by: author, &agreement)
         }
         #expect(agreement.actions == [.judge(block)])
         agreement.judged(block.hash, isValid: true)
         #expect(locks(agreement) == 1 && agreement.actions.contains { if case .commit = $0 { true } else { false } })
     }
 
-    @Test("an invalid block gets no vote, and its proposer is named")
+    @Test("an invalid block gets no vote, and its proposer is reported")
     func invalidBlock() throws {
         var agreement = validator(1)
         try propose(block, to: &agreement)
         agreement.judged(block.hash, isValid: false)
         #expect(agreement.actions == [.judge(block), .accuse(fixture.address(0), .invalidBlock, round: 0)])
-        #expect(agreement.said.isEmpty)
+        #expect(agreement.ownMessages.isEmpty)
     }
 
-    @Test("a validator commits what it has on disk, in the round in which it was locked")
+    @Test("a commit vote is sent only once the lock is on disk, and only in its round")
     func savedLock() throws {
         var agreement = validator(1)
         try propose(block, to: &agreement)
         agreement.judged(block.hash, isValid: true)
         agreement.saved(lockOf: 0)
         #expect(kinds(agreement) == [.prepare], "nothing is locked")
-        for author in [0, 2] { hear(.prepare(try prepare(author, block)), by: author, &agreement) }
+        for author in [0, 2] { receive(.prepare(try prepare(author, block)), by: author, &agreement) }
         #expect(locks(agreement) == 1 && kinds(agreement) == [.prepare], "the lock isn't on disk")
         var late = agreement
         late.expired(round: 0)
@@ -125,7 +125,7 @@ struct VoteCountingTests {
         #expect(kinds(agreement) == [.prepare, .commit])
     }
 
-    @Test("a quorum must have committed this block")
+    @Test("deciding needs a quorum of commits for the block")
     func commits() throws {
         var agreement = validator(1)
         try propose(block, to: &agreement)
@@ -134,38 +134,38 @@ struct VoteCountingTests {
             for case .commit(let block) in agreement.actions { return block }
             return nil
         }
-        hear(.commit(try commit(0, block)), by: 0, &agreement)
-        hear(.commit(try commit(2, block)), by: 2, &agreement)
+        receive(.commit(try commit(0, block)), by: 0, &agreement)
+        receive(.commit(try commit(2, block)), by: 2, &agreement)
         #expect(committed() == nil)
         var mixed = agreement
-        hear(.commit(try commit(3, other)), by: 3, &mixed)
+        receive(.commit(try commit(3, other)), by: 3, &mixed)
         #expect(mixed.actions == agreement.actions, "for another block")
-        hear(.commit(try commit(3, block)), by: 3, &agreement)
+        receive(.commit(try commit(3, block)), by: 3, &agreement)
         let sealed = try #require(committed())
         #expect(fixture.add(sealed) == nil && sealed.header.bftSealers.count == 3)
     }
 
-    @Test("a node that isn't a validator says nothing")
+    @Test("a non-validator sends nothing")
     func listener() throws {
         let old = fixture.agreements[0]
         for key in try [nil, QBFTFixture.key(99)] {
             var agreement = HeightAgreement(parent: old.parent, validators: old.validators, key: key)
             agreement.begin()
             try propose(block, to: &agreement)
-            for author in 0..<4 { hear(.roundChange(try change(author, to: 4)), by: author, &agreement) }
-            #expect(agreement.actions.isEmpty && agreement.said.isEmpty && !agreement.isValidator)
+            for author in 0..<4 { receive(.roundChange(try change(author, to: 4)), by: author, &agreement) }
+            #expect(agreement.actions.isEmpty && agreement.ownMessages.isEmpty && !agreement.isValidator)
         }
     }
 
     // MARK: Rounds
 
-    @Test("a proposer begins a later round with the word of a quorum")
+    @Test("a proposal in a later round needs a quorum of round changes")
     func quorumOfChanges() throws {
         var agreement = validator(1)
         agreement.expired(round: 0)
-        hear(.roundChange(try change(0, to: 1)), by: 0, &agreement)
+        receive(.roundChange(try change(0, to: 1)), by: 0, &agreement)
         #expect(kinds(agreement) == [.roundChange] && !agreement.actions.contains(.build))
-        hear(.roundChange(try change(2, to: 1)), by: 2, &agreement)
+        receive(.roundChange(try change(2, to: 1)), by: 2, &agreement)
         #expect(agreement.actions.contains(.build) && agreement.actions.contains(.startTimer(round: 1)))
         var header = block.header
         header.parentHash = block.hash
@@ -175,7 +175,7 @@ struct VoteCountingTests {
         #expect(kinds(agreement) == [.roundChange, .proposal, .prepare])
     }
 
-    @Test("a proposer proposes the block that was prepared last")
+    @Test("a proposer proposes the block prepared in the highest round")
     func newestLock() throws {
         let old = PreparedBlock(round: 0, block: block, prepares: try [0, 1, 3].map { try prepare($0, block) })
         let later = other.sealed(round: 1, [])
@@ -183,9 +183,9 @@ struct VoteCountingTests {
             round: 1, block: later, prepares: try [0, 1, 3].map { try prepare($0, later, round: 1) })
         var agreement = validator(2)
         for round in [0, 1] as [UInt64] { agreement.expired(round: round) }
-        hear(.roundChange(try change(0, to: 2, new)), by: 0, &agreement)
-        hear(.roundChange(try change(3, to: 2, old)), by: 3, &agreement)
-        let message = try #require(agreement.said.first { $0.kind == .proposal })
+        receive(.roundChange(try change(0, to: 2, new)), by: 0, &agreement)
+        receive(.roundChange(try change(3, to: 2, old)), by: 3, &agreement)
+        let message = try #require(agreement.ownMessages.first { $0.kind == .proposal })
         guard case .valid(.proposal(let proposal, _), _) = fixture.verdict(on: message) else {
             Issue.record("\(fixture.verdict(on: message))")
             return
@@ -193,11 +193,11 @@ struct VoteCountingTests {
         #expect(proposal.signed.content.block.hash == other.hash)
     }
 
-    @Test("votes for a later round count once the validator is there")
+    @Test("votes for a later round count once the validator enters it")
     func laterVotes() throws {
         var agreement = validator(2)
         let next = try fixture.block(by: fixture.address(1)).sealed(round: 1, [])
-        for author in [0, 3] { hear(.prepare(try prepare(author, next, round: 1)), by: author, &agreement) }
+        for author in [0, 3] { receive(.prepare(try prepare(author, next, round: 1)), by: author, &agreement) }
         #expect(agreement.round == 0)
         try propose(next, round: 1, to: &agreement)
         #expect(agreement.round == 1 && agreement.actions.contains(.entered(round: 1)))
@@ -205,31 +205,31 @@ struct VoteCountingTests {
         #expect(locks(agreement) == 1)
     }
 
-    @Test("only the newest round change of a validator counts, and only the timer of this round")
-    func oldNews() throws {
+    @Test("stale round changes and timeouts are ignored")
+    func staleEvents() throws {
         var agreement = validator(1)
-        for round in [9, 5] as [UInt64] { hear(.roundChange(try change(3, to: round)), by: 3, &agreement) }
+        for round in [9, 5] as [UInt64] { receive(.roundChange(try change(3, to: round)), by: 3, &agreement) }
         #expect(agreement.rounds.map(\.round) == [nil, 0, nil, 9])
         agreement.expired(round: 0)
         agreement.expired(round: 0)
         #expect(agreement.round == 1)
     }
 
-    @Test("a validator in an earlier round is told once")
+    @Test("messages are resent once to a validator in an earlier round")
     func informed() throws {
         var agreement = validator(1)
         agreement.expired(round: 0)
         agreement.actions = []
-        for _ in 0..<2 { hear(.prepare(try prepare(3, block)), by: 3, &agreement) }
+        for _ in 0..<2 { receive(.prepare(try prepare(3, block)), by: 3, &agreement) }
         #expect(agreement.actions == [.inform(fixture.address(3))])
     }
 
-    @Test("a block that can't be added to the chain is followed by another round")
+    @Test("a failed import leads to a round change")
     func failedCommit() throws {
         var agreement = validator(1)
         try propose(block, to: &agreement)
         agreement.judged(block.hash, isValid: true)
-        for author in [0, 2, 3] { hear(.commit(try commit(author, block)), by: author, &agreement) }
+        for author in [0, 2, 3] { receive(.commit(try commit(author, block)), by: author, &agreement) }
         agreement.expired(round: 0)
         #expect(agreement.round == 0, "it is decided")
         agreement.actions = []

@@ -6,8 +6,8 @@ import Testing
 
 @testable import QBFT
 
-/// Otherwise a validator that loses its power would vote for two blocks.
-@Suite("QBFT: a validator says only what its disk knows")
+/// Otherwise a validator could equivocate after a power failure.
+@Suite("QBFT: votes are persisted before they are sent")
 struct VotingJournalTests {
     private let fixture: QBFTFixture
 
@@ -109,7 +109,7 @@ struct VotingJournalTests {
         #expect(finish(record, &journal) == [other])
     }
 
-    @Test("a validator that starts again knows whether it had begun with this block")
+    @Test("a restarted validator detects whether it had started this height")
     func restart() throws {
         let (chain, head) = (fixture.chain, try fixture.head())
         let records = Records(chain.store, owner: QBFT.name.name)

@@ -1,7 +1,7 @@
 public import Primitives
 
-/// What a validator has said, in a message that was checked.
-enum Statement: Hashable, Sendable {
+/// The decoded content of a message that has passed `MessageCheck`.
+enum VerifiedMessage: Hashable, Sendable {
     case proposal(JustifiedProposal, digest: Hash32)
     case prepare(Signed<Prepare>)
     case commit(Commit)
@@ -26,26 +26,26 @@ enum Statement: Hashable, Sendable {
     }
 }
 
-/// A breach of the protocol by a validator, with its signature as the proof.
+/// A protocol violation by a validator, proven by its signature.
 public struct ValidatorOffence: Hashable, Sendable, CustomStringConvertible {
-    /// The kinds of breaches.
+    /// The kinds of violation.
     public enum Kind: String, Hashable, Sendable, CaseIterable {
-        /// Two blocks in one round. A validator that has lost its data may do so by mistake.
+        /// Equivocation: two proposals in one round. A validator that has lost its data may do this by accident.
         case twoProposals = "has proposed two blocks"
         /// Votes for two blocks in one round. See `twoProposals`.
         case twoVotes = "has voted for two blocks"
         /// A block that breaks a rule.
         case invalidBlock = "has proposed an invalid block"
-        /// A seal that isn't its signature of the block.
+        /// A commit seal that isn't the validator's signature of the block.
         case invalidSeal = "has sealed a block wrongly"
-        /// A proposal or a round change without its proof. Anybody can remove the proof from a message, so this is only
-        /// charged to a validator that has sent the message itself.
+        /// A proposal or round change without its justification. Any relay can strip that, so this is reported only if
+        /// the validator sent the message itself.
         case noProof = "has sent a message without its proof"
     }
 
     /// The validator.
     public let validator: Address
-    /// What it has done.
+    /// The kind of violation.
     public let kind: Kind
     /// The number of the block that was being decided.
     public let height: UInt64
