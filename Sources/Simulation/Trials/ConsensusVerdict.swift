@@ -2,16 +2,17 @@ public import Consensus
 import Dispatch
 import Synchronization
 
-/// What a search for the mistakes of a consensus has found (docs/guides/fuzzer.md). In a test:
+/// The result of fuzzing a consensus engine (docs/guides/fuzzer.md). In a test:
 ///
 ///     let verdict = ConsensusVerdict(of: Rotation.self, schedules: 500)
 ///     #expect(verdict.holds, "\(verdict)")
 ///
-/// It needs nothing of the consensus but its type. A trap in it is a failure like others, and doesn't end the process.
+/// The fuzzer needs only the engine's type. A trap in the engine is reported as a failure, and doesn't terminate the
+/// process.
 public struct ConsensusVerdict: Sendable {
     /// A schedule in which the consensus fails.
     public struct Failure: Hashable, Sendable {
-        /// What can go wrong.
+        /// The kinds of failure.
         public enum Kind: String, Hashable, Sendable, CaseIterable {
             case conflict = "two final blocks of one height"
             case blame = "an honest validator is blamed"
@@ -39,31 +40,31 @@ public struct ConsensusVerdict: Sendable {
             }
         }
 
-        /// What has gone wrong.
+        /// The kind of failure.
         public let kind: Kind
-        /// One sentence on how it has shown.
+        /// A one-sentence description of the violation.
         public let finding: String
-        /// The fewest steps found that lead to it, in words.
+        /// The minimized schedule, as human-readable steps.
         public let steps: [String]
         /// The sequence chart of these steps.
         public let chart: String
-        /// The options with which the command `fuzz` repeats it.
+        /// The options with which the `fuzz` command reproduces it.
         public let options: [String]
         /// The number of schedules that it took to find it.
         public let number: Int
     }
 
-    /// How long to search, and how.
+    /// The search's budget and settings.
     package struct Plan: Sendable {
-        /// The time for all of it; nil for no limit.
+        /// The total time budget; nil for no limit.
         package var time: Duration?
         package var schedules = Int.max
         /// The number of schedules that run even if the time is up.
         package var requiredSchedules: Int = 0
         package var seed: UInt64 = 1
-        /// The numbers of validators with which the pace is measured, beside four.
+        /// The validator counts, besides four, for which performance is measured.
         package var sizes = [7, 25, 100]
-        /// Whether to use what trials show. Plain random testing doesn't.
+        /// Whether the search is coverage-guided instead of purely random.
         package var isGuided = true
         /// Whether to look for other kinds of failures after the first one.
         package var keepsGoing = false
@@ -78,7 +79,7 @@ public struct ConsensusVerdict: Sendable {
         }
     }
 
-    /// What the trials of a search have added up to.
+    /// Statistics over all trials of a search.
     package struct Tally: Sendable {
         package internal(set) var schedules = 0
         var systematic = 0
@@ -97,11 +98,11 @@ public struct ConsensusVerdict: Sendable {
 
     /// The name of the consensus.
     public let title: String
-    /// One for each kind that was found.
+    /// One failure for each kind that was found.
     public private(set) var failures: [Failure] = []
-    /// With 4, 7, 25 and 100 validators, as far as there was time.
+    /// The performance with 4, 7, 25 and 100 validators, as far as time allowed.
     public private(set) var paces: [Pace] = []
-    /// Whether the consensus declares blocks final. If not, its safety is only that no honest validator is blamed.
+    /// Whether the consensus finalizes blocks. If not, the only safety check is that no honest validator is penalized.
     public private(set) var hasFinalBlocks = false
     package private(set) var tally = Tally()
     /// Whether `Plan.isInterrupted` cut the run short.
@@ -113,32 +114,34 @@ public struct ConsensusVerdict: Sendable {
     /// Whether a failure was found, or enough schedules ran to report a pass.
     package var isConclusive: Bool { !holds || tally.schedules >= Self.minSchedules }
 
-    /// Whether nothing was found.
+    /// Whether no failure was found.
     public var holds: Bool { failures.isEmpty }
 
-    /// The time from the healing of the network until all honest validators had a new block, which is final if there are such.
+    /// The time from the healing of the network until all honest validators had a new block, finalized if the consensus
+    /// has finality.
     public var recovery: Percentiles? { Percentiles(tally.recoveries) }
 
-    /// The share of the time that is kept for measuring the pace.
+    /// The fraction of the time budget that is reserved for measuring performance.
     private static let paceShare = 0.2
 
-    /// Tries a number of schedules on all cores, and measures the pace of four validators. The same seed gives the same verdict.
+    /// Runs a number of schedules on all cores, and measures performance with four validators. The same seed gives the
+    /// same result.
     public init(of consensus: any ConsensusPlugin.Type, schedules: Int, seed: UInt64 = 1) {
         var plan = Plan()
         (plan.schedules, plan.seed, plan.sizes) = (schedules, seed, [])
         self.init(of: Contender(consensus), plan)
     }
 
-    /// - Parameter progress: called now and then with the share that is done, and what is going on.
+    /// - Parameter progress: called periodically with the completed fraction and a status text.
     package init(of contender: Contender, _ plan: Plan, progress: (Double, String) -> Void = { _, _ in }) {
         let start = ContinuousClock.now
         title = contender.plugin.title
         defer { wasInterrupted = plan.isInterrupted() }
         let firstDeadline: ContinuousClock.Instant? = plan.time.map { start + max($0 * Self.paceShare, .seconds(5)) }
-        guard let bench = begin(contender, until: plan.isOver(at: firstDeadline)) else { return }
-        var search = Search(bench, seed: plan.seed, isGuided: plan.isGuided)
+        guard let runner = begin(contender, until: plan.isOver(at: firstDeadline)) else { return }
+        var search = Search(runner, seed: plan.seed, isGuided: plan.isGuided)
         let searchTime = plan.time.map { $0 * (plan.sizes.isEmpty ? 1 : 1 - Self.paceShare) }
-        // Each trap leaves a thread behind.
+        // Stop after a trap or a hang, because each one leaks a thread.
         while !plan.isInterrupted(), search.tally.schedules < plan.schedules,
             searchTime.map({ start.duration(to: .now) < $0 }) ?? true
                 || search.tally.schedules < plan.requiredSchedules,
@@ -156,46 +159,46 @@ public struct ConsensusVerdict: Sendable {
         for (schedule, finding, number) in search.found.prefix(plan.keepsGoing ? .max : 1) {
             progress(1, "minimizing a failure")
             let attempts = finding.kind == .endless ? 0 : finding.kind == .trap ? 100 : 400
-            let smallest: Schedule = bench.shrink(
+            let smallest: Schedule = runner.shrink(
                 schedule, failing: finding.kind, attempts: attempts, until: plan.isInterrupted)
-            add(finding, in: smallest, number: number, bench)
+            add(finding, in: smallest, number: number, runner)
         }
         guard holds, !plan.sizes.isEmpty, !plan.isInterrupted() else { return }
         progress(1 - Self.paceShare, "measuring performance")
         measure(contender, plan.sizes, until: plan.isOver(at: plan.time.map { .now + $0 * Self.paceShare }))
     }
 
-    /// Runs one schedule, as a failure has named it.
+    /// Reproduces one schedule, given as the text in a failure report.
     ///
-    /// - Parameter isUnguarded: whether a trap ends the process, with the runtime's backtrace.
+    /// - Parameter isUnguarded: whether a trap terminates the process, with the runtime's backtrace.
     /// - Returns: the failure, or nil and the chart.
     package static func `repeat`(
         _ text: String, with contender: Contender, isUnguarded: Bool = false
     ) throws(ScheduleError) -> (failure: Failure?, chart: String) {
         guard let schedule = Schedule(text) else { throw ScheduleError(description: "it isn't a schedule") }
-        if let why = schedule.unfairness { throw ScheduleError(description: why) }
-        var bench = Bench(contender)
-        guard bench.usesWeights || !schedule.isWeighted else {
+        if let why = schedule.faultModelViolation { throw ScheduleError(description: why) }
+        var runner = TrialRunner(contender)
+        guard runner.usesWeights || !schedule.isWeighted else {
             throw ScheduleError(description: "this consensus has no weights")
         }
-        bench.needsFinality = bench.run(Schedule()) { $0.blocks = 30 }.hasFinalBlocks
-        let outcome = bench.run(schedule) { ($0.chartRows, $0.isUnguarded) = (1000, isUnguarded) }
+        runner.needsFinality = runner.run(Schedule()) { $0.blocks = 30 }.hasFinalBlocks
+        let outcome = runner.run(schedule) { ($0.chartRows, $0.isUnguarded) = (1000, isUnguarded) }
         return (outcome.finding.map { Failure($0, schedule, chart: outcome.chart, number: 1) }, outcome.chart)
     }
 
-    /// Lets four validators run without faults, which shows whether there are final blocks.
+    /// Runs four validators without faults, which shows whether the consensus finalizes blocks.
     ///
-    /// - Returns: nil if that has failed.
-    private mutating func begin(_ contender: Contender, until isOver: @escaping @Sendable () -> Bool) -> Bench? {
-        var bench = Bench(contender)
-        let calm = bench.run(Schedule()) { $0.blocks = 30 }
-        (hasFinalBlocks, bench.needsFinality) = (calm.hasFinalBlocks, calm.hasFinalBlocks)
-        if let finding = calm.finding {
-            add(finding, in: Schedule(healing: finding.kind == .standstill ? 30_000 : 0), number: 0, bench)
+    /// - Returns: nil if that run fails.
+    private mutating func begin(_ contender: Contender, until isOver: @escaping @Sendable () -> Bool) -> TrialRunner? {
+        var runner = TrialRunner(contender)
+        let baseline = runner.run(Schedule()) { $0.blocks = 30 }
+        (hasFinalBlocks, runner.needsFinality) = (baseline.hasFinalBlocks, baseline.hasFinalBlocks)
+        if let finding = baseline.finding {
+            add(finding, in: Schedule(healing: finding.kind == .standstill ? 30_000 : 0), number: 0, runner)
         } else {
             measure(contender, [4], until: isOver)
         }
-        return holds ? bench : nil
+        return holds ? runner : nil
     }
 
     private mutating func measure(_ contender: Contender, _ sizes: [Int], until isOver: @escaping @Sendable () -> Bool)
@@ -218,8 +221,8 @@ public struct ConsensusVerdict: Sendable {
         }
     }
 
-    private mutating func add(_ finding: Finding, in schedule: Schedule, number: Int, _ bench: Bench) {
-        let outcome = finding.kind == .endless ? nil : bench.run(schedule) { $0.chartRows = 60 }
+    private mutating func add(_ finding: Finding, in schedule: Schedule, number: Int, _ runner: TrialRunner) {
+        let outcome = finding.kind == .endless ? nil : runner.run(schedule) { $0.chartRows = 60 }
         failures.append(Failure(outcome?.finding ?? finding, schedule, chart: outcome?.chart ?? "", number: number))
     }
 }
@@ -232,7 +235,7 @@ extension ConsensusVerdict.Failure {
     }
 }
 
-/// Why a text can't be run as a schedule, as a clause.
+/// The reason why a text can't be run as a schedule, as a clause.
 package struct ScheduleError: Error, CustomStringConvertible {
     package let description: String
 }

@@ -21,7 +21,7 @@ struct QBFTRecoveryTests {
     ) {
         let schedule: Schedule = try #require(Schedule(text))
         let committee = Committee(Contender(QBFT.self), validators: schedule.validators)
-        let trial = Trial(schedule, committee, Trial.Terms(needsFinality: true))
+        let trial = Trial(schedule, committee, Trial.Options(needsFinality: true))
         try prepare(trial.network)
         var signatures: [[UInt64]: Set<Signature?>] = [:]
         var round: UInt64 = 0
@@ -55,7 +55,7 @@ struct QBFTRecoveryTests {
 
     /// Earlier releases stored a higher round with each restart.
     @Test(
-        "validators whose records are many rounds apart meet in seconds",
+        "validators whose stored rounds are far apart converge in seconds",
         arguments: [([0, 9, 0], 3), ([30, 10, 0], 6), ([100, 100, 0], 3), ([0, 0, 100], 16)] as [([UInt64], Int)])
     func distantRounds(rounds: [UInt64], seconds: Int) throws {
         let result = try run("4 faulty=D heal=1000; stop D 0-") { network in

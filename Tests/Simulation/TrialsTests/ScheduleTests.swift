@@ -3,13 +3,13 @@ import Testing
 
 @testable import Trials
 
-@Suite("Schedules and their text")
+@Suite("Schedules and their text format")
 struct ScheduleTests {
     private static let waves = (0..<12).map {
         Wave(start: 1000 + 11 * $0, kind: $0 % 2 == 0 ? "vote" : "block", senders: .all)
     }
 
-    private static func drawn(_ count: Int) -> [Schedule] {
+    private static func generated(_ count: Int) -> [Schedule] {
         var source = RandomSchedules(usesWeights: true, waves: waves, random: NodeRandom(seed: 3))
         return (0..<count).flatMap { _ in
             let fresh = source.fresh()
@@ -17,9 +17,9 @@ struct ScheduleTests {
         } + SystematicSchedules(waves: waves, usesWeights: true).all
     }
 
-    @Test func eachIsFairAndReadsBack() {
-        for schedule in Self.drawn(500) {
-            #expect(schedule.unfairness == nil, "\(schedule)")
+    @Test func generatedSchedulesAreValidAndRoundTrip() {
+        for schedule in Self.generated(500) {
+            #expect(schedule.faultModelViolation == nil, "\(schedule)")
             #expect(Schedule("\(schedule)") == schedule)
         }
     }
@@ -47,10 +47,12 @@ struct ScheduleTests {
         "", "four", "4 faulty=Z", "4 heal=-1", "4 quickly", "4; lose", "4; lose all all>all 5-5", "4; lose all > 0-",
         "4; cut B 0-99999999999999999999", "4; clock:99999999999 B 0-", "4; forge:me:1:1 all all>all 0-",
     ])
-    func otherTextsAreRefused(text: String) { #expect(Schedule(text) == nil) }
+    func malformedTextIsRejected(text: String) { #expect(Schedule(text) == nil) }
 
     @Test(arguments: [
         "0", "9", "3 faulty=A", "4 faulty=A,B", "4 weighted faulty=C", "4 faulty=E", "4 faulty=A; wipe B 0-5",
     ])
-    func noConsensusNeedsToStand(text: String) throws { #expect(try #require(Schedule(text)).unfairness != nil) }
+    func schedulesOutsideTheFaultModelAreDetected(text: String) throws {
+        #expect(try #require(Schedule(text)).faultModelViolation != nil)
+    }
 }

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Trials
 
-@Suite("The signatures of a trial")
+@Suite("Mock signatures of a trial")
 struct TrialSignaturesTests {
     private let key = {
         var random = NodeRandom(seed: 1); return PrivateKey.generate(using: &random)
@@ -14,7 +14,7 @@ struct TrialSignaturesTests {
     private let other = Keccak256.hash([2])
     private let signatures = TrialSignatures()
 
-    @Test func oneProvesOneHash() {
+    @Test func aSignatureIsValidForOneHashOnly() {
         Signature.standIn.withValue(signatures) {
             let signature = key.sign(hash)
             #expect((try? signature.recover(hash)) == key.publicKey && signature.hasLowS)
@@ -28,16 +28,16 @@ struct TrialSignaturesTests {
         }
     }
 
-    @Test func aBlankOneProvesAnyHashAndIsCounted() throws {
-        let blank = signatures.blank(of: key.publicKey, forgery: 7, place: 0)
+    @Test func aBlankSignatureIsValidForAnyHashAndIsCounted() throws {
+        let blank = signatures.blank(of: key.publicKey, forgery: 7, position: 0)
         let signers = try Signature.standIn.withValue(signatures) { try [hash, other].map(blank.recover) }
         #expect(signers == [key.publicKey, key.publicKey])
         #expect(try #require(signatures.takeChecks()) == (7, 2))
     }
 
-    @Test func theyProveNothingOutsideOfTheTrial() {
+    @Test func mockSignaturesAreInvalidOutsideTheTrial() {
         let made = Signature.standIn.withValue(signatures) { key.sign(hash) }
-        for signature in [made, signatures.blank(of: key.publicKey, forgery: 1, place: 0)] {
+        for signature in [made, signatures.blank(of: key.publicKey, forgery: 1, position: 0)] {
             #expect((try? signature.recover(hash)) != key.publicKey && !signature.verify(hash, by: key.publicKey))
         }
         #expect(key.sign(hash) != made)

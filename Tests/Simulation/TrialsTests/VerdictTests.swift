@@ -10,10 +10,10 @@ import Testing
 
 @testable import Trials
 
-/// The flaws of `Chief`.
+/// The bugs that can be injected into `Chief`.
 private enum Flaw: Sendable {
     case none
-    /// Each validator makes blocks, which are final at once.
+    /// Every validator produces blocks, which are final instantly.
     case allLead
     case trapsAtRestart
     case stuckAtRestart
@@ -26,7 +26,7 @@ private enum Flaw: Sendable {
 
 private let isReleased = Atomic(false)
 
-/// The first validator makes all blocks.
+/// A consensus in which the first validator produces all blocks.
 private struct Chief: ConsensusPlugin {
     typealias Message = NoMessages
     static let name = CapabilityName("chief", version: 1)
@@ -93,7 +93,7 @@ private struct Chief: ConsensusPlugin {
     }
 }
 
-@Suite("Verdicts; Tests/Mistakes has fifty more")
+@Suite("Fuzzer results; Tests/Mistakes injects fifty more bugs")
 struct VerdictTests {
     private func verdict(_ flaw: Flaw, schedules: Int = 400) -> ConsensusVerdict {
         var plan = ConsensusVerdict.Plan()
@@ -102,7 +102,7 @@ struct VerdictTests {
     }
 
     @Test(arguments: [QBFT.self, Clique.self] as [any ConsensusPlugin.Type])
-    func theIncludedOnesHold(consensus: any ConsensusPlugin.Type) throws {
+    func builtInEnginesPass(consensus: any ConsensusPlugin.Type) throws {
         let verdict = ConsensusVerdict(of: consensus, schedules: 150)
         #expect(verdict.holds, "\(verdict)")
         #expect(verdict.hasFinalBlocks == (consensus == QBFT.self))
@@ -133,18 +133,18 @@ struct VerdictTests {
         #expect(reports[0] == reports[1] && reports[0] != reports[2])
     }
 
-    @Test func thePaceIsThatOfTheProtocol() throws {
+    @Test func measuredPerformanceMatchesTheProtocol() throws {
         let pace = try #require(ConsensusVerdict(of: QBFT.self, schedules: 0).paces.first)
         let (interval, finality) = (try #require(pace.interval), try #require(pace.finality))
         #expect(pace.validators == 4 && pace.blocks == 100)
         #expect((.milliseconds(950) ... .milliseconds(1050)).contains(interval.p50))
         // Three steps on links of 20 to 80 ms.
         #expect(finality.p50 > .milliseconds(60) && finality.max < .milliseconds(270))
-        // A proposal, then prepares and commits of all to all, and the block to those who haven't committed it.
+        // A proposal, all-to-all prepares and commits, and the block for validators that haven't committed it.
         #expect((27...30).contains(pace.messages))
     }
 
-    @Test func aConflictIsShrunkDrawnAndRepeated() throws {
+    @Test func aConflictIsMinimizedChartedAndReproduced() throws {
         let failure = try #require(verdict(.allLead).failures.first)
         #expect(failure.kind == .conflict && failure.steps.count <= 3, "\(failure.steps)")
         #expect(failure.chart.split(separator: "\n").count { $0.contains("★") && $0.contains("is final") } >= 2)
@@ -160,9 +160,9 @@ struct VerdictTests {
             "\(failure.steps)")
     }
 
-    @Test func soIsACallThatDoesNotReturn() throws {
+    @Test func aHangIsAFailure() throws {
         let schedule = try #require(Schedule("4 heal=3000; stop B 2500-2600"))
-        let trial = Trial(schedule, Committee(Chief.with(.stuckAtRestart), validators: 4), Trial.Terms())
+        let trial = Trial(schedule, Committee(Chief.with(.stuckAtRestart), validators: 4), Trial.Options())
         trial.limits.seconds = 1
         defer { isReleased.store(true, ordering: .relaxed) }
         #expect(trial.run().finding?.kind == .endless)
@@ -176,7 +176,7 @@ struct VerdictTests {
     }
 
     @Test(arguments: [(Flaw.restless, ConsensusVerdict.Failure.Kind.cost), (.forgetful, .disagreement)])
-    fileprivate func flawsThatNeedNoFault(flaw: Flaw, kind: ConsensusVerdict.Failure.Kind) {
+    fileprivate func bugsFoundWithoutFaults(flaw: Flaw, kind: ConsensusVerdict.Failure.Kind) {
         #expect(verdict(flaw, schedules: 0).failures.map(\.kind) == [kind])
     }
 }

@@ -4,23 +4,23 @@ import SansIO
 import Storage
 
 extension ConsensusVerdict {
-    /// What a consensus achieves and costs without faults, in virtual time, on links of 20 to 80 ms. Work takes a millisecond.
+    /// A consensus's fault-free performance in virtual time, on links of 20 to 80 ms. Each job takes a millisecond.
     public struct Pace: Hashable, Sendable {
         /// The number of validators.
         public let validators: Int
         /// The number of blocks that were measured.
         public let blocks: Int
-        /// The time from one height to the next, at each validator; nil if there was no time for two blocks.
+        /// The block interval at each validator; nil if there was no time for two blocks.
         public let interval: Percentiles?
-        /// The time from the building of a block until it is final, at each validator; nil if none was.
+        /// The time from building a block to its finality at each validator; nil if no block was finalized.
         public let finality: Percentiles?
-        /// The messages and blocks that all validators receive for one block.
+        /// The number of messages and blocks that all validators together receive per block.
         public let messages: Int
         /// Their size before compression.
         public let bytes: Int
     }
 
-    /// Of some durations, those that a half, 95 % and 99 % don't exceed, and the longest.
+    /// The median, 95th and 99th percentiles, and maximum of some durations.
     public struct Percentiles: Hashable, Sendable {
         /// The median.
         public let p50: Duration
@@ -42,19 +42,19 @@ extension ConsensusVerdict {
 
 /// Measures a trial without faults.
 struct PaceMeter {
-    /// When blocks were built, by their gas limits, which differ: the hash may change with the seal.
+    /// The build time of each block, keyed by its unique gas limit, because sealing may change the hash.
     private var built: [UInt64: Instant] = [:]
     private var heights: [(number: UInt64, since: Instant)]
     private var finals: [UInt64]
     private var intervals: [Duration] = []
     private var finalities: [Duration] = []
     private var sent = (messages: 0, bytes: 0)
-    /// What was sent until the first validator had each height.
+    /// The cumulative traffic when the first validator reached each height.
     private var sentByHeight: [(messages: Int, bytes: Int)] = []
 
     private static let blocks: UInt64 = 100
-    /// With many validators the measurement ends after so many events, once all have some blocks.
-    private static let enough = (steps: 200_000, blocks: UInt64(3))
+    /// With many validators, the measurement stops after this many events, once all have this many blocks.
+    private static let earlyStop = (steps: 200_000, blocks: UInt64(3))
 
     private init(validators: Int) {
         heights = Array(repeating: (0, .distantFuture), count: validators)
@@ -65,8 +65,8 @@ struct PaceMeter {
     static func measure(
         _ contender: Contender, validators: Int, needsFinality: Bool, until isOver: @escaping @Sendable () -> Bool
     ) -> (pace: ConsensusVerdict.Pace, outcome: Trial.Outcome) {
-        let terms = Trial.Terms(needsFinality: needsFinality, blocks: blocks)
-        let trial = Trial(Schedule(validators: validators), Committee(contender, validators: validators), terms)
+        let options = Trial.Options(needsFinality: needsFinality, blocks: blocks)
+        let trial = Trial(Schedule(validators: validators), Committee(contender, validators: validators), options)
         let network = trial.network
         var meter = PaceMeter(validators: validators)
         network.latency = { one, other in
@@ -76,11 +76,11 @@ struct PaceMeter {
         }
         trial.observer = { meter.note($1, at: $0) }
         trial.limits = (seconds: max(20, validators), steps: 500_000 + 200 * validators * validators)
-        trial.isEnough = {
+        trial.shouldStop = {
             guard network.steps.isMultiple(of: 256) else { return false }
             if isOver() { return true }
             let least = (needsFinality ? meter.finals : meter.heights.map(\.number)).min() ?? 0
-            return network.steps > enough.steps && least >= enough.blocks
+            return network.steps > earlyStop.steps && least >= earlyStop.blocks
         }
         let outcome = trial.run()
         return (meter.pace, outcome)

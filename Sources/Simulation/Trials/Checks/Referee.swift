@@ -8,23 +8,23 @@ import Primitives
 import SansIO
 import Storage
 
-/// What a checker has found.
+/// A violated invariant.
 struct Finding: Hashable, Sendable {
     let kind: ConsensusVerdict.Failure.Kind
     /// One sentence, without its full stop.
     let text: String
 }
 
-/// Watches the honest instances of a trial, and keeps the first thing that mustn't happen.
+/// Checks the invariants on a trial's honest instances, and keeps the first violation.
 struct Referee {
     private(set) var finding: Finding?
-    /// The final blocks by height, each with the instance that has had it first.
+    /// The finalized blocks by height, each with the instance that finalized it first.
     private var finals: [(block: ChainHead, by: Int)] = []
-    /// What an honest driver has said last about why it makes no block.
-    private(set) var complaint: String?
+    /// The last reason that an honest engine gave for not producing a block.
+    private(set) var lastFailureReport: String?
     private let signatures: TrialSignatures
-    /// The last block with the signatures of strangers that each instance has taken, and when.
-    private var swallowed: [Int: (forgery: Forgery, at: Int)] = [:]
+    /// For each instance, the last block that it imported with embedded non-validator signatures, and when.
+    private var forgedImports: [Int: (forgery: Forgery, at: Int)] = [:]
 
     init(_ signatures: TrialSignatures) { self.signatures = signatures }
 
@@ -43,8 +43,9 @@ struct Referee {
         guard replica.isHonest else { return }
         switch observation {
         case .finalized(let block):
-            if let (forgery, time) = swallowed[replica.index], replica.network.elapsed - time < Wave.length / 2,
-                block.number > replica.chain.finalized?.number ?? 0, !signatures.seenThrough.contains(forgery.number)
+            if let (forgery, time) = forgedImports[replica.index], replica.network.elapsed - time < Wave.length / 2,
+                block.number > replica.chain.finalized?.number ?? 0,
+                !signatures.checkedNonValidators.contains(forgery.number)
             {
                 let text = "\(replica.name) finalizes \(MessageNames.words(for: block.header)) on importing a block"
                 find(.unchecked, text + " whose embedded signatures no node has verified: \(forgery.text)")
@@ -63,18 +64,18 @@ struct Referee {
             guard let forgery = source.forgery, case .block(let sent) = source.route, sent.hash == block.hash else {
                 return
             }
-            if forgery.quotesStrangers { swallowed[replica.index] = (forgery, replica.network.elapsed) }
+            if forgery.embedsNonValidators { forgedImports[replica.index] = (forgery, replica.network.elapsed) }
             guard forgery.isUnsigned else { return }
             find(
                 .unsignedBlock,
                 "\(replica.name) accepts a block \(block.number) that anyone could have produced: \(forgery.text)")
-        case .complained(let why): complaint = "\(replica.name) reports: \(why)"
+        case .complained(let why): lastFailureReport = "\(replica.name) reports: \(why)"
         default: break
         }
     }
 
     private mutating func finalized(_ block: ChainHead, at replica: Replica) {
-        // Down to the highest block that is known to be final; the hash of that one covers the rest.
+        // Walk back to the highest block already known to be final, whose hash covers its ancestors.
         var branch = [block]
         while let last = branch.last, last.number >= finals.count,
             let parent = try? replica.chain.store.head(last.header.parentHash)
@@ -97,7 +98,8 @@ struct Referee {
         }
     }
 
-    /// Who accepts a message of a topic relays it, and who rejects one blames the relay.
+    /// Checks that verdicts on a topic message agree: a node that accepts it relays it, and a node that rejects it
+    /// penalizes the relay.
     private mutating func judged(_ message: Transmission, _ verdict: TopicVerdict, at replica: Replica) {
         if verdict == .accept { message.acceptedBy = message.acceptedBy ?? replica }
         if verdict == .reject { message.rejectedBy = message.rejectedBy ?? replica }
@@ -111,8 +113,8 @@ struct Referee {
         }
     }
 
-    /// A node that comes a day later, and has only the blocks, must find them valid.
-    mutating func admitNewcomer(to replica: Replica) {
+    /// Checks that a node that syncs a day later, from the blocks alone, accepts the chain.
+    mutating func checkLateSync(to replica: Replica) {
         let (committee, source) = (replica.network.committee, replica.chain.store)
         let store = ChainStore(MemoryStore())
         guard let rules = committee.contender.driver(committee.genesis, nil)?.rules,

@@ -5,91 +5,93 @@ import Primitives
 import SansIO
 import Storage
 
-/// One run of a schedule: the faults, the healing, and the time until all honest validators have new blocks.
+/// One run of a schedule: the faults, the healing, and the recovery until all honest validators have new blocks.
 ///
-/// Unchecked: it runs on one thread, and another one reads it only after that has ended, trapped, or got stuck in a driver.
+/// Unchecked `Sendable`: a trial runs on one thread, and another reads it only after that thread has finished, trapped,
+/// or hung in an engine.
 final class Trial: @unchecked Sendable {
     struct Outcome: Sendable {
-        /// With the faults that were added while it ran.
+        /// The schedule, including the faults that were added during the run.
         var schedule = Schedule()
         var finding: Finding?
-        /// The time from the healing until all had a new block, which is final if the consensus has such.
+        /// The time from the healing until all honest validators had a new block, finalized if the consensus has
+        /// finality.
         var recovery: Duration?
         var hasFinalBlocks = false
         var forgeries = 0
-        /// The most signatures of a forgery that were checked at once.
+        /// The most signature checks that one forgery caused in one event.
         var signatureChecks = 0
         var coverage = Coverage()
         var chart = ""
     }
 
-    /// What a trial is for.
-    struct Terms: Sendable {
+    /// The settings of a trial.
+    struct Options: Sendable {
         /// Whether new blocks count only if they are final.
         var needsFinality = false
         /// The number of new blocks that all honest validators need after the healing.
         var blocks: UInt64 = 1
         var hasCoverage = false
-        /// Whether coverage includes the properties of drivers.
-        var readsDrivers = false
+        /// Whether coverage includes the engines' stored properties.
+        var readsEngineState = false
         var tug: TugOfWar?
-        /// The most rows of the chart; 0 for none.
+        /// The maximum number of chart rows; 0 for no chart.
         var chartRows = 0
-        /// Whether a trap ends the process, with the runtime's backtrace.
+        /// Whether a trap terminates the process, with the runtime's backtrace.
         var isUnguarded = false
     }
 
     let network: TrialNetwork
-    /// Sees all that happens, beside the referee.
+    /// An additional observer of all events, besides the referee.
     var observer: ((Replica, Observation) -> Void)?
     /// Ends the trial early, without a finding.
-    var isEnough: () -> Bool = { false }
-    /// The processor time that it may take, in seconds, and its number of events.
+    var shouldStop: () -> Bool = { false }
+    /// The limits on CPU time in seconds, and on the number of events.
     var limits = (seconds: 20, steps: 500_000)
 
-    private let terms: Terms
+    private let options: Options
     private let signatures = TrialSignatures()
     private let injector: FaultInjector
     private var referee: Referee
     private var chart: SequenceChart?
     private var outcome = Outcome()
-    /// Whether something has happened that `recover` waits for.
+    /// Whether a head or a finalized block has changed since `recover` last checked.
     private var hasChanged = false
 
-    init(_ schedule: Schedule, _ committee: Committee, _ terms: Terms) {
-        self.terms = terms
+    init(_ schedule: Schedule, _ committee: Committee, _ options: Options) {
+        self.options = options
         let faulty = schedule.faulty.validators
         network = TrialNetwork(committee, faulty: faulty, doubled: schedule.hasTwins ? faulty : [], seed: schedule.seed)
         injector = FaultInjector(schedule, network, signatures)
         referee = Referee(signatures)
-        injector.tug = terms.tug
-        outcome.coverage.readsDrivers = terms.readsDrivers
-        chart = terms.chartRows > 0 ? SequenceChart(maxRows: terms.chartRows) : nil
+        injector.tug = options.tug
+        outcome.coverage.readsEngineState = options.readsEngineState
+        chart = options.chartRows > 0 ? SequenceChart(maxRows: options.chartRows) : nil
     }
 
     /// The liveness bound: how long the honest validators may take for each new block after the healing, in seconds of virtual time.
     /// It is the same for every schedule, so a consensus fails if its recovery time grows with the number of past faults.
-    private static let patience: Int = 180
+    private static let livenessTimeout: Int = 180
 
     private var healing: Int { injector.schedule.healing }
 
-    /// The most signatures that a node may check for one message or header.
+    /// The maximum number of signatures that a node may check for one message or header.
     static func maxSignatureChecks(validators: Int) -> Int { 8 * validators + 32 }
 
     func run() -> Outcome {
         var ending = Int32(guard_returned)
-        if terms.isUnguarded {
-            play()
+        if options.isUnguarded {
+            execute()
         } else {
-            // A thread that has trapped keeps the trial.
+            // The retained reference leaks if the thread traps, which keeps the trial alive.
             let body: @convention(c) (UnsafeMutableRawPointer) -> Void = {
-                Unmanaged<Trial>.fromOpaque($0).takeRetainedValue().play()
+                Unmanaged<Trial>.fromOpaque($0).takeRetainedValue().execute()
             }
             ending = guard_run(body, Unmanaged.passRetained(self).toOpaque(), Int32(limits.seconds))
         }
         switch Int(ending) {
         case guard_returned: break
-        case guard_no_thread: play()
+        case guard_no_thread: execute()
         case guard_stuck:
             referee.find(.endless, "a consensus engine or its rules hang at \(Words.time(network.elapsed))")
         default:
@@ -99,17 +101,17 @@ final class Trial: @unchecked Sendable {
         }
         (outcome.finding, outcome.hasFinalBlocks) = (referee.finding, referee.hasFinalBlocks)
         (outcome.schedule, outcome.forgeries) = (injector.schedule, injector.forger.made.count)
-        outcome.chart = chart?.text(of: network, isStandstill: referee.finding?.kind == .standstill) ?? ""
+        outcome.chart = chart?.text(of: network, isStall: referee.finding?.kind == .standstill) ?? ""
         if ending == guard_returned { network.end() }
         return outcome
     }
 
-    private func play() {
+    private func execute() {
         Signature.standIn.withValue(signatures) {
             network.fate = { [injector] in injector.fate(of: $0, $1) }
             network.observer = { [unowned self] in note($1, at: $0) }
             network.begin()
-            // A tug of war sets the healing a second ahead.
+            // Run in short slices, because `TugOfWar` can move the healing to one second from now.
             while network.elapsed < healing {
                 guard !network.run(for: .milliseconds(min(500, healing - network.elapsed)), until: { isOver }) else {
                     return
@@ -117,8 +119,8 @@ final class Trial: @unchecked Sendable {
             }
             heal()
             recover()
-            if referee.finding == nil, terms.tug == nil, let replica = network.replicas.first(where: \.isHonest) {
-                referee.admitNewcomer(to: replica)
+            if referee.finding == nil, options.tug == nil, let replica = network.replicas.first(where: \.isHonest) {
+                referee.checkLateSync(to: replica)
             }
         }
     }
@@ -130,7 +132,7 @@ final class Trial: @unchecked Sendable {
         }
         chart?.note(observation, at: replica)
         referee.note(observation, at: replica)
-        if terms.hasCoverage, network.elapsed < healing + 1000 { outcome.coverage.note(observation, at: replica) }
+        if options.hasCoverage, network.elapsed < healing + 1000 { outcome.coverage.note(observation, at: replica) }
         observer?(replica, observation)
         injector.note(observation)
     }
@@ -149,10 +151,10 @@ final class Trial: @unchecked Sendable {
             referee.find(
                 .cost, "the nodes livelock: \(network.steps) events by \(Words.time(network.elapsed))")
         }
-        return referee.finding != nil || isEnough()
+        return referee.finding != nil || shouldStop()
     }
 
-    /// Twins end. So do the faulty validators, unless the rules say that the chain needs them.
+    /// Stops the twins. Stops the faulty validators too, unless the rules say that the chain needs them.
     private func heal() {
         let honest = network.replicas.filter(\.isHonest)
         let needed = honest.first.flatMap { $0.chain.producers?.needed } ?? 0
@@ -168,23 +170,24 @@ final class Trial: @unchecked Sendable {
         let honest = network.replicas.filter(\.isHonest)
         let (start, base) = (network.now, honest.map(\.chain.head.number).max() ?? 0)
         func height(_ replica: Replica) -> UInt64 {
-            terms.needsFinality ? replica.chain.finalized?.number ?? 0 : replica.chain.head.number
+            options.needsFinality ? replica.chain.finalized?.number ?? 0 : replica.chain.head.number
         }
         func hasReached(_ number: UInt64) -> Bool {
             defer { hasChanged = false }
             guard hasChanged, honest.allSatisfy({ height($0) >= number }) else { return false }
-            return terms.needsFinality || honest.allSatisfy { $0.chain.head.hash == honest[0].chain.head.hash }
+            return options.needsFinality || honest.allSatisfy { $0.chain.head.hash == honest[0].chain.head.hash }
         }
-        for number in base + 1...base + terms.blocks {
-            guard network.run(for: .seconds(Self.patience), until: { isOver || hasReached(number) }) else {
+        for number in base + 1...base + options.blocks {
+            guard network.run(for: .seconds(Self.livenessTimeout), until: { isOver || hasReached(number) }) else {
                 let states = honest.prefix(8).map { replica in
                     "\(replica.name) has " + MessageNames.words(for: replica.chain.head.header)
-                        + (terms.needsFinality ? ", final \(height(replica))" : "")
+                        + (options.needsFinality ? ", final \(height(replica))" : "")
                 }
-                let what = terms.needsFinality ? "new final block" : "new block"
-                let text = "not all nodes have a \(what) in \(Self.patience) s without faults: "
+                let what = options.needsFinality ? "new final block" : "new block"
+                let text = "not all nodes have a \(what) in \(Self.livenessTimeout) s without faults: "
                 return referee.find(
-                    .standstill, text + (states + [referee.complaint].compactMap(\.self)).joined(separator: "; "))
+                    .standstill,
+                    text + (states + [referee.lastFailureReport].compactMap(\.self)).joined(separator: "; "))
             }
             guard !isOver else { return }
             outcome.recovery = outcome.recovery ?? network.now - start

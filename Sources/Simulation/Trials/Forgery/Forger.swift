@@ -5,25 +5,25 @@ import RLP
 import SansIO
 import Storage
 
-/// What was done to a message.
+/// A description of how a message was forged.
 struct Forgery {
     let number: UInt32
-    /// In words.
+    /// Human-readable descriptions of the mutations.
     let changes: [String]
     let signing: String
-    /// Whether it is a block that no validator has signed, so that no node may take it.
+    /// Whether it is a block that no validator has signed, which every node must reject.
     let isUnsigned: Bool
-    /// Whether strangers have made the signatures within it, such as those of a certificate.
-    let quotesStrangers: Bool
+    /// Whether its embedded signatures, such as those of a certificate, are by non-validators.
+    let embedsNonValidators: Bool
 
     var text: String { (changes + [signing]).joined(separator: ", ") }
 }
 
-/// Makes the messages of a faulty validator from those that it has heard.
+/// Forges a faulty validator's messages from observed ones.
 struct Forger {
     private let committee: Committee
     private let signatures: TrialSignatures
-    /// All forgeries of the trial, by their numbers less one.
+    /// All forgeries of the trial. Forgery n is at index n - 1.
     private(set) var made: [Transmission] = []
 
     init(_ committee: Committee, _ signatures: TrialSignatures) {
@@ -31,47 +31,48 @@ struct Forger {
     }
 
     /// - Parameters:
-    ///   - faulty: sends the forgeries.
-    ///   - blocks: recent ones.
-    /// - Returns: one forgery, or one from each of many strangers; none if the result is no block that a node would decode.
+    ///   - faulty: the sender of the forgeries.
+    ///   - blocks: recent blocks.
+    /// - Returns: one forgery, or one each from several non-validators; none if a mutated block doesn't decode.
     mutating func forge(
-        _ original: Transmission, _ manner: Fault.Manner, by faulty: Replica, blocks: [ChainHead], random: NodeRandom
+        _ original: Transmission, _ options: Fault.ForgeryOptions, by faulty: Replica, blocks: [ChainHead],
+        random: NodeRandom
     ) -> [Transmission] {
-        var alteration = Alteration(committee: committee, blocks: blocks, random: random)
+        var mutator = Mutator(committee: committee, blocks: blocks, random: random)
         var (bytes, changes) = (original.bytes, [String]())
         let sender = committee.addresses[original.sender.validator]
-        if manner.signer == .faulty || manner.signer == .faultyThroughout, alteration.random.below(2) == 0 {
+        if options.signer == .faulty || options.signer == .faultyThroughout, mutator.random.below(2) == 0 {
             bytes = Self.replacingFirst(sender, by: faulty.key.publicKey.address, in: bytes)
         }
-        // A node doesn't look at a block that it has.
-        if manner.hasOtherBlock, manner.signer != .nobody, let other = Alteration.withOtherBlock(bytes) {
+        // A node ignores a block that it already has.
+        if options.hasOtherBlock, options.signer != .nobody, let other = Mutator.withOtherBlock(bytes) {
             bytes = other
             changes.append("another block")
         }
-        for _ in 0..<manner.alterations {
-            let (altered, text) = alteration.apply(to: bytes)
+        for _ in 0..<options.mutations {
+            let (altered, text) = mutator.apply(to: bytes)
             bytes = altered
             changes.append(text)
         }
-        let copies = manner.signer == .strangers && !original.isBlock ? committee.keys.count : 1
+        let copies = options.signer == .strangers && !original.isBlock ? committee.keys.count : 1
         return (0..<copies).compactMap { copy in
             let number = UInt32(made.count + 1)
-            let places = signatures.find(in: bytes)
-            let signed = sign(bytes, at: places, manner.signer, faulty.key.publicKey, stranger: copy, number)
-            let (prefix, item, isRLP) = Item.parts(of: signed)
-            guard let forged = original.with(isRLP ? prefix + item.mended.rlp : signed, from: faulty) else {
+            let locations = signatures.find(in: bytes)
+            let signed = sign(bytes, at: locations, options.signer, faulty.key.publicKey, stranger: copy, number)
+            let (prefix, item, isRLP) = RLPTree.parts(of: signed)
+            guard let forged = original.with(isRLP ? prefix + item.withContentHashes.rlp : signed, from: faulty) else {
                 return nil
             }
             let isUnsigned =
-                switch (original.route, forged.route, manner.signer) {
-                case (.block, .block, .strangers): !places.isEmpty
+                switch (original.route, forged.route, options.signer) {
+                case (.block, .block, .strangers): !locations.isEmpty
                 case (.block(let block), .block(let other), .nobody):
-                    block.hash != other.hash && places.allSatisfy { $0.age != nil }
+                    block.hash != other.hash && locations.allSatisfy { $0.age != nil }
                 default: false
                 }
             forged.forgery = Forgery(
-                number: number, changes: changes, signing: manner.signer.words(faulty.name), isUnsigned: isUnsigned,
-                quotesStrangers: manner.signer == .faultyQuotingStrangers && places.count > 1)
+                number: number, changes: changes, signing: options.signer.words(faulty.name), isUnsigned: isUnsigned,
+                embedsNonValidators: options.signer == .faultyQuotingStrangers && locations.count > 1)
             forged.isCopy = original.isCopy
             made.append(forged)
             return forged
@@ -79,25 +80,27 @@ struct Forger {
     }
 
     private func sign(
-        _ bytes: [UInt8], at places: [(offset: Int, age: Int?)], _ signer: Fault.Signer, _ faulty: PublicKey,
+        _ bytes: [UInt8], at locations: [(offset: Int, age: Int?)], _ signer: Fault.Signer, _ faulty: PublicKey,
         stranger: Int, _ number: UInt32
     ) -> [UInt8] {
-        let newest = places.compactMap(\.age).max()
+        let newest = locations.compactMap(\.age).max()
         var bytes = bytes
-        for (index, place) in places.enumerated() {
+        for (index, location) in locations.enumerated() {
             let key: PublicKey
             switch signer {
             case .nobody: continue
-            // The signature that was made last is that of the whole message. Others are quoted in it.
-            case .faulty: if place.age == newest { key = faulty } else { continue }
+            // The newest signature covers the whole message. The others are embedded in it.
+            case .faulty: if location.age == newest { key = faulty } else { continue }
             case .faultyThroughout: key = faulty
-            case .faultyQuotingStrangers where place.age == newest: key = faulty
+            case .faultyQuotingStrangers where location.age == newest: key = faulty
             case .strangers, .faultyQuotingStrangers:
-                // All signatures of a vote are those of its author; a block has the seals of many.
-                key = Committee.strangers[(places.count > 2 ? stranger + index : stranger) % Committee.strangers.count]
+                // All signatures in a vote are its author's, but a block has the seals of many validators.
+                key =
+                    Committee.nonValidators[
+                        (locations.count > 2 ? stranger + index : stranger) % Committee.nonValidators.count]
             }
-            let blank = signatures.blank(of: key, forgery: number, place: index).bytes
-            bytes.replaceSubrange(place.offset..<place.offset + blank.count, with: blank)
+            let blank = signatures.blank(of: key, forgery: number, position: index).bytes
+            bytes.replaceSubrange(location.offset..<location.offset + blank.count, with: blank)
         }
         return bytes
     }

@@ -1,16 +1,17 @@
 import EthCrypto
 import Primitives
 
-/// The signatures of one trial. They have the size of real ones, and take one hash in place of the curve's arithmetic.
+/// Mock signatures for one trial. They have the size of real ones, but cost one hash instead of elliptic curve
+/// operations.
 ///
-/// They also let a faulty validator sign altered messages whose format nobody here knows: a *blank* signature is its own for any
-/// hash. With a real key it could have signed each of these.
+/// They also let a faulty validator sign mutated messages of unknown format: a *blank* signature is valid for any hash.
+/// That is sound, because the validator could have signed each message with its real key.
 ///
-///     r: the hash of what is signed and of the key      s: mark 8, number of a forgery 4, key 4, of r 16
+///     r: hash(signed hash, key)      s: mark (8 bytes) | forgery number (4) | key index (4) | end of r (16)
 ///
-/// Unchecked: only the thread of the trial uses it.
+/// Unchecked `Sendable`: only the trial's thread uses it.
 final class TrialSignatures: SignatureStandIn, @unchecked Sendable {
-    /// It begins with a small byte, so that `s` is low.
+    /// Identifies a mock signature. Its first byte is small, so that `s` is low.
     private static let mark: UInt64 = 0x676e_6973_7274_733f
 
     private var keys: [PublicKey] = []
@@ -19,8 +20,8 @@ final class TrialSignatures: SignatureStandIn, @unchecked Sendable {
     private var ages: [Hash32: Int] = [:]
     /// How often the blank signatures of each forgery were checked since `takeChecks`.
     private var checks: [UInt32: Int] = [:]
-    /// The forgeries of which a stranger's signature was checked.
-    private(set) var seenThrough: Set<UInt32> = []
+    /// The forgeries in which a non-validator's signature was checked.
+    private(set) var checkedNonValidators: Set<UInt32> = []
 
     func signature(of hash: Hash32, by key: PublicKey) -> Signature {
         let signature = make(Self.digest(hash, key), forgery: 0, key)
@@ -28,14 +29,14 @@ final class TrialSignatures: SignatureStandIn, @unchecked Sendable {
         return signature
     }
 
-    /// A signature of this key for any hash.
+    /// Returns a signature by this key that is valid for any hash.
     ///
     /// - Parameters:
-    ///   - forgery: the number of the forgery that it is a part of, from 1.
-    ///   - place: tells the signatures of one forgery apart.
-    func blank(of key: PublicKey, forgery: UInt32, place: Int) -> Signature {
+    ///   - forgery: the number of the forgery that contains it, starting at 1.
+    ///   - position: distinguishes the signatures within one forgery.
+    func blank(of key: PublicKey, forgery: UInt32, position: Int) -> Signature {
         var signature = make(Self.digest(Self.salt(forgery), key), forgery: forgery, key)
-        signature.s.withUnsafeMutableBytes { $0.storeBytes(of: Int64(place), toByteOffset: 16, as: Int64.self) }
+        signature.s.withUnsafeMutableBytes { $0.storeBytes(of: Int64(position), toByteOffset: 16, as: Int64.self) }
         return signature
     }
 
@@ -45,11 +46,11 @@ final class TrialSignatures: SignatureStandIn, @unchecked Sendable {
         let key = keys[Int(index)]
         if forgery > 0 {
             checks[forgery, default: 0] += 1
-            if Committee.strangers.contains(key) { seenThrough.insert(forgery) }
+            if Committee.nonValidators.contains(key) { checkedNonValidators.insert(forgery) }
         }
         let digest = Self.digest(forgery > 0 ? Self.salt(forgery) : hash, key)
         if forgery > 0 ? digest == signature.r : make(digest, forgery: 0, key) == signature { return key }
-        // As with the curve, the signature of something else is that of somebody whom nobody knows.
+        // As with ECDSA, a signature of a different hash recovers to an unknown key.
         var unknown = PublicKey()
         (unknown.x, unknown.y) = (Keccak256.hash(signature.bytes + hash.bytes), digest)
         return unknown
@@ -62,7 +63,8 @@ final class TrialSignatures: SignatureStandIn, @unchecked Sendable {
         return checks.max { ($0.value, $0.key) < ($1.value, $1.key) }.map { ($0.key, $0.value) }
     }
 
-    /// The places of the signatures in a message, each with its age: the later it was made, the higher. Nil for a blank one.
+    /// Finds the signatures in a message. `age` is the order of creation, higher for newer ones, and nil for a blank
+    /// signature.
     func find(in bytes: [UInt8]) -> [(offset: Int, age: Int?)] {
         guard bytes.count >= Signature.byteCount else { return [] }
         let offsets = bytes.withUnsafeBytes { raw in

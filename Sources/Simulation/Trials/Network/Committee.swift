@@ -4,12 +4,12 @@ package import EthCrypto
 package import Primitives
 import SansIO
 
-/// The consensus that is tried: its genesis, and a way to make its drivers.
+/// The consensus under test: its plugin type, and a factory for its engines.
 package struct Contender: Sendable {
     package let plugin: any ConsensusPlugin.Type
-    /// Called for each life of a node. Without a key it is for a node that only follows.
+    /// Called at each start of a node. The key is nil for a node that only follows the chain.
     package var driver: @Sendable (Genesis, PrivateKey?) -> (any ConsensusDriver)?
-    /// Whether the program behind the drivers has ended or hangs, so that no further trial means anything.
+    /// Whether the external plugin behind the engines has exited or hung, so that further trials are meaningless.
     package var isLost: @Sendable () -> Bool = { false }
 
     package init(_ plugin: any ConsensusPlugin.Type) {
@@ -21,13 +21,13 @@ package struct Contender: Sendable {
 /// The validators of a trial, and their chain, which has a block period of a second and no accounts.
 package struct Committee: Sendable {
     package let contender: Contender
-    /// In the order of their addresses.
+    /// The validators' keys, ordered by address.
     package let keys: [PrivateKey]
     package let addresses: [Address]
     package private(set) var genesis: Genesis
 
-    /// Keys that aren't in the genesis.
-    static let strangers = keys(Instances.maxValidators, stream: 1).map(\.publicKey)
+    /// The keys of non-validators.
+    static let nonValidators = keys(Instances.maxValidators, stream: 1).map(\.publicKey)
 
     package init(_ contender: Contender, validators: Int, isWeighted: Bool = false) {
         self.contender = contender
@@ -44,14 +44,15 @@ package struct Committee: Sendable {
         self.genesis = genesis
     }
 
-    /// The same with a genesis that is some seconds later.
+    /// Returns a copy with a later genesis timestamp.
     func later(by seconds: UInt64) -> Committee {
         var committee = self
         committee.genesis.timestamp += seconds
         return committee
     }
 
-    /// With weights, half of the validators are light: together they are faulty ones enough to mislead a count of heads.
+    /// With weights, half of the validators are light enough to be faulty together, so a majority check that ignores
+    /// weights fails.
     static func weights(of validators: Int, isWeighted: Bool) -> [UInt64] {
         (0..<validators).map { isWeighted && $0 >= validators / 2 ? 4 : 1 }
     }

@@ -4,7 +4,7 @@ import DevP2P
 import Primitives
 import RLP
 
-/// Names the messages of any driver, for faults that concern one sort, and for charts.
+/// Names any engine's messages, for faults that select a message kind, and for charts.
 struct MessageNames {
     private let type: any VersionedMessage.Type
     private let version: UInt64
@@ -17,7 +17,7 @@ struct MessageNames {
     /// The name of the message's case, or the first word of its description.
     mutating func kind(id: UInt8, _ payload: [UInt8]) -> String {
         if let kind = kinds[id] { return kind }
-        if type == PlainMessage.self { return Self.sort(of: payload) }
+        if type == PlainMessage.self { return Self.kind(of: payload) }
         let message = try? type.init(id: id, payload: payload[...], version: version)
         let isNamed = message.map { $0 is any CustomStringConvertible || Mirror(reflecting: $0).displayStyle == .enum }
         let word = message.map { "\($0)".prefix { $0.isLetter } } ?? ""
@@ -26,9 +26,9 @@ struct MessageNames {
         return kind
     }
 
-    /// The first word in a message of any format, or else what it looks like.
-    static func sort(of bytes: [UInt8]) -> String {
-        let (prefix, item, _) = Item.parts(of: bytes)
+    /// Returns the kind of a message of unknown format: its first word, or else a name for its shape.
+    static func kind(of bytes: [UInt8]) -> String {
+        let (prefix, item, _) = RLPTree.parts(of: bytes)
         let first = item.children.first
         if let word = word(in: item) { return word }
         // A list of signed fields and their signature, or of other messages.
@@ -39,14 +39,14 @@ struct MessageNames {
             ?? (item.isHeader ? "header" : first?.isHeader == true ? "proposal" : "list\(item.children.count)")
     }
 
-    private static func word(in list: Item) -> String? {
+    private static func word(in list: RLPTree) -> String? {
         guard !list.isHeader, case .bytes(let bytes)? = list.children.first, (3...24).contains(bytes.count),
             bytes.allSatisfy({ (0x61...0x7a).contains($0 | 0x20) || "/_-".utf8.contains($0) })
         else { return nil }
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    /// The kind of a transmission, its first small numbers, which are mostly height and round, and its block.
+    /// Describes a transmission: its kind, its first small numbers, which are usually height and round, and its block.
     func words(for transmission: Transmission) -> String {
         switch transmission.route {
         case .block(let block): return Self.words(for: block.header)
@@ -54,24 +54,24 @@ struct MessageNames {
             if let message = (try? type.init(id: id, payload: transmission.bytes[...], version: version))
                 as? any RoundMessage
             {
-                let block = Self.header(in: Item.parts(of: transmission.bytes).item).map {
+                let block = Self.header(in: RLPTree.parts(of: transmission.bytes).item).map {
                     " #" + $0.hash.hex.prefix(4)
                 }
                 return "\(transmission.kind), block \(message.height)\(block ?? ""), round \(message.round)"
             }
         case .topic: break
         }
-        let item = Item.parts(of: transmission.bytes).item
+        let item = RLPTree.parts(of: transmission.bytes).item
         let numbers = item.children.prefix(2).flatMap { $0.isHeader ? [] : $0.children.isEmpty ? [$0] : $0.children }
             .compactMap(\.smallNumber).prefix(2).map(String.init)
         return transmission.kind + (numbers.isEmpty ? "" : " (\(numbers.joined(separator: ", ")))")
             + (Self.header(in: item).map { ", " + Self.words(for: $0) } ?? "")
     }
 
-    /// The number, and the beginning of the hash.
+    /// Describes a block by its number and hash prefix.
     static func words(for header: Header) -> String { "block \(header.number) #\(header.hash.hex.prefix(4))" }
 
-    private static func header(in item: Item) -> Header? {
+    private static func header(in item: RLPTree) -> Header? {
         item.isHeader ? try? Header(rlp: item.rlp) : item.children.lazy.compactMap(header).first
     }
 }

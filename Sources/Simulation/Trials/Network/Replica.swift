@@ -9,9 +9,10 @@ import SansIO
 import Simulator
 import Storage
 
-/// One instance of a validator: its driver, with what a node does for it. Its disk outlives its stops.
+/// One instance of a validator: its consensus engine, and the node services that the engine needs. Its disk survives
+/// restarts.
 package final class Replica {
-    /// Its place in the network.
+    /// The index in `TrialNetwork.replicas`.
     package let index: Int
     package let validator: Int
     package let isHonest: Bool
@@ -20,28 +21,28 @@ package final class Replica {
     unowned let network: TrialNetwork
     var disk = SimulatedDisk()
     var peers = PeerTable()
-    /// Jobs that begin before this moment end at it.
+    /// Jobs that start before this time complete at this time.
     var jobsStalled = Instant(nanoseconds: 0)
     private(set) var wall = WallClock()
     /// Nil while it is down.
     private(set) var host: (any ConsensusHosting)?
 
     private var random: NodeRandom
-    /// Counts its stops. What was under way in it ends with them.
-    private var life = 0
+    /// Incremented at each stop, which cancels all pending events.
+    private var generation = 0
     private var deadline: Instant?
     private var stalledJobs = 0
     private var topics: Set<Topic> = []
-    /// Equal bytes are one message of a topic.
+    /// Topic messages are deduplicated by their bytes.
     private var seen: Set<[UInt8]> = []
-    /// The messages of topics that wait for the driver's verdict.
+    /// The topic messages that await the engine's verdict.
     private var unjudged: [TopicMessageID: Transmission] = [:]
     private var validatorTopic: Topic?
-    /// The messages that the driver gets again when its chain changes.
+    /// The messages to redeliver when the chain changes.
     private var postponed: [TopicMessage] = []
     private var topicMessages: UInt64 = 0
 
-    /// The time of a job, and of a request to the chain.
+    /// The virtual duration of a job or a chain request.
     static let workTime = Duration.milliseconds(1)
     private static let reconnectionTime = Duration.milliseconds(20)
     /// The limit of topics/1.
@@ -63,10 +64,10 @@ package final class Replica {
 
     /// Calls `event` at a moment, unless the instance has stopped by then.
     func at(_ moment: Instant, _ event: @escaping () -> Void) {
-        network.at(moment) { [life] in if self.life == life { event() } }
+        network.at(moment) { [generation] in if self.generation == generation { event() } }
     }
 
-    // MARK: Lives
+    // MARK: Lifecycle
 
     func start() {
         let committee = network.committee
@@ -81,16 +82,16 @@ package final class Replica {
         for other in network.replicas { network.connect(self, other) }
     }
 
-    /// Ends the instance like the death of its process.
+    /// Stops the instance as if its process had been killed.
     func stop() {
         guard isRunning else { return }
         host = nil
-        life += 1
+        generation += 1
         (deadline, topics, seen, unjudged, postponed) = (nil, [], [], [:], [])
         for other in network.replicas { network.disconnect(self, other) }
     }
 
-    /// Drops all that refers to other instances.
+    /// Drops all references to other instances.
     func release() {
         (host, unjudged) = (nil, [:])
         chain.release()
@@ -140,7 +141,7 @@ package final class Replica {
         }
     }
 
-    // MARK: The driver
+    // MARK: Engine
 
     private func call(_ call: HostCall, _ cause: Transmission? = nil) {
         with(Fingerprint(cause?.kind ?? "")) { $0.take(call, &$1) }
@@ -162,7 +163,7 @@ package final class Replica {
     private func with(
         _ cause: Fingerprint, _ body: (inout any ConsensusHosting, inout HostContext<any Sendable>) -> Void
     ) {
-        // Moved out, so that the driver's collections aren't copied.
+        // Moved out, so that the engine's collections aren't copied.
         guard var driver = host.take() else { return }
         var context = HostContext<any Sendable>(now: network.now, wall: wall, random: random, store: disk)
         body(&driver, &context)
@@ -227,10 +228,10 @@ package final class Replica {
         }
         for (topic, bytes) in published
         where topics.contains(topic) && bytes.count <= Self.maxTopicBytes && seen.insert(bytes).inserted {
-            // What goes both ways is of one kind.
+            // A message that is sent both directly and on a topic has the same kind.
             let kind = sent.first { bytes.reversed().starts(with: $0.bytes.reversed()) }?.kind
             let transmission = Transmission(
-                .topic(topic), bytes, kind: kind ?? MessageNames.sort(of: bytes), from: self)
+                .topic(topic), bytes, kind: kind ?? MessageNames.kind(of: bytes), from: self)
             transmission.isCopy = kind != nil
             publish(transmission)
             reaction.add(transmission.kind)
@@ -255,7 +256,7 @@ package final class Replica {
         case .topic(.judge(let id, let verdict)):
             guard let transmission = unjudged.removeValue(forKey: id) else { return }
             observe(.judged(transmission, verdict))
-            // A forger chooses its receivers, but not theirs.
+            // The forger chooses only the first hop: a node that accepts a forgery relays it to all.
             guard verdict == .accept, transmission.forgery != nil, !transmission.isRelayed else { return }
             let relayed = Transmission(
                 transmission.route, transmission.bytes, kind: transmission.kind, from: self, isRelayed: true)
@@ -273,7 +274,7 @@ package final class Replica {
         }
     }
 
-    /// A job does its work when it ends. So a stop before that finds nothing written.
+    /// A job runs at its completion time, so a stop before then leaves nothing written.
     private func run(_ job: Job) {
         var end = network.now + Self.workTime
         if end < jobsStalled {
@@ -287,14 +288,14 @@ package final class Replica {
     }
 }
 
-/// The connections of an instance. Other instances are kept by their index.
+/// An instance's connections, keyed by the other instance's index.
 struct PeerTable {
     private var connections: [Int: ConnectionID] = [:]
     private var indices: [ConnectionID: Int] = [:]
 
     func has(_ other: Replica) -> Bool { connections[other.index] != nil }
 
-    /// For an instance that isn't a peer now, an id that no connection has.
+    /// Returns an unused id for an instance that isn't a peer.
     func connection(to other: Replica) -> ConnectionID { connections[other.index] ?? ConnectionID(rawValue: 0) }
 
     func index(of connection: ConnectionID) -> Int? { indices[connection] }

@@ -17,23 +17,23 @@ package final class ReplicaChain {
     private enum Work {
         case request(ChainRequest)
         case pushed(Block, Transmission)
-        /// Blocks that lead to a pushed one, the oldest first.
+        /// A pushed block and its missing ancestors, oldest first.
         case fetched([Block], Transmission)
     }
 
     package private(set) var store = ChainStore(MemoryStore())
-    /// No work ends before this moment.
+    /// No work completes before this time.
     var stalled = Instant(nanoseconds: 0)
 
     private unowned let replica: Replica
     private var importer: ChainImporter?
     private var queue = Deque<Work>()
     private var tip: ChainTip = ChainTip(head: ChainPort().head, finality: Finalities())
-    /// The blocks that it has, and those that are on their way to it.
+    /// The blocks that the replica has, or that are in flight to it.
     private var expected: Set<Hash32> = []
 
-    /// A node that lacks more blocks than this says that it syncs.
-    private static let maxUnnoticedLag = 2
+    /// A replica that is missing more blocks than this reports that it is syncing.
+    private static let maxLagWithoutSync = 2
 
     init(of replica: Replica) { self.replica = replica }
 
@@ -56,7 +56,7 @@ package final class ReplicaChain {
         return host
     }
 
-    /// Who makes the next block, if the rules say so.
+    /// The producers of the next block, if the rules report them.
     var producers: BlockProducers? { try? importer?.rules.producers(after: head, chain: store) }
 
     func release() { queue.removeAll() }
@@ -75,7 +75,7 @@ package final class ReplicaChain {
 
     func received(_ block: Block, _ source: Transmission) { enqueue(.pushed(block, source)) }
 
-    /// Asks the other replicas for a block until it is stored, or the attempts are used up.
+    /// Requests a block from the other replicas until it is stored, or the attempts are used up.
     func fetch(_ hash: Hash32, attempts: Int = 120) {
         let isStored = (try? store.contains(hash)) == true
         guard !isStored, attempts > 0 else { return replica.notify(.fetched(hash, isStored: isStored)) }
@@ -132,13 +132,13 @@ package final class ReplicaChain {
         replica.updateView(to: tip, isSyncing: replica.host?.chain.isSyncing ?? false)
     }
 
-    // MARK: Blocks of others
+    // MARK: Blocks from peers
 
     private func check(_ block: Block, _ source: Transmission, _ updater: ChainUpdater) {
         guard (try? store.contains(block.hash)) == false else { return expect(block.hash) }
         var blocks = [block]
         while let parent = blocks.last?.header.parentHash, (try? store.contains(parent)) == false {
-            // A node asks the rules about an orphan. Whatever they say, it learns of the sender's head.
+            // A real node passes an orphan to the rules. Whatever the result, it learns of the sender's head.
             if blocks.count == 1 {
                 _ = try? HeaderCheck(
                     block.header, hash: block.hash, head: head, importer: updater.importer, now: updater.now
@@ -150,7 +150,7 @@ package final class ReplicaChain {
             }
             blocks.append(ancestor)
         }
-        guard blocks.count > Self.maxUnnoticedLag else { return add(blocks.reversed(), source, updater) }
+        guard blocks.count > Self.maxLagWithoutSync else { return add(blocks.reversed(), source, updater) }
         enqueue(.fetched(blocks.reversed(), source))
         replica.updateView(to: tip, isSyncing: true)
     }

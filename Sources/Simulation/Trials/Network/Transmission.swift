@@ -4,10 +4,10 @@ import RLP
 package import SansIO
 package import Storage
 
-/// A message or a block on its way from one instance to others.
+/// A message or a block in flight from one instance to others.
 package final class Transmission {
     package enum Route {
-        /// A message of the driver's capability, with its id.
+        /// A message of the engine's capability, with its id.
         case direct(UInt8)
         case topic(Topic)
         /// A block that a node relays.
@@ -16,14 +16,14 @@ package final class Transmission {
 
     package let route: Route
     package let sender: Replica
-    /// One word that messages of the same sort have in common.
+    /// A one-word name for the message type.
     let kind: String
-    /// Whether the sender passes on what it has from another instance.
+    /// Whether the sender is forwarding another instance's message.
     let isRelayed: Bool
     var forgery: Forgery?
-    /// Whether it says on a topic what its sender has just said directly.
+    /// Whether it is the topic copy of a message that the sender has just sent directly.
     var isCopy = false
-    /// The first honest instances that have given these verdicts on a message of a topic.
+    /// The first honest instances that accepted and rejected this topic message.
     var acceptedBy: Replica?
     var rejectedBy: Replica?
     private let payload: [UInt8]
@@ -36,39 +36,39 @@ package final class Transmission {
 
     var isBlock: Bool { if case .block = route { true } else { false } }
 
-    /// A transmission of the same sort with other bytes; nil for a block that doesn't decode.
+    /// Returns a transmission of the same kind with other bytes; nil for a block that doesn't decode.
     package func with(_ bytes: [UInt8], from sender: Replica) -> Transmission? {
         guard isBlock else { return Transmission(route, bytes, kind: kind, from: sender) }
         return (try? Block(rlp: bytes)).map { Transmission(.block($0), kind: kind, from: sender) }
     }
 }
 
-/// What becomes of a transmission on its way to one instance.
+/// The delivery decision for a transmission and one receiver.
 package enum Fate: Hashable {
     case arrives
     case lost
     case held(until: Instant)
 }
 
-/// What happens at an instance.
+/// An event at an instance.
 package enum Observation {
     case sent(Transmission, [(receiver: Replica, fate: Fate)])
-    /// A transmission has arrived later than it would have by itself.
+    /// A held or replayed transmission has arrived.
     case arrivedLate(Transmission)
     case built(Block)
-    /// The chain has taken a block; from the instance's own driver if there is no source.
+    /// The chain has imported a block. Without a source, it is from the instance's own engine.
     case stored(ChainHead, source: Transmission?)
     case headMoved(ChainHead, dropped: Int)
     case finalized(ChainHead)
-    /// The instance holds something against another one: a clause that follows the other's name.
+    /// The instance penalizes another one. The reason is a clause that follows the other's name.
     case blamed(Replica, String)
-    /// The driver's verdict on a message of a topic.
+    /// The engine's verdict on a topic message.
     case judged(Transmission, TopicVerdict)
-    /// The driver says why it makes no block.
+    /// The engine reports why it can't produce a block.
     case complained(String)
     case emitted(any Sendable)
-    /// The driver has answered a call with messages or requests. The number stands for the sorts of these.
+    /// The engine has responded to a call with messages or requests. The number is a fingerprint of their kinds.
     case reacted(UInt64)
-    /// What a schedule does to the instance, for the chart.
+    /// A fault applied to the instance, for the chart.
     case suffered(String)
 }

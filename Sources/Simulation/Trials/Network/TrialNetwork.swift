@@ -7,11 +7,11 @@ import Primitives
 package import SansIO
 import Storage
 
-/// The drivers of a consensus on virtual links, without the nodes around them. Each has a chain of its own, with the real rules,
-/// import and building of blocks (`Replica`).
+/// A network of consensus engines on virtual links, without full nodes. Each has its own chain, with the production
+/// rules, importer and block builder (`Replica`).
 ///
-/// All instances are peers of each other. A message of a topic goes straight to all that have subscribed. A new block goes to all
-/// that lack it, and each second all offer their heads; whoever lacks ancestors fetches them from the sender.
+/// The network is a full mesh. A topic message goes directly to all subscribers. A new block goes to all instances that
+/// lack it, and all announce their heads every second. Missing ancestors are fetched from the sender.
 package final class TrialNetwork {
     package let committee: Committee
     /// The validators in the order of their addresses, then their twins.
@@ -20,7 +20,7 @@ package final class TrialNetwork {
     /// The number of events so far.
     private(set) var steps = 0
 
-    /// Decides on each transmission for each receiver.
+    /// Decides whether a transmission reaches a receiver.
     package var fate: (Transmission, Replica) -> Fate = { _, _ in .arrives }
     package var observer: (Replica, Observation) -> Void = { _, _ in }
     /// The time that a transmission takes from one instance to another.
@@ -36,7 +36,7 @@ package final class TrialNetwork {
 
     /// - Parameters:
     ///   - faulty: the indices of validators.
-    ///   - doubled: those that run twice.
+    ///   - doubled: the validators that also run as twins.
     package init(_ committee: Committee, faulty: [Int] = [], doubled: [Int] = [], seed: UInt64 = 0) {
         self.committee = committee
         start = Instant(unixSeconds: committee.genesis.timestamp)
@@ -51,10 +51,10 @@ package final class TrialNetwork {
     /// Starts all instances.
     package func begin() {
         for replica in replicas { replica.start() }
-        after(.milliseconds(500)) { self.offerHeads() }
+        after(.milliseconds(500)) { self.announceHeads() }
     }
 
-    /// Releases what is under way, which refers to the network.
+    /// Releases the pending events and callbacks, which retain the network.
     package func end() {
         queue = EventQueue()
         (fate, observer) = ({ _, _ in .lost }, { _, _ in })
@@ -66,7 +66,7 @@ package final class TrialNetwork {
     /// The milliseconds since the genesis.
     var elapsed: Int { Int((now.nanoseconds - start.nanoseconds) / 1_000_000) }
 
-    /// The moment so many milliseconds after the genesis.
+    /// Converts milliseconds since the genesis to an instant.
     func moment(_ milliseconds: Int) -> Instant { start + .milliseconds(milliseconds) }
 
     func at(_ moment: Instant, _ event: @escaping () -> Void) { queue.insert(event, at: max(now, moment)) }
@@ -91,7 +91,7 @@ package final class TrialNetwork {
 
     // MARK: Connections
 
-    /// Makes two running instances peers, unless they are.
+    /// Connects two running instances, unless they are already peers.
     func connect(_ one: Replica, _ other: Replica) {
         guard one.isRunning, other.isRunning, one !== other, !one.peers.has(other) else { return }
         connections += 1
@@ -106,7 +106,8 @@ package final class TrialNetwork {
         other.left(one)
     }
 
-    /// TCP loses nothing but with its connection. So instances that have missed a direct message of each other become peers anew.
+    /// Reconnects each pair of instances that lost a direct message, because TCP loses data only when the connection
+    /// breaks.
     package func reconnect() {
         for pair in broken.sorted(by: { $0.lexicographicallyPrecedes($1) }) {
             disconnect(replicas[pair[0]], replicas[pair[1]])
@@ -135,7 +136,7 @@ package final class TrialNetwork {
         observer(sender, .sent(transmission, fates))
     }
 
-    /// Passes a transmission to an instance, whatever its fate would be.
+    /// Delivers a transmission to an instance, bypassing `fate`.
     package func deliver(_ transmission: Transmission, to receiver: Replica, at moment: Instant, isLate: Bool = false) {
         at(moment) {
             guard receiver.isRunning else { return }
@@ -152,7 +153,7 @@ package final class TrialNetwork {
             to: replicas.filter { $0 !== sender && $0.isRunning && !$0.chain.expects(hash) })
     }
 
-    private func offerHeads() {
+    private func announceHeads() {
         for replica in replicas where replica.isRunning {
             let hash = replica.chain.head.hash
             guard replicas.contains(where: { $0.isRunning && !$0.chain.expects(hash) }),
@@ -160,10 +161,10 @@ package final class TrialNetwork {
             else { continue }
             relay(block, from: replica, isRelayed: true)
         }
-        after(.seconds(1)) { self.offerHeads() }
+        after(.seconds(1)) { self.announceHeads() }
     }
 
-    /// Each block gets another gas limit. So no two are equal, as if the pools changed all the time.
+    /// Returns a new gas limit for each block, so that no two blocks are equal, as if the pools changed constantly.
     func nextGasLimit() -> UInt64 {
         builds += 1
         return committee.genesis.gasLimit + builds % 10_000

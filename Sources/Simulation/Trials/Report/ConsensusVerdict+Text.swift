@@ -1,8 +1,8 @@
 extension ConsensusVerdict: CustomStringConvertible {
-    /// The report for people.
+    /// The human-readable report.
     public var description: String { report(command: "fuzz --consensus \(title)") }
 
-    /// - Parameter command: the one that judges this consensus.
+    /// - Parameter command: the command line that fuzzes this consensus.
     package func report(command: String) -> String {
         let count = "\(Words.count(tally.schedules)) schedules"
         let searched =
@@ -68,13 +68,13 @@ extension ConsensusVerdict: CustomStringConvertible {
 }
 
 extension ConsensusVerdict.Failure {
-    /// A word as a shell takes it.
+    /// Quotes a word for a shell, if necessary.
     package static func quoted(_ word: String) -> String {
         word.allSatisfy { $0.isLetter || $0.isNumber || "-_./".contains($0) }
             ? word : "'\(word.replacing("'", with: "'\\''"))'"
     }
 
-    /// - Parameter command: the one that judges this consensus.
+    /// - Parameter command: the command line that fuzzes this consensus.
     package func text(command: String) -> String {
         let numbered = steps.enumerated().map { "  \($0 + 1). \($1)" }
         let again = "To repeat it:\n  \(command) " + options.map(Self.quoted).joined(separator: " ")

@@ -1,5 +1,5 @@
 extension Schedule {
-    /// The schedule in sentences, in the order of time.
+    /// The schedule as sentences, in chronological order.
     var steps: [String] {
         let weights = Committee.weights(of: validators, isWeighted: true).map(String.init).joined(separator: ", ")
         var setup =
@@ -31,13 +31,13 @@ extension Schedule {
             case .kind(let kind): "\"\(kind)\" messages"
             }
         let source = fault.from.map { $0.contains(instances) ? "" : " of \($0.intersection(instances).words)" }
-        let way = source.map { "\(what)\($0) to \(whom)" } ?? "\(what) between \(whom) on one side and the others"
+        let traffic = source.map { "\(what)\($0) to \(whom)" } ?? "\(what) between \(whom) on one side and the others"
         let clause =
             switch fault.action {
-            case .lose: "\(way) are lost"
-            case .hold: "\(way) are held back"
-            case .replay: "\(way) are delivered, and replayed at the end"
-            case .forge: "the faulty validators send forged copies of \(way)"
+            case .lose: "\(traffic) are lost"
+            case .hold: "\(traffic) are held back"
+            case .replay: "\(traffic) are delivered, and replayed at the end"
+            case .forge: "the faulty validators send forged copies of \(traffic)"
             case .crash: "\(whom) \(nodes.count == 1 ? "is" : "are") stopped"
             case .power: "\(whom) \(nodes.count == 1 ? "has" : "have") no power"
             case .wipe: "the disk of \(whom) is wiped"

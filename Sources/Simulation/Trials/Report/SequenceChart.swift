@@ -2,18 +2,19 @@ import Chain
 import DevP2P
 import Storage
 
-/// Draws a trial: a column for each instance, a row for what happens, with time going down. What several do at once is one row.
+/// Draws a trial as a sequence chart, with a column per instance and a row per event. Simultaneous equal events share a
+/// row.
 ///
 ///     time   A   A2  B   C   D
 ///     1.001  ●───×───▶───▶───×   proposal, block 1 #ab12, round 0
 struct SequenceChart {
     private struct Row {
         let time: Int
-        /// By the index of an instance.
+        /// The symbols, by instance index.
         var marks: [Int: Character]
         let text: String
-        /// For a transmission, the sender with all whom it reaches.
-        var circle: Set<Int>?
+        /// For a transmission, the sender and the receivers that it reaches.
+        var participants: Set<Int>?
     }
 
     private let maxRows: Int
@@ -22,8 +23,8 @@ struct SequenceChart {
     private var healed: Int?
 
     private static let legend = "● sends   ▶ receives   × lost   ~ held back   ■ new head   ★ final   ! other events"
-    /// The rows that show a standstill after the healing.
-    private static let rowsOfStandstill = 16
+    /// The number of rows shown after the healing if the chain stalls.
+    private static let rowsAfterStall = 16
 
     init(maxRows: Int) { self.maxRows = maxRows }
 
@@ -39,7 +40,7 @@ struct SequenceChart {
         }
         switch observation {
         case .sent(let transmission, let fates):
-            // Nodes offer their heads again and again.
+            // Skip topic copies, and relayed messages that reach nobody: nodes announce their heads repeatedly.
             guard !transmission.isCopy, !transmission.isRelayed || fates.contains(where: { $0.fate == .arrives }) else {
                 return
             }
@@ -47,7 +48,7 @@ struct SequenceChart {
             for (receiver, fate) in fates {
                 row.marks[receiver.index] = fate == .arrives ? "▶" : fate == .lost ? "×" : "~"
             }
-            row.circle = Set(row.marks.filter { "●▶".contains($0.value) }.keys)
+            row.participants = Set(row.marks.filter { "●▶".contains($0.value) }.keys)
             add(row)
         case .arrivedLate(let transmission):
             add(row("▶", "late, from \(transmission.sender.name): " + Self.words(for: transmission)))
@@ -65,7 +66,7 @@ struct SequenceChart {
         }
     }
 
-    /// A forgery isn't decoded: that may be what traps.
+    /// Describes a transmission. A forgery isn't decoded, because decoding may be what traps.
     private static func words(for transmission: Transmission) -> String {
         guard let forgery = transmission.forgery else {
             return transmission.sender.network.names.words(for: transmission)
@@ -77,19 +78,21 @@ struct SequenceChart {
     private mutating func add(_ row: Row) {
         let earlier = rows.indices.reversed().prefix { row.time - rows[$0].time < Wave.length && $0 >= healed ?? 0 }
         func senders(_ row: Row) -> Set<Int> { Set(row.marks.filter { $0.value == "●" }.keys) }
-        // Several say the same to each other, or one says it to several in turn.
+        // Merge rows in which several instances send the same message to each other, or one sends it to several in
+        // turn.
         let index = earlier.first {
-            rows[$0].text == row.text && (rows[$0].circle == row.circle || senders(rows[$0]) == senders(row))
+            rows[$0].text == row.text
+                && (rows[$0].participants == row.participants || senders(rows[$0]) == senders(row))
         }
         guard let index else { return rows.append(row) }
         rows[index].marks.merge(row.marks) { $1 == "●" ? $1 : $0 }
-        rows[index].circle?.formUnion(row.circle ?? [])
+        rows[index].participants?.formUnion(row.participants ?? [])
     }
 
-    /// - Parameter isStandstill: whether nothing new happens at the end.
-    func text(of network: TrialNetwork, isStandstill: Bool) -> String {
+    /// - Parameter isStall: whether the trial ended with a stalled chain.
+    func text(of network: TrialNetwork, isStall: Bool) -> String {
         let columns = network.replicas.sorted { ($0.validator, $0.index) < ($1.validator, $1.index) }
-        let shown = isStandstill ? rows.prefix((healed ?? 0) + Self.rowsOfStandstill) : rows[...]
+        let shown = isStall ? rows.prefix((healed ?? 0) + Self.rowsAfterStall) : rows[...]
         var lines = shown.map { line($0, columns.map(\.index)) }
         if lines.count > maxRows {
             let left = maxRows / 3..<lines.count - 2 * maxRows / 3
@@ -105,12 +108,12 @@ struct SequenceChart {
         let sender = columns.firstIndex { row.marks[$0] == "●" } ?? 0
         let span =
             row.marks.isEmpty
-            ? 0..<columns.count - 1 : row.circle == nil ? 0..<0 : (marked.first ?? 0)..<(marked.last ?? 0)
+            ? 0..<columns.count - 1 : row.participants == nil ? 0..<0 : (marked.first ?? 0)..<(marked.last ?? 0)
         let rule = row.marks.isEmpty ? "═" : "─"
-        let cells = columns.indices.map { place in
-            let mark = row.marks[columns[place]] ?? (row.marks.isEmpty ? "╪" : span.contains(place) ? "─" : "│")
-            return String(mark == "▶" && place < sender ? "◀" : mark)
-                + String(repeating: span.contains(place) ? rule : " ", count: 3)
+        let cells = columns.indices.map { column in
+            let mark = row.marks[columns[column]] ?? (row.marks.isEmpty ? "╪" : span.contains(column) ? "─" : "│")
+            return String(mark == "▶" && column < sender ? "◀" : mark)
+                + String(repeating: span.contains(column) ? rule : " ", count: 3)
         }
         return Words.padded(Words.moment(row.time), to: 6, isLeft: false) + "  " + cells.joined() + row.text
     }

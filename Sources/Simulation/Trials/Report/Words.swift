@@ -1,6 +1,6 @@
 import SansIO
 
-/// Numbers for people.
+/// Formats numbers for reports.
 enum Words {
     /// With commas between thousands.
     static func count(_ number: Int) -> String {

@@ -8,22 +8,22 @@ struct Fault: Hashable, Sendable {
         case hold
         /// Messages arrive, and again when the fault ends.
         case replay
-        /// A faulty validator sends altered copies of messages.
-        case forge(Manner)
-        /// Nodes are down, and keep all that they have written.
+        /// A faulty validator sends mutated copies of messages.
+        case forge(ForgeryOptions)
+        /// Nodes are down, and keep all their writes.
         case crash
         /// Nodes are down, and lose what they haven't written durably.
         case power
         /// Faulty validators are down, and lose their disks.
         case wipe
-        /// Clocks are ahead by so many milliseconds.
+        /// Clocks are ahead by this many milliseconds.
         case skew(Int)
-        /// The jobs of drivers end when the fault does, the last one first.
+        /// The engines' jobs complete when the fault ends, in reverse order.
         case slowJobs
-        /// The chains of nodes do nothing.
+        /// The nodes' chains process nothing until the fault ends.
         case slowChain
 
-        var isOfMessages: Bool {
+        var affectsMessages: Bool {
             switch self {
             case .lose, .hold, .replay, .forge: true
             case .crash, .power, .wipe, .skew, .slowJobs, .slowChain: false
@@ -34,7 +34,7 @@ struct Fault: Hashable, Sendable {
     /// Who signs a forgery.
     enum Signer: String, CaseIterable, Sendable {
         case nobody
-        /// The faulty validator signs the message; what it quotes keeps its signatures.
+        /// The faulty validator signs the message, and embedded signatures stay intact.
         case faulty
         case faultyThroughout = "throughout"
         case faultyQuotingStrangers = "quoting"
@@ -51,26 +51,26 @@ struct Fault: Hashable, Sendable {
         }
     }
 
-    struct Manner: Hashable, Sendable {
+    struct ForgeryOptions: Hashable, Sendable {
         var signer: Signer
-        /// The number of fields that change.
-        var alterations: Int
-        /// Chooses the fields, and by its lowest bits the following.
+        /// The number of fields to mutate.
+        var mutations: Int
+        /// Seeds the mutations. Its two lowest bits are the flags below.
         var seed: UInt32
 
         /// Whether the forgery comes after the original.
         var isLate: Bool { seed & 1 != 0 }
         var hasOtherBlock: Bool { seed & 2 != 0 }
 
-        /// The faulty validator says what another one has said.
-        static let echo = Manner(signer: .faultyThroughout, alterations: 0, seed: 1)
-        static let otherBlock = Manner(signer: .faulty, alterations: 0, seed: 2)
+        /// The faulty validator repeats another validator's message as its own.
+        static let echo = ForgeryOptions(signer: .faultyThroughout, mutations: 0, seed: 1)
+        static let otherBlock = ForgeryOptions(signer: .faulty, mutations: 0, seed: 2)
     }
 
-    /// Which messages a fault concerns.
+    /// The messages that a fault affects.
     enum Subject: Hashable, Sendable {
         case all
-        /// Those of drivers.
+        /// The engines' messages.
         case messages
         /// The blocks that nodes relay.
         case blocks
@@ -79,18 +79,19 @@ struct Fault: Hashable, Sendable {
 
     var action: Action
     var subject = Subject.all
-    /// The senders. Nil for a split: then the fault concerns what passes between `to` and the others, in both directions.
+    /// The senders. Nil for a partition, which affects traffic between `to` and the others in both directions.
     var from: Instances? = .all
     /// The receivers, or the nodes.
     var to: Instances
-    /// In milliseconds since the genesis. It concerns the messages that are sent then. No fault lasts beyond the healing.
+    /// In milliseconds since the genesis. The fault affects messages sent in this range, and never lasts beyond the
+    /// healing.
     var time: Range<Int>
 
     /// The end of a fault that lasts until the network heals.
     static let never = 1_000_000
 
-    /// Whether it concerns a message of a sender that is sent at this time, for any receiver.
-    func concerns(_ message: Transmission, at now: Int) -> Bool {
+    /// Whether the fault applies to a message sent at this time, regardless of the receiver.
+    func affects(_ message: Transmission, at now: Int) -> Bool {
         guard time.contains(now), from?.contains(message.sender.member) ?? true else { return false }
         return switch subject {
         case .all: true
@@ -116,18 +117,18 @@ extension Fault: LosslessStringConvertible {
     var description: String {
         let verb =
             switch action {
-            case .forge(let manner): "forge:\(manner.signer.rawValue):\(manner.alterations):\(manner.seed)"
+            case .forge(let options): "forge:\(options.signer.rawValue):\(options.mutations):\(options.seed)"
             case .skew(let offset): Self.printed("skew") + ":\(offset)"
             case .lose, .hold, .replay, .crash, .power, .wipe, .slowJobs, .slowChain: Self.printed("\(action)")
             }
         let what = if case .kind(let kind) = subject { kind } else { "\(subject)" }
-        let whom = action.isOfMessages ? what + " " + (from.map { "\($0)>\(to)" } ?? "\(to)|") : "\(to)"
+        let whom = action.affectsMessages ? what + " " + (from.map { "\($0)>\(to)" } ?? "\(to)|") : "\(to)"
         return "\(verb) \(whom) \(time.lowerBound)-\(time.upperBound >= Self.never ? "" : "\(time.upperBound)")"
     }
 
     init?(_ text: String) {
         let words = text.split(separator: " ").map(String.init)
-        guard let action = words.first.flatMap(Self.action), words.count == (action.isOfMessages ? 4 : 3) else {
+        guard let action = words.first.flatMap(Self.action), words.count == (action.affectsMessages ? 4 : 3) else {
             return nil
         }
         let times = words[words.count - 1].split(separator: "-", omittingEmptySubsequences: false)
@@ -136,7 +137,7 @@ extension Fault: LosslessStringConvertible {
             start < end, end <= Self.never, let to = sides.last ?? nil, sides.count <= 2, let first = sides[0]
         else { return nil }
         self.init(action: action, to: to, time: start..<end)
-        guard action.isOfMessages else { return }
+        guard action.affectsMessages else { return }
         from = sides.count == 2 ? first : nil
         subject = [Subject.all, .messages, .blocks].first { "\($0)" == words[1] } ?? .kind(words[1])
     }
@@ -149,7 +150,7 @@ extension Fault: LosslessStringConvertible {
         if parts.count == 4, parts[0] == "forge", let signer = Signer(rawValue: parts[1]), let count = UInt8(parts[2]),
             let seed = UInt32(parts[3])
         {
-            return .forge(Manner(signer: signer, alterations: Int(count), seed: seed))
+            return .forge(ForgeryOptions(signer: signer, mutations: Int(count), seed: seed))
         }
         return plain.first { printed("\($0)") == printed(word) }
     }

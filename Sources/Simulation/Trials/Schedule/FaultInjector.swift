@@ -26,7 +26,7 @@ final class FaultInjector {
         forger = Forger(network.committee, signatures)
         forged = schedule.faults.map { _ in 0 }
         outages = network.replicas.map { _ in 0 }
-        for fault in schedule.faults where !fault.action.isOfMessages { prepare(fault) }
+        for fault in schedule.faults where !fault.action.affectsMessages { prepare(fault) }
     }
 
     private func end(of fault: Fault) -> Instant { network.moment(min(fault.time.upperBound, schedule.healing)) }
@@ -80,7 +80,7 @@ final class FaultInjector {
         }
         var held: Instant?
         for fault in schedule.faults
-        where (fault.action == .lose || fault.action == .hold) && fault.concerns(transmission, at: now)
+        where (fault.action == .lose || fault.action == .hold) && fault.affects(transmission, at: now)
             && fault.separates(transmission.sender.member, from: receiver.member)
         {
             guard fault.action == .hold else { return .lost }
@@ -96,9 +96,9 @@ final class FaultInjector {
         case .sent(let transmission, _) where transmission.forgery == nil && !transmission.isRelayed:
             let now = network.elapsed
             guard now < schedule.healing else { return }
-            for (index, fault) in schedule.faults.enumerated() where fault.concerns(transmission, at: now) {
+            for (index, fault) in schedule.faults.enumerated() where fault.affects(transmission, at: now) {
                 if fault.action == .replay { replay(transmission, fault) }
-                if case .forge(let manner) = fault.action { forge(transmission, fault, index, manner) }
+                if case .forge(let options) = fault.action { forge(transmission, fault, index, options) }
             }
         default: break
         }
@@ -112,16 +112,16 @@ final class FaultInjector {
         }
     }
 
-    private func forge(_ original: Transmission, _ fault: Fault, _ index: Int, _ manner: Fault.Manner) {
+    private func forge(_ original: Transmission, _ fault: Fault, _ index: Int, _ options: Fault.ForgeryOptions) {
         let sender = original.sender
         guard forged[index] < Self.maxForgeries,
             let faulty = sender.isHonest ? network.replicas.first(where: { !$0.isHonest }) : sender
         else { return }
-        let random = NodeRandom(seed: UInt64(manner.seed), stream: UInt64(network.elapsed << 8 + sender.index))
+        let random = NodeRandom(seed: UInt64(options.seed), stream: UInt64(network.elapsed << 8 + sender.index))
         forged[index] += 1
         let receivers = network.replicas.filter { $0 !== faulty && $0.isRunning && fault.to.contains($0.member) }
-        let moment = network.now + .milliseconds(manner.isLate ? 15 : 5)
-        for forgery in forger.forge(original, manner, by: faulty, blocks: blocks, random: random) {
+        let moment = network.now + .milliseconds(options.isLate ? 15 : 5)
+        for forgery in forger.forge(original, options, by: faulty, blocks: blocks, random: random) {
             faulty.observe(.sent(forgery, receivers.map { ($0, .arrives) }))
             for receiver in receivers { network.deliver(forgery, to: receiver, at: moment) }
         }

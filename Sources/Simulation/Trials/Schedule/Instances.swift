@@ -7,7 +7,7 @@ struct Instances: OptionSet, Hashable, Sendable {
 
     init(rawValue: UInt16) { self.rawValue = rawValue }
 
-    /// One instance; none for a validator after H.
+    /// A single instance; empty for a validator after H.
     init(validator: Int, isTwin: Bool = false) {
         rawValue = validator < Self.maxValidators ? 1 << UInt16(validator + (isTwin ? Self.maxValidators : 0)) : 0
     }
@@ -20,10 +20,10 @@ struct Instances: OptionSet, Hashable, Sendable {
     /// The twins of these validators.
     var twins: Instances { Instances(rawValue: rawValue << UInt16(Self.maxValidators)) }
 
-    /// Each instance as a set of its own.
+    /// Each instance as a singleton set.
     var members: [Instances] { (0..<16).map { Instances(rawValue: 1 << $0) }.filter(contains) }
 
-    /// All subsets but the empty one and the whole.
+    /// All non-empty proper subsets.
     var parts: [Instances] {
         Array(sequence(first: rawValue) { $0 == 0 ? nil : ($0 - 1) & rawValue }.dropFirst().dropLast().reversed())
             .map(Instances.init)

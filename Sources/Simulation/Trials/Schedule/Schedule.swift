@@ -1,25 +1,26 @@
-/// All that decides one trial: the validators, which of them are faulty, and what goes wrong until the network heals.
+/// The complete input of a trial: the validators, which of them are faulty, and the faults until the network heals.
 struct Schedule: Hashable, Sendable {
     var validators = 4
     /// Whether the validators have the unequal weights of `Committee`.
     var isWeighted = false
-    /// They have less than a third of the weight, and stop when the network heals, if the consensus can do without them.
+    /// The faulty validators. They have less than a third of the weight, and stop when the network heals, unless the
+    /// consensus needs them.
     var faulty: Instances = []
     /// Whether each faulty validator runs twice.
     var hasTwins = false
-    /// The seed of the nodes' own randomness, and of the time of the genesis, on which their turns may depend.
+    /// Seeds the nodes' randomness and the genesis timestamp, on which the proposer order may depend.
     var seed: UInt64 = 0
     /// When the network heals, in milliseconds since the genesis.
     var healing = 0
     var faults: [Fault] = []
 
-    /// The latest healing of the search.
+    /// The latest healing time that the search uses.
     static let maxHealing = 45_000
 
     var instances: Instances { Instances(first: validators).union(hasTwins ? faulty.twins : []) }
     var honest: Instances { Instances(first: validators).subtracting(faulty) }
 
-    /// The schedule with a fault more, and enough time for it.
+    /// Returns the schedule with one more fault, and a healing time late enough for it.
     func adding(_ fault: Fault) -> Schedule {
         var schedule = self
         schedule.faults.append(fault)
@@ -28,8 +29,8 @@ struct Schedule: Hashable, Sendable {
         return schedule
     }
 
-    /// Why no consensus needs to stand it; nil if it is fair.
-    var unfairness: String? {
+    /// Why the schedule is outside the fault model that a consensus must tolerate; nil if it is within it.
+    var faultModelViolation: String? {
         guard (1...Instances.maxValidators).contains(validators) else {
             return "it needs 1 to \(Instances.maxValidators) validators"
         }
@@ -42,7 +43,7 @@ struct Schedule: Hashable, Sendable {
     }
 }
 
-// The form in commands: `4 faulty=A twins heal=3000; lose blocks all>all 0-`.
+// The command-line syntax: `4 faulty=A twins heal=3000; lose blocks all>all 0-`.
 extension Schedule: LosslessStringConvertible {
     var description: String {
         let head = [

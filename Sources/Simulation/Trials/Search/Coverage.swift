@@ -5,7 +5,7 @@ import EthNode
 import Primitives
 import Storage
 
-/// A hash that is the same in each process, unlike `Hasher`'s (FNV-1a).
+/// An FNV-1a hash. Unlike `Hasher`, it is the same in every process.
 struct Fingerprint: Hashable {
     private(set) var value: UInt64 = 0xcbf2_9ce4_8422_2325
 
@@ -32,37 +32,38 @@ struct Wave: Hashable, Sendable {
     var time: Range<Int> { start..<start + Self.length }
 }
 
-/// The states that the honest instances of a trial have reached, and its steps, at which further faults can aim.
+/// The states that a trial's honest instances have reached, and the protocol steps that further faults can target.
 ///
-/// Nobody says what the states of a driver are. Four things stand for them: how it reacts, what its stored properties look like
-/// then, how the heads and final blocks of all lie to each other, and the shape of the tree of the newest blocks. Each kind
-/// of forged block that a node takes is a state too.
+/// An engine doesn't declare its states, so four features approximate them: its reactions, the shape of its stored
+/// properties after each, the relative positions of all heads and finalized blocks, and the shape of the recent block
+/// tree. Each kind of forged block that a node accepts is a state too.
 struct Coverage: Sendable {
-    /// When a state was reached first.
+    /// The first visit of a state.
     struct Visit: Sendable {
         let time: Int
-        /// How near it seems to two final blocks of one height; 0 for one branch.
+        /// An estimate of how close the state is to conflicting finalized blocks; 0 for a single branch.
         var danger = 0
-        /// Whether it is that a node has taken a forgery.
+        /// Whether the state is the acceptance of a forgery.
         var isForged = false
     }
 
     private(set) var states: [UInt64: Visit] = [:]
-    /// Whether to read the properties of drivers, which takes a tenth of the time.
-    var readsDrivers = false
+    /// Whether to read the engines' stored properties, which takes a tenth of the run time.
+    var readsEngineState = false
     private(set) var waves: [Wave] = []
 
     private var lastReactions: [Int: UInt64] = [:]
     /// The pairs of reactions after which properties were read.
     private var examined: Set<UInt64> = []
-    /// All blocks that anybody has stored, in that order, with the place of the parent, -1 for the genesis, and what is forged.
+    /// All blocks that any instance has stored, in order, each with its parent's index (-1 for the genesis) and its
+    /// forged fields.
     private var tree: [(hash: Hash32, parent: Int, timestamp: UInt64, changes: [String])] = []
-    /// The place of the newest final block.
+    /// The index of the newest finalized block.
     private var final = -1
-    /// When a head has moved, if the positions weren't read since: others may follow within some milliseconds.
+    /// The time of the last head change, until the positions are read. Other heads may follow within milliseconds.
     private var lastMove: Int?
 
-    /// The number of blocks whose order is a state.
+    /// The number of recent blocks whose tree shape forms a state.
     private static let window = 5
 
     mutating func note(_ observation: Observation, at replica: Replica) {
@@ -80,7 +81,7 @@ struct Coverage: Sendable {
             }
         case .stored(let block, let source) where !tree.contains(where: { $0.hash == block.hash }):
             let parent = tree.lastIndex { $0.hash == block.header.parentHash }
-            // Each field that a faulty validator is free to choose, whatever its value, once others have built on it.
+            // Once a forged block has a child, each mutated field is a state, regardless of its value.
             for change in parent.map({ tree[$0].changes }) ?? [] {
                 let state = Fingerprint(String(change.prefix { !$0.isNumber && $0 != "#" }))
                 states[state.value] = states[state.value] ?? Visit(time: now, isForged: true)
@@ -92,7 +93,7 @@ struct Coverage: Sendable {
             pair.add(lastReactions.updateValue(reaction, forKey: replica.index) ?? 0)
             pair.add(reaction)
             reach(pair, at: now)
-            guard readsDrivers, examined.insert(pair.value).inserted, let host = replica.host,
+            guard readsEngineState, examined.insert(pair.value).inserted, let host = replica.host,
                 let driver = Mirror(reflecting: host).children.first?.value
             else { return }
             for property in Mirror(reflecting: driver).children {
@@ -116,48 +117,50 @@ struct Coverage: Sendable {
 
     private mutating func reachTree(at now: Int) {
         var (state, danger) = (Fingerprint("tree"), 0)
-        for place in tree.indices.suffix(Self.window) {
-            let parent = tree[place].parent
-            // Each change of the branch is a step towards a conflict.
-            if parent != place - 1 { danger += 1 }
-            state.add(min(place - parent, 3))
-            if place >= tree.count - 2 {
-                state.add(parent >= 0 && tree[place].timestamp > tree[parent].timestamp + 1 ? 1 : 0)
+        for index in tree.indices.suffix(Self.window) {
+            let parent = tree[index].parent
+            // Each switch of branch is a step towards a conflict.
+            if parent != index - 1 { danger += 1 }
+            state.add(min(index - parent, 3))
+            if index >= tree.count - 2 {
+                state.add(parent >= 0 && tree[index].timestamp > tree[parent].timestamp + 1 ? 1 : 0)
             }
         }
-        // The number of blocks of the newest branch since it has left the final block.
-        var (newest, last, against) = (tree.count - 1, final, 0)
+        // The length of the newest branch since it diverged from the finalized block.
+        var (newest, last, divergence) = (tree.count - 1, final, 0)
         while newest != last {
             if newest > last {
-                (newest, against) = (tree[newest].parent, against + 1)
+                (newest, divergence) = (tree[newest].parent, divergence + 1)
             } else {
                 last = tree[last].parent
             }
         }
-        against = last == final ? 0 : min(against, 2)
-        state.add(against)
-        reach(state, at: now, danger: danger + 2 * against)
+        divergence = last == final ? 0 : min(divergence, 2)
+        state.add(divergence)
+        reach(state, at: now, danger: danger + 2 * divergence)
     }
 
-    /// The heads, safe and final blocks of the honest instances, whoever has which, counted from the newest block that all have.
+    /// Records the honest instances' heads, safe and finalized blocks, relative to their newest common block, and
+    /// regardless of which instance has which.
     private mutating func reachPositions(in network: TrialNetwork, at now: Int) {
         let chains = network.replicas.filter(\.isHonest).map(\.chain)
         var base = chains.map(\.head.number).min() ?? 0
         while base > 0, Set(chains.map { try? $0.store.canonicalHash(base) }).count > 1 { base -= 1 }
         let branches = chains.map { try? $0.store.canonicalHash(base + 1) }
-        let places: [[Int]] = zip(chains, branches).map { chain, branch in
+        let positions: [[Int]] = zip(chains, branches).map { chain, branch in
             let numbers: [UInt64] = [chain.head.number, chain.safe?.number ?? 0, chain.finalized?.number ?? 0]
             let heights: [Int] = numbers.map { $0 > base ? Int(min($0 - base, 2)) : 0 }
             return heights + [branches.count { $0 == branch }]
         }
         var state = Fingerprint("positions")
-        for place in Set(places).sorted(by: { $0.lexicographicallyPrecedes($1) }).joined() { state.add(place) }
-        let rivals = (0..<2).map { level in Set(zip(places, branches).filter { $0.0[level] > 0 }.map(\.1)).count }
-        let danger = (rivals[0] > 1 ? 1 : 0) + (rivals[1] > 1 ? 5 : 0) + (places.contains { $0[2] > 0 } ? 3 : 0)
+        for value in Set(positions).sorted(by: { $0.lexicographicallyPrecedes($1) }).joined() { state.add(value) }
+        let rivals = (0..<2).map { level in Set(zip(positions, branches).filter { $0.0[level] > 0 }.map(\.1)).count }
+        let danger = (rivals[0] > 1 ? 1 : 0) + (rivals[1] > 1 ? 5 : 0) + (positions.contains { $0[2] > 0 } ? 3 : 0)
         reach(state, at: now, danger: danger)
     }
 
-    /// Adds the cases, flags, and small counts of a value. Hashes and large numbers are new all the time, and say nothing.
+    /// Adds a value's enum cases, flags and small counts. Hashes and large numbers are skipped, because they are always
+    /// new.
     private static func describe(_ value: Any, depth: Int, _ shape: inout Fingerprint) {
         switch value {
         case let number as UInt64: return shape.add(min(number, 2))

@@ -1,9 +1,10 @@
 import SansIO
 
-/// Draws schedules: new ones, and variations of one that has reached a rare state.
+/// Generates random schedules: new ones, and mutations of one that has reached a rare state.
 struct RandomSchedules {
     let usesWeights: Bool
-    /// The steps of the schedule that is varied. Faults aim at them; without any, they come at any time.
+    /// The protocol steps of the schedule being mutated. Faults target them; if there are none, faults occur at any
+    /// time.
     var waves: [Wave] = []
     var random: NodeRandom
 
@@ -21,11 +22,11 @@ struct RandomSchedules {
         return prolonged(schedule, after: time)
     }
 
-    /// - Parameter pivot: the time at which the schedule has reached the state.
+    /// - Parameter pivot: the time at which the schedule reached the rare state.
     mutating func variation(of schedule: Schedule, at pivot: Int) -> Schedule {
         var schedule = schedule
         guard random.below(4) > 0 else { return tweaked(schedule) }
-        // The same until then, and otherwise from then on.
+        // Keep the schedule up to this time, and replace the rest.
         var time = moment(after: max(0, pivot - random.pick([0, 0, 15, 40])))
         schedule.faults = schedule.faults.filter { $0.time.lowerBound <= time }.map { fault in
             var fault = fault
@@ -43,7 +44,7 @@ struct RandomSchedules {
         return prolonged(schedule, after: time)
     }
 
-    /// The schedule with forgeries of some of its steps from a time on.
+    /// Returns the schedule with forgeries of some of its steps from `since` on.
     mutating func forgeries(in schedule: Schedule, since: Int = 0) -> Schedule {
         // Later forgeries of an earlier attempt would only mask the new ones.
         var schedule = schedule
@@ -51,7 +52,7 @@ struct RandomSchedules {
         schedule = schedule.withFaulty(from: Array(0..<schedule.validators).shuffled(using: &random))
         let waves = waves.filter { (since..<since + 8000).contains($0.start) }
         schedule.healing = min(schedule.healing, since + 8000)
-        // Nodes take most from the validator whose turn it is.
+        // Nodes accept the most from the validator whose turn it is.
         let own = waves.filter { !$0.senders.isDisjoint(with: schedule.faulty) }
         for _ in 0...random.pick([1, 3, 8, 20]) {
             let isOwn = random.below(3) > 0 && !own.isEmpty
@@ -63,20 +64,22 @@ struct RandomSchedules {
             let wave = random.pick(candidates.filter { $0.kind == kind })
             let receivers = random.below(3) > 0 ? .all : some(of: schedule.instances)
             var fault = Fault(
-                action: .forge(manner()), subject: .kind(kind), from: isOwn ? schedule.faulty : .all, to: receivers,
+                action: .forge(forgeryOptions()), subject: .kind(kind), from: isOwn ? schedule.faulty : .all,
+                to: receivers,
                 time: wave.time)
             schedule = schedule.adding(fault)
             guard isOwn, random.below(2) == 0 else { continue }
-            // In the place of the original.
+            // Drop the original, so that the forgery replaces it.
             fault.action = .lose
             schedule = random.below(2) == 0 ? schedule.adding(fault) : echoing(in: schedule, after: wave)
         }
-        // Time for the faulty validator's next turn, from which the search may go on.
+        // Leave time for the faulty validator's next turn, from which the search may continue.
         schedule.healing = min(Schedule.maxHealing, schedule.healing + random.pick([0, 4000]))
         return schedule
     }
 
-    /// For the next steps the faulty say nothing of their own, and sign all that others say: so they vote for their forgery.
+    /// For the next steps, the faulty validators echo the honest ones' messages instead of sending their own, and so
+    /// vote for their forgery.
     private func echoing(in schedule: Schedule, after wave: Wave) -> Schedule {
         let time = wave.start..<wave.start + 100
         return schedule.adding(Fault(action: .lose, from: schedule.faulty, to: .all, time: time))
@@ -89,23 +92,23 @@ struct RandomSchedules {
         switch random.below(waves.isEmpty ? 2 : 3) {
         case 0: repartitioned(schedule, at: time)
         case 1: adding(to: schedule, at: time)
-        default: ambushed(schedule, at: time)
+        default: isolatingStep(schedule, at: time)
         }
     }
 
-    /// Only some hear a step, and the others don't learn what these make of it.
-    private mutating func ambushed(_ schedule: Schedule, at time: Int) -> Schedule {
-        let hearers = random.below(4) == 0 ? some(of: schedule.instances) : random.pick(schedule.instances.members)
-        let (others, next) = (schedule.instances.subtracting(hearers), time + Wave.length)
+    /// Delivers a step to only some instances, and hides their reaction from the others.
+    private mutating func isolatingStep(_ schedule: Schedule, at time: Int) -> Schedule {
+        let receivers = random.below(4) == 0 ? some(of: schedule.instances) : random.pick(schedule.instances.members)
+        let (others, next) = (schedule.instances.subtracting(receivers), time + Wave.length)
         let end = random.pick([next + 900, next + 1900, next + 2900, next + 4900, Fault.never])
         let (subject, from): (Fault.Subject, Instances?) = random.pick([
-            (.blocks, hearers), (.all, hearers), (.all, nil),
+            (.blocks, receivers), (.all, receivers), (.all, nil),
         ])
         return schedule.adding(Fault(action: .lose, to: others, time: time..<next))
             .adding(Fault(action: .lose, subject: subject, from: from, to: others, time: next..<end))
     }
 
-    /// Ends the lasting splits, and begins another one.
+    /// Ends the current partitions, and usually starts a new one.
     private mutating func repartitioned(_ schedule: Schedule, at time: Int) -> Schedule {
         var schedule = schedule
         for (index, fault) in schedule.faults.enumerated()
@@ -124,13 +127,13 @@ struct RandomSchedules {
         case 0..<8: break
         case 8..<11: fault.action = .hold
         case 11: fault.action = .replay
-        case 12, 13: fault.action = .forge(manner())
+        case 12, 13: fault.action = .forge(forgeryOptions())
         case 14..<17: fault.action = random.pick([.power, .power, .crash])
         case 17: fault.action = .skew(random.pick([-2900, -1100, -400, 400, 1100, 2900]))
         case 18: fault.action = random.pick([.slowJobs, .slowChain])
         default: (fault.action, fault.to) = (.wipe, schedule.instances.subtracting(schedule.honest))
         }
-        guard fault.action.isOfMessages else {
+        guard fault.action.affectsMessages else {
             if fault.action != .wipe, random.below(2) == 0 { fault.to = random.pick(schedule.honest.members) }
             // A step lasts some milliseconds.
             let start = time + (waves.isEmpty ? 0 : random.below(3))
@@ -162,20 +165,20 @@ struct RandomSchedules {
         return schedule
     }
 
-    private mutating func manner() -> Fault.Manner {
+    private mutating func forgeryOptions() -> Fault.ForgeryOptions {
         let signer: Fault.Signer = random.pick([
             .faulty, .faulty, .faulty, .faultyThroughout, .faultyThroughout, .nobody, .strangers,
             .faultyQuotingStrangers,
         ])
-        let alterations = random.pick(
+        let mutations = random.pick(
             signer == .strangers || signer == .faultyQuotingStrangers
                 ? [0, 0, 1] : signer == .nobody ? [1] : [0, 0, 1, 1, 1, 1, 1, 2])
-        return Fault.Manner(signer: signer, alterations: alterations, seed: UInt32(random.below(100_000)))
+        return Fault.ForgeryOptions(signer: signer, mutations: mutations, seed: UInt32(random.below(100_000)))
     }
 
     // MARK: Times and sets
 
-    /// One of the next steps, or a whole second, at which most protocols begin something.
+    /// Picks one of the next steps, or a whole second, at which most protocols start something.
     private mutating func moment(after time: Int) -> Int {
         guard !waves.isEmpty else { return time + random.below(2500) }
         let later = waves.filter { $0.start >= time }
@@ -189,7 +192,7 @@ struct RandomSchedules {
         return schedule
     }
 
-    /// One instance, all but one, or any part.
+    /// Picks one instance, all but one, or a random subset.
     private mutating func some(of instances: Instances) -> Instances {
         switch random.below(4) {
         case 0: random.pick(instances.members)
@@ -198,7 +201,7 @@ struct RandomSchedules {
         }
     }
 
-    /// One side of a split. Twins are mostly on different ones.
+    /// Picks one side of a partition. Twins are usually on different sides.
     private mutating func side(in schedule: Schedule) -> Instances {
         guard schedule.hasTwins, random.below(4) > 0 else { return some(of: schedule.instances) }
         return some(of: schedule.honest).union(schedule.faulty)

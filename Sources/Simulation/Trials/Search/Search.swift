@@ -3,25 +3,26 @@ import Dispatch
 import SansIO
 import Synchronization
 
-/// Looks for a schedule in which a consensus fails: systematic ones first, then variations of those that have reached rare states,
-/// and forgeries all along. The same seed gives the same schedules, on any number of cores.
+/// Searches for a schedule in which a consensus fails: systematic schedules first, then mutations of those that have
+/// reached rare states, interleaved with forgeries. The same seed gives the same schedules, on any number of cores.
 struct Search {
     /// A simple schedule that reaches a state.
-    private struct Way {
+    private struct CorpusEntry {
         var schedule: Schedule
         var waves: [Wave]
         var state: Coverage.Visit
         /// The number of trials that have reached the state.
         var visits = 1
-        /// The number of attempts to go on from it.
+        /// The number of times that this entry was mutated.
         var attempts = 0
 
-        /// The lower, the sooner the search goes on from here.
+        /// Entries with a lower rank are mutated sooner.
         var rank: Double {
             (Double(attempts) + Double(visits).squareRoot()) / Double((1 + state.danger) * (1 + state.danger))
         }
-        /// Twins, few validators and an early time leave most room for what comes next. A forgery needs no twins.
-        var burden: (Int, Int, Int) {
+        /// Lower is simpler. Twins, few validators and an early time leave the most options for further faults. A
+        /// forgery needs no twins.
+        var complexity: (Int, Int, Int) {
             (schedule.hasTwins == state.isForged ? 1 : 0, schedule.validators, state.time / 2000)
         }
     }
@@ -36,43 +37,43 @@ struct Search {
     /// The first schedule for each kind of failure.
     private(set) var found: [(schedule: Schedule, finding: Finding, number: Int)] = []
 
-    private let bench: Bench
+    private let runner: TrialRunner
     private let isGuided: Bool
     private var systematic: ArraySlice<Schedule>
     private var source: RandomSchedules
-    /// The steps of four validators without faults.
-    private let calm: [Wave]
-    /// Those of all messages so far.
+    /// The protocol steps of a fault-free run with four validators.
+    private let baseline: [Wave]
+    /// The message kinds seen so far.
     private var kinds: Set<String> = []
-    private var ways: [Way] = []
-    private var places: [UInt64: Int] = [:]
+    private var corpus: [CorpusEntry] = []
+    private var corpusIndices: [UInt64: Int] = [:]
 
     private static let batch = 32
-    /// The number of steps at which systematic faults aim.
+    /// The number of steps that systematic faults target.
     private static let systematicSteps = 6
 
-    /// - Parameter isGuided: if not, each schedule is drawn without a look at other trials.
-    init(_ bench: Bench, seed: UInt64, isGuided: Bool) {
-        (self.bench, self.isGuided) = (bench, isGuided)
-        source = RandomSchedules(usesWeights: bench.usesWeights, random: NodeRandom(seed: seed))
-        calm = bench.run(Schedule(healing: 8000)) { $0.hasCoverage = true }.coverage.waves
+    /// - Parameter isGuided: if false, each schedule is generated independently of earlier trials.
+    init(_ runner: TrialRunner, seed: UInt64, isGuided: Bool) {
+        (self.runner, self.isGuided) = (runner, isGuided)
+        source = RandomSchedules(usesWeights: runner.usesWeights, random: NodeRandom(seed: seed))
+        baseline = runner.run(Schedule(healing: 8000)) { $0.hasCoverage = true }.coverage.waves
         let schedules = SystematicSchedules(
-            waves: Array(calm.prefix(Self.systematicSteps)), usesWeights: bench.usesWeights)
+            waves: Array(baseline.prefix(Self.systematicSteps)), usesWeights: runner.usesWeights)
         systematic = isGuided ? schedules.all[...] : []
     }
 
-    /// Runs some more schedules, side by side.
+    /// Runs the next batch of schedules in parallel.
     mutating func advance(by limit: Int) {
         let batch = (0..<min(limit, Self.batch)).map { next(tally.schedules + $0) }
         let outcomes = Mutex([Trial.Outcome](repeating: Trial.Outcome(), count: batch.count))
-        DispatchQueue.concurrentPerform(iterations: batch.count) { [bench, isGuided] index in
-            // Each further one would leave a thread that never ends.
+        DispatchQueue.concurrentPerform(iterations: batch.count) { [runner, isGuided] index in
+            // Skip the rest after a hang, because each hang leaks a running thread.
             guard !outcomes.withLock({ $0[..<index].contains { $0.finding?.kind == .endless } }) else { return }
-            let outcome = bench.run(batch[index].schedule) { terms in
-                terms.hasCoverage = isGuided
+            let outcome = runner.run(batch[index].schedule) { options in
+                options.hasCoverage = isGuided
                 switch batch[index].stage {
-                case .systematic, .random(nil): terms.readsDrivers = true
-                case .random(let tug): terms.tug = tug
+                case .systematic, .random(nil): options.readsEngineState = true
+                case .random(let tug): options.tug = tug
                 case .forgeries: break
                 }
             }
@@ -89,19 +90,20 @@ struct Search {
                 learn(schedule, outcome.coverage)
             }
         }
-        tally.states = ways.count
+        tally.states = corpus.count
     }
 
     private mutating func next(_ number: Int) -> (schedule: Schedule, stage: Stage) {
         guard isGuided else { return (source.fresh(), .random()) }
-        source.waves = calm
+        source.waves = baseline
         if number % 4 == 3 {
-            guard source.random.below(4) > 0, let way = choose(isForged: source.random.below(2) == 0) else {
+            guard source.random.below(4) > 0, let entry = choose(isForged: source.random.below(2) == 0) else {
                 return (source.forgeries(in: Schedule()), .forgeries)
             }
-            source.waves = way.waves
+            source.waves = entry.waves
             return (
-                source.forgeries(in: way.schedule, since: way.state.time + (way.state.isForged ? 1 : -50)), .forgeries
+                source.forgeries(in: entry.schedule, since: entry.state.time + (entry.state.isForged ? 1 : -50)),
+                .forgeries
             )
         }
         if let schedule = systematic.popFirst() {
@@ -110,49 +112,51 @@ struct Search {
         }
         let draw = source.random.below(10)
         guard draw > 0 else { return (source.fresh(), .random()) }
-        let way = draw > 3 ? choose(isForged: false) : nil
-        var schedule = way?.schedule ?? TugOfWar.setup(kinds: kinds.sorted(), &source.random)
-        if draw < 9, let tug = TugOfWar(&schedule, at: way?.state.time ?? 0, random: &source.random) {
+        let entry = draw > 3 ? choose(isForged: false) : nil
+        var schedule = entry?.schedule ?? TugOfWar.setup(kinds: kinds.sorted(), &source.random)
+        if draw < 9, let tug = TugOfWar(&schedule, at: entry?.state.time ?? 0, random: &source.random) {
             return (schedule, .random(tug))
         }
-        source.waves = way?.waves ?? calm
-        return (source.variation(of: schedule, at: way?.state.time ?? 0), .random())
+        source.waves = entry?.waves ?? baseline
+        return (source.variation(of: schedule, at: entry?.state.time ?? 0), .random())
     }
 
-    /// The best of some ways.
-    private mutating func choose(isForged: Bool) -> Way? {
-        let candidates = ways.indices.filter { ways[$0].state.isForged == isForged }
+    /// Picks a corpus entry by tournament selection.
+    private mutating func choose(isForged: Bool) -> CorpusEntry? {
+        let candidates = corpus.indices.filter { corpus[$0].state.isForged == isForged }
         guard !candidates.isEmpty else { return nil }
         let drawn = (0..<source.random.pick([4, 16, 64])).map { _ in source.random.pick(candidates) }
-        let index = drawn.min { ways[$0].rank < ways[$1].rank } ?? 0
-        ways[index].attempts += 1
-        return ways[index]
+        let index = drawn.min { corpus[$0].rank < corpus[$1].rank } ?? 0
+        corpus[index].attempts += 1
+        return corpus[index]
     }
 
     private mutating func learn(_ schedule: Schedule, _ coverage: Coverage) {
         kinds.formUnion(coverage.waves.map(\.kind))
         for (state, visit) in coverage.states.sorted(by: { $0.key < $1.key }) {
-            let way = Way(schedule: schedule, waves: coverage.waves, state: visit)
-            guard let index = places[state] else {
-                places[state] = ways.count
-                ways.append(way)
+            let entry = CorpusEntry(schedule: schedule, waves: coverage.waves, state: visit)
+            guard let index = corpusIndices[state] else {
+                corpusIndices[state] = corpus.count
+                corpus.append(entry)
                 continue
             }
-            ways[index].visits += 1
-            // Equally simple ones take turns: they differ in who is faulty, and who knows what.
-            guard way.burden < ways[index].burden || way.burden == ways[index].burden && source.random.below(3) == 0
+            corpus[index].visits += 1
+            // Alternate among equally simple schedules, which differ in who is faulty and who has received what.
+            guard
+                entry.complexity < corpus[index].complexity
+                    || entry.complexity == corpus[index].complexity && source.random.below(3) == 0
             else { continue }
-            (ways[index].schedule, ways[index].waves, ways[index].state) = (schedule, coverage.waves, visit)
+            (corpus[index].schedule, corpus[index].waves, corpus[index].state) = (schedule, coverage.waves, visit)
         }
     }
 }
 
 /// Runs the trials of one consensus.
-struct Bench: Sendable {
+struct TrialRunner: Sendable {
     let contender: Contender
     /// Whether the consensus declares blocks final.
     var needsFinality = false
-    /// By the number of validators less one, without weights and with them.
+    /// Indexed by the number of validators minus one, then by unweighted and weighted.
     private let committees: [[Committee]]
 
     init(_ contender: Contender) {
@@ -164,11 +168,12 @@ struct Bench: Sendable {
 
     var usesWeights: Bool { contender.plugin.usesWeights }
 
-    func run(_ schedule: Schedule, _ adjust: (inout Trial.Terms) -> Void = { _ in }) -> Trial.Outcome {
-        // A chain without final blocks may go on for a round of its validators, and then stand.
-        var terms = Trial.Terms(needsFinality: needsFinality, blocks: needsFinality ? 1 : UInt64(schedule.validators))
-        adjust(&terms)
+    func run(_ schedule: Schedule, _ adjust: (inout Trial.Options) -> Void = { _ in }) -> Trial.Outcome {
+        // A chain without finality may stall only after each validator has had a turn.
+        var options = Trial.Options(
+            needsFinality: needsFinality, blocks: needsFinality ? 1 : UInt64(schedule.validators))
+        adjust(&options)
         let committee = committees[schedule.validators - 1][schedule.isWeighted ? 1 : 0]
-        return Trial(schedule, committee.later(by: schedule.seed % 1000), terms).run()
+        return Trial(schedule, committee.later(by: schedule.seed % 1000), options).run()
     }
 }

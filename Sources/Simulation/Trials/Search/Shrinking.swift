@@ -1,5 +1,6 @@
-extension Bench {
-    /// The simplest schedule found that fails in the same way: with the fewest faults, each as small and short as it can be.
+extension TrialRunner {
+    /// Returns the simplest schedule found that fails in the same way: with the fewest faults, each as small and short
+    /// as possible.
     ///
     /// - Parameters:
     ///   - attempts: the maximum number of trials.
@@ -8,25 +9,25 @@ extension Bench {
         _ schedule: Schedule, failing kind: ConsensusVerdict.Failure.Kind, attempts: Int, until isOver: () -> Bool
     ) -> Schedule {
         var (best, tried) = (schedule, Set([schedule]))
-        // What was of no use before a simplification is tried again only after all the others.
-        var place = 0
+        // Resume at the last successful candidate, so that earlier ones are retried only after all others.
+        var cursor = 0
         while true {
             let candidates = best.simplifications
-            let start = min(place, candidates.count)
+            let start = min(cursor, candidates.count)
             let index = (Array(start..<candidates.count) + Array(0..<start)).first { index in
                 let candidate = candidates[index]
-                return tried.count < attempts && !isOver() && candidate.unfairness == nil
+                return tried.count < attempts && !isOver() && candidate.faultModelViolation == nil
                     && tried.insert(candidate).inserted
                     && run(candidate).finding?.kind == kind
             }
             guard let index else { return best }
-            (best, place) = (candidates[index], index)
+            (best, cursor) = (candidates[index], index)
         }
     }
 }
 
 extension Schedule {
-    /// Schedules that are simpler in one way, those that gain most first.
+    /// The schedules that are one step simpler, with the largest reductions first.
     fileprivate var simplifications: [Schedule] {
         func changed(_ change: (inout Schedule) -> Void) -> Schedule {
             var schedule = self
@@ -67,9 +68,9 @@ extension Fault {
         }
         if action == .hold { add { $0.action = .lose } }
         if action == .power || action == .wipe { add { $0.action = .crash } }
-        if case .forge(var manner) = action, manner.alterations > 0 {
-            manner.alterations -= 1
-            add { $0.action = .forge(manner) }
+        if case .forge(var options) = action, options.mutations > 0 {
+            options.mutations -= 1
+            add { $0.action = .forge(options) }
         }
         let length = min(time.upperBound, healing) - time.lowerBound
         for shorter in [Wave.length, 100, 1000] where shorter < length {
@@ -79,7 +80,7 @@ extension Fault {
         guard let from else { return all }
         let (senders, receivers) = (from.intersection(instances), to.intersection(instances))
         for member in receivers.members where receivers.count > 1 { add { $0.to = receivers.subtracting(member) } }
-        // "All" is simpler to read than most of them, but a forgery is of one message.
+        // "all" reads better than a subset of the senders, so narrow them only for a forgery, which is of one message.
         guard case .forge = action else { return all }
         for member in senders.members where senders.count > 1 { add { $0.from = member } }
         return all

@@ -1,16 +1,18 @@
-/// The schedules that every search begins with: the few faults that break most protocols, at each step and for each validator.
+/// The schedules that every search starts with: the few faults that break most protocols, at each step and for each
+/// validator.
 ///
 /// Twins are from Bano and others, *Twins: BFT Systems Made Robust* (2020).
 struct SystematicSchedules {
-    /// The first steps of four validators without faults.
+    /// The first protocol steps of a fault-free run with four validators.
     let waves: [Wave]
     let usesWeights: Bool
 
     private static let always = 0..<Fault.never
 
-    var all: [Schedule] { absences + partitions + clocks + restarts + losses + oversights + crashLoops }
+    var all: [Schedule] { absences + partitions + clocks + restarts + losses + missedSteps + crashLoops }
 
-    /// As many faulty validators as there may be, neighbours in the order of their addresses. Of four, each is faulty once.
+    /// Configurations with the maximum number of faulty validators, adjacent in address order. With four validators,
+    /// each is faulty once.
     private var setups: [Schedule] {
         (4...7).flatMap { count in
             (usesWeights ? [false, true] : [false]).flatMap { isWeighted in
@@ -29,13 +31,13 @@ struct SystematicSchedules {
         Fault(action: action, from: nil, to: side, time: time)
     }
 
-    /// The faulty validators never speak, or each message comes twice.
+    /// The faulty validators are silent, or each message is delivered twice.
     private var absences: [Schedule] {
         setups
             + [Schedule(healing: 4000).adding(Fault(action: .replay, to: .all, time: 0..<3500))]
     }
 
-    /// The network falls into two parts, each of which has the faulty validators.
+    /// The network splits into two partitions, each with a twin of every faulty validator.
     private var partitions: [Schedule] {
         setups.flatMap { setup in
             var twins = setup
@@ -80,35 +82,36 @@ struct SystematicSchedules {
         }
     }
 
-    /// One validator alone hears a step, and is cut off afterwards. The others may lose power too, or be lied to.
+    /// Only one validator receives a step, and is partitioned afterwards. The others may also lose power, or receive
+    /// forgeries.
     private var losses: [Schedule] {
         twinsOfFour.flatMap { setup in
             waves.flatMap { wave in
-                setup.honest.members.flatMap { hearer in
-                    let (others, next) = (setup.instances.subtracting(hearer), wave.time.upperBound)
+                setup.honest.members.flatMap { receiver in
+                    let (others, next) = (setup.instances.subtracting(receiver), wave.time.upperBound)
                     var schedule = setup.adding(Fault(action: .lose, to: others, time: wave.time))
-                        .adding(Self.split(hearer, .lose, next..<Fault.never))
+                        .adding(Self.split(receiver, .lose, next..<Fault.never))
                     schedule.healing = next + 8000
                     return [
                         schedule, schedule.adding(Fault(action: .power, to: others, time: next + 100..<next + 200)),
-                        lying(in: schedule, since: next),
+                        equivocating(in: schedule, since: next),
                     ]
                 }
             }
         }
     }
 
-    /// One validator misses a step, and so doesn't know what the others have promised. Another one alone hears the next step.
-    private var oversights: [Schedule] {
+    /// One validator misses a step, and so the others' votes. Only one other validator receives the next step.
+    private var missedSteps: [Schedule] {
         let all = Instances(first: 4)
         return zip(waves, waves.dropFirst()).flatMap { missed, last in
-            all.members.flatMap { ignorant in
-                all.subtracting(ignorant).members.map { hearer in
+            all.members.flatMap { uninformed in
+                all.subtracting(uninformed).members.map { receiver in
                     var schedule = Schedule(healing: last.start + 10_000)
                     schedule.faults = [
-                        Fault(action: .lose, to: ignorant, time: missed.start..<max(last.start, missed.start + 1)),
-                        Fault(action: .lose, to: all.subtracting(hearer), time: last.time),
-                        Self.split(hearer, .lose, last.time.upperBound..<Fault.never),
+                        Fault(action: .lose, to: uninformed, time: missed.start..<max(last.start, missed.start + 1)),
+                        Fault(action: .lose, to: all.subtracting(receiver), time: last.time),
+                        Self.split(receiver, .lose, last.time.upperBound..<Fault.never),
                     ]
                     return schedule
                 }
@@ -116,17 +119,17 @@ struct SystematicSchedules {
         }
     }
 
-    /// In the steps that it has without faults, the faulty validator begins with another block, and then votes as the others do.
-    private func lying(in schedule: Schedule, since: Int) -> Schedule {
+    /// The faulty validator sends a different block in the protocol's first step, and then echoes the others' votes.
+    private func equivocating(in schedule: Schedule, since: Int) -> Schedule {
         var schedule = schedule
         schedule.hasTwins = false
         let time = since..<Fault.never
         for kind in Set(waves.map(\.kind)).sorted() {
-            let (manner, source): (Fault.Manner, _) =
+            let (options, source): (Fault.ForgeryOptions, _) =
                 kind == waves[0].kind ? (.otherBlock, schedule.faulty) : (.echo, schedule.honest)
             schedule.faults += [
                 Fault(action: .lose, subject: .kind(kind), from: schedule.faulty, to: .all, time: time),
-                Fault(action: .forge(manner), subject: .kind(kind), from: source, to: .all, time: time),
+                Fault(action: .forge(options), subject: .kind(kind), from: source, to: .all, time: time),
             ]
         }
         return schedule
@@ -134,12 +137,12 @@ struct SystematicSchedules {
 }
 
 extension Schedule {
-    /// Makes these validators faulty, in their order, as far as a consensus must stand it.
+    /// Makes these validators faulty, in order, as far as the fault model allows.
     func withFaulty(from validators: [Int]) -> Schedule {
         validators.reduce(self) { schedule, validator in
             var more = schedule
             more.faulty.formUnion(Instances(validator: validator))
-            return more.unfairness == nil ? more : schedule
+            return more.faultModelViolation == nil ? more : schedule
         }
     }
 }

@@ -4,85 +4,86 @@ import RLP
 import SansIO
 import Storage
 
-/// Changes one field of a message, by what the field looks like: numbers go to their limits, hashes and addresses become others that
-/// the nodes know, lists lose or repeat items.
-struct Alteration {
+/// Mutates one field of a message according to its apparent type: numbers get boundary values, hashes and addresses are
+/// replaced with known ones, and lists lose or repeat items.
+struct Mutator {
     let committee: Committee
     /// Recent blocks.
     let blocks: [ChainHead]
     var random: NodeRandom
 
-    /// The number of items of a list that is made long. Headers have room for 1,024 seals.
+    /// The length of an inflated list. A header can have 1,024 seals.
     private static let inflated = 1000
-    /// With their shares of attention. The node itself checks most of them.
-    private static let headerFields: [(name: String, share: Int)] = [
+    /// The header fields with their mutation weights. The node itself checks most of them.
+    private static let headerFields: [(name: String, weight: Int)] = [
         ("parent", 1), ("ommers", 1), ("beneficiary", 4), ("state root", 1), ("transactions root", 0),
         ("receipts root", 0), ("bloom", 0), ("difficulty", 3), ("number", 2), ("gas limit", 1), ("gas used", 0),
         ("timestamp", 10), ("extra data", 4), ("mix hash", 1), ("nonce", 2), ("base fee", 1),
     ]
 
-    /// The message with another valid block in the place of each of its own; nil if it has none.
+    /// Returns the message with each block replaced by a different valid one; nil if it has no block.
     static func withOtherBlock(_ message: [UInt8]) -> [UInt8]? {
-        func other(_ item: Item) -> Item {
+        func other(_ item: RLPTree) -> RLPTree {
             guard item.isHeader else { return item.children.isEmpty ? item : item.with(item.children.map(other)) }
             return item.changingHeader { $0.gasLimit &+= 1 }
         }
-        let (prefix, root, isRLP) = Item.parts(of: message)
+        let (prefix, root, isRLP) = RLPTree.parts(of: message)
         let bytes = prefix + other(root).rlp
         return isRLP && bytes != message ? bytes : nil
     }
 
-    /// - Returns: the altered message, and what has changed in words.
+    /// - Returns: the mutated message, and a description of the change.
     mutating func apply(to message: [UInt8]) -> (bytes: [UInt8], text: String) {
-        let (prefix, root, isRLP) = Item.parts(of: message)
+        let (prefix, root, isRLP) = RLPTree.parts(of: message)
         guard isRLP else { return raw(message) }
-        var places: [[Int]] = []
-        Self.collect(root, at: [], share: nil, into: &places)
-        let (item, text) = alter(root, at: random.pick(places)[...], name: [])
+        var paths: [[Int]] = []
+        Self.collect(root, at: [], weight: nil, into: &paths)
+        let (item, text) = mutate(root, at: random.pick(paths)[...], name: [])
         return (prefix + item.rlp, text)
     }
 
-    /// Lists each place as often as it deserves attention: numbers and lists decide more than hashes.
-    private static func collect(_ item: Item, at path: [Int], share: Int?, into places: inout [[Int]]) {
-        let usual =
+    /// Collects the path of each field, repeated by its weight. Numbers and lists affect control flow more than hashes
+    /// do.
+    private static func collect(_ item: RLPTree, at path: [Int], weight: Int?, into paths: inout [[Int]]) {
+        let defaultWeight =
             switch item {
             case .bytes(let bytes): bytes.count <= 8 || bytes.count > 65 ? 3 : 1
             case .list, .wrapped: item.isHeader ? 14 : item.children.isEmpty ? 1 : 4
             }
-        places += repeatElement(path, count: share ?? usual)
+        paths += repeatElement(path, count: weight ?? defaultWeight)
         // The items of a long list are alike.
         for (index, child) in item.children.prefix(item.isHeader ? headerFields.count : 6).enumerated() {
-            collect(child, at: path + [index], share: item.isHeader ? headerFields[index].share : nil, into: &places)
+            collect(child, at: path + [index], weight: item.isHeader ? headerFields[index].weight : nil, into: &paths)
         }
     }
 
-    private mutating func alter(_ item: Item, at path: ArraySlice<Int>, name: [String]) -> (Item, String) {
+    private mutating func mutate(_ item: RLPTree, at path: ArraySlice<Int>, name: [String]) -> (RLPTree, String) {
         guard let index = path.first else {
-            if item.isHeader, !blocks.isEmpty { return moved(item) }
+            if item.isHeader, !blocks.isEmpty { return reparented(item) }
             let (changed, text) = if case .bytes(let bytes) = item { field(bytes) } else { list(item) }
-            let place = name.joined(separator: ".")
+            let label = name.joined(separator: ".")
             return (
                 changed,
-                "\(place.isEmpty ? "the list" : place.first?.isNumber == true ? "field " + place : place) \(text)"
+                "\(label.isEmpty ? "the list" : label.first?.isNumber == true ? "field " + label : label) \(text)"
             )
         }
         let name =
             item.isHeader && index < Self.headerFields.count ? [Self.headerFields[index].name] : name + ["\(index)"]
-        let (child, text) = alter(item.children[index], at: path.dropFirst(), name: name)
+        let (child, text) = mutate(item.children[index], at: path.dropFirst(), name: name)
         return (item.replacing(index, by: child), text)
     }
 
-    /// A header on another parent.
-    private mutating func moved(_ item: Item) -> (Item, String) {
+    /// Moves a header onto another parent.
+    private mutating func reparented(_ item: RLPTree) -> (RLPTree, String) {
         let parent = random.pick(blocks)
-        let moved = item.changingHeader { header in
+        let reparented = item.changingHeader { header in
             (header.parentHash, header.number) = (parent.hash, parent.number + 1)
             header.baseFeePerGas = GasRules.nextBaseFee(parent: parent.header, config: committee.genesis.config)
         }
-        return (moved, "on \(MessageNames.words(for: parent.header))")
+        return (reparented, "on \(MessageNames.words(for: parent.header))")
     }
 
-    private mutating func list(_ item: Item) -> (Item, String) {
+    private mutating func list(_ item: RLPTree) -> (RLPTree, String) {
         var items = item.children
         guard let last = items.last else { return (item.with([.bytes([1])]), "has an item") }
         let index = random.below(items.count)
@@ -100,12 +101,12 @@ struct Alteration {
         }
     }
 
-    private mutating func field(_ bytes: [UInt8]) -> (Item, String) {
+    private mutating func field(_ bytes: [UInt8]) -> (RLPTree, String) {
         let (changed, text): ([UInt8], String) =
             if random.below(12) == 0 {
                 raw(bytes)
             } else if bytes.count <= 8 {
-                // A header's nonce has zeros in front.
+                // A header's nonce is zero-padded.
                 number(bytes.reduce(0) { $0 << 8 | UInt64($1) }, isPadded: bytes.count == 8 && bytes[0] == 0)
             } else if bytes.count == Address.byteCount {
                 address()
@@ -158,23 +159,23 @@ struct Alteration {
         return (Array(bytes[..<start]) + new.utf8 + bytes[end...], "has \(new) for \(old)")
     }
 
-    /// For bytes of any meaning. Most changes spare the end, where signatures often are.
+    /// Mutates opaque bytes. Most mutations avoid the end, where signatures often are.
     private mutating func raw(_ bytes: [UInt8]) -> ([UInt8], String) {
         var bytes = bytes
-        let place = random.below(random.pick([bytes.count, min(bytes.count, 40)]) + 1)
+        let offset = random.below(random.pick([bytes.count, min(bytes.count, 40)]) + 1)
         switch random.below(6) {
-        case 0: return (Array(bytes[..<place]), "ends after \(place) bytes")
-        case 1: return (Array(bytes[place...]), "lacks its first \(place) bytes")
-        case 2 where place < bytes.count:
-            for index in place..<min(bytes.count, place + 8) { bytes[index] = 0xff }
-            return (bytes, "has 0xff from byte \(place)")
+        case 0: return (Array(bytes[..<offset]), "ends after \(offset) bytes")
+        case 1: return (Array(bytes[offset...]), "lacks its first \(offset) bytes")
+        case 2 where offset < bytes.count:
+            for index in offset..<min(bytes.count, offset + 8) { bytes[index] = 0xff }
+            return (bytes, "has 0xff from byte \(offset)")
         case 3, 4:
-            guard place < bytes.count else { fallthrough }
-            bytes[place] ^= 1 << UInt8(random.below(8))
-            return (bytes, "has another byte \(place)")
+            guard offset < bytes.count else { fallthrough }
+            bytes[offset] ^= 1 << UInt8(random.below(8))
+            return (bytes, "has another byte \(offset)")
         default:
             let count = random.pick([1, 20, 32])
-            bytes.insert(contentsOf: random.bytes(count), at: place)
+            bytes.insert(contentsOf: random.bytes(count), at: offset)
             return (bytes, "has \(count) more bytes")
         }
     }
