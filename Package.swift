@@ -221,8 +221,8 @@ let client = layer(
         module(
             "EthService",
             """
-            Primitives SansIO Chain Storage Execution NodeRecord DevP2P Discovery Gossip NodeCore EthNode NodeNIO \
-            StarlingPlugins
+            Primitives SansIO KeyValue EthCrypto Files StarlingLibC Chain Storage Execution NodeRecord DevP2P Discovery \
+            Consensus Gossip NodeCore EthNode NodeNIO StarlingPlugins
             """),
     ])
 
@@ -367,7 +367,7 @@ let cli = layer(
             """
             Primitives SansIO EthCrypto Chain EVM Applications NodeRecord Discovery Consensus PeerBook Faults NodeCore \
             Files StarlingAssets Networks NodeNIO StarlingQUIC NodeRPC Links Scenarios \
-            EthNode NIOCore NIOHTTP1 NIOPosix
+            EthNode EthService NIOCore NIOHTTP1 NIOPosix
             """),
         module(
             "Commands",

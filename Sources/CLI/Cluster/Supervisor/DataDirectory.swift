@@ -1,12 +1,11 @@
+import EthService
 import Foundation
 
 /// The files of a node that a cluster must know about.
 package enum DataDirectory {
-    package static let signedHeightPrefix: String = "signed-height-"
-
     /// Returns the paths of the files with a validator's signed height.
     package static func signedHeights(in datadir: String) -> [String] {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: datadir)) ?? []
-        return names.filter { $0.contains(signedHeightPrefix) }.map { "\(datadir)/\($0)" }
+        return names.filter { $0.contains(SignedHeightFiles.namePrefix) }.map { "\(datadir)/\($0)" }
     }
 }

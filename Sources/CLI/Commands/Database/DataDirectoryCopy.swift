@@ -1,4 +1,5 @@
 import EthCrypto
+import EthService
 import Files
 import Foundation
 import KeyValue

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Chain
 import Consensus
+import EthService
 import Files
 import Foundation
 import KeyValue

@@ -1,3 +1,4 @@
+import EthService
 import Files
 import Foundation
 import KeyValue

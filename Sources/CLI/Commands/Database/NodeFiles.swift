@@ -1,5 +1,6 @@
 import Cluster
 import EthCrypto
+import EthService
 import Files
 import Foundation
 import NodeRPC

@@ -131,9 +131,9 @@ struct NodeRun {
     /// Registers the node's protocols, and starts it. Returns its BitTorrent client, if it has one.
     private func start(_ service: NodeService, _ store: RocksStore) async throws -> TorrentNode? {
         var chain = setup.chain
-        let files = try SignedHeightFiles(setup, sealing, keyPath: signerPath, store)
-        for warning in files?.warnings ?? [] { log.logger.warning("\(warning)") }
-        chain.signedHeight = files
+        chain.signedHeight = try SignedHeightFiles(setup, sealing, keyPath: signerPath, store) {
+            log.logger.warning("\($0)")
+        }
         try await service.register(chain)
         for capability in StarlingProgram.capabilities { try await service.register(capability) }
         for reservation in setup.reservations { try await service.register(reservation) }

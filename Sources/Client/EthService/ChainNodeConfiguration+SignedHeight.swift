@@ -1,0 +1,43 @@
+public import EthNode
+public import KeyValue
+import NodeCore
+
+extension ChainNodeConfiguration {
+    /// Keeps a validator from signing a height twice after its database was restored, rewound or lost (docs/guides/recovery.md).
+    ///
+    /// Call it before each start, once the consensus engine and the peers are configured. It has no effect on other nodes.
+    /// The file stays locked until this configuration and the node's service are released.
+    ///
+    /// - Parameters:
+    ///   - directory: where to record the highest signed block. It must not be backed up or restored with the database.
+    ///   - store: the node's database.
+    ///   - resumeAfter: as `--miner.resume-after`: the assurance that no node has a later block. It counts only if it is the head.
+    /// - Throws: if the file is damaged, can't be written, or is locked by another node with the same key.
+    public mutating func keepSignedHeight(
+        in directory: String, for store: any KeyValueStore, resumeAfter: UInt64? = nil
+    )
+        throws(SignedHeightError)
+    {
+        chain.signedHeight = nil
+        do {
+            guard var files = try SignedHeightFiles(chain, store: store, database: "-") else { return }
+            let path = try files.prepare(directory)
+            guard try files.open(path) else { throw SignedHeightError(locked: path) }
+            try files.reconcile(isRestored: false, hasPeers: node.hasConfiguredPeers, newestBlock: resumeAfter)
+            chain.signedHeight = files
+        } catch {
+            throw SignedHeightError(description: "\(error)")
+        }
+    }
+}
+
+/// The reason why a validator's signed height can't be read or recorded, with the remedy.
+public struct SignedHeightError: Error, Sendable, CustomStringConvertible {
+    public let description: String
+}
+
+extension SignedHeightError {
+    package init(locked path: String) {
+        description = "another running node uses this validator key, and has locked \(path); stop one of the two"
+    }
+}
