@@ -102,6 +102,7 @@ package struct StateSync: Sendable {
 
     /// Records a reorg or rewind that has removed all canonical blocks above this number.
     package mutating func chainReturned(to number: UInt64) {
-        if isChoosing || downloader.pivot?.block.number ?? 0 > number { isPivotReorged = true }
+        let pivot = downloader.isActive ? downloader.pivot : inquiry.pivot
+        if isChoosing || pivot?.block.number ?? 0 > number { isPivotReorged = true }
     }
 }

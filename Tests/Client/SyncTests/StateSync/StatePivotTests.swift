@@ -63,6 +63,15 @@ struct StatePivotTests {
         #expect(states.nextPivot(head: 1_001, target: 1_001) == nil)
     }
 
+    @Test func theInquiryMovesAtOnceAfterAReorg() {
+        var states = StateSync()
+        states.pivotChosen(
+            StatePivot(block: BlockID(number: 992, hash: .emptyTrieRoot), root: .emptyTrieRoot), now: now)
+        #expect(states.nextBlock(inquires: true, head: 1_001, target: 1_001, age: .zero) == nil)
+        states.chainReturned(to: 991)
+        #expect(states.nextBlock(inquires: true, head: 1_001, target: 1_001, age: .zero) == 993)
+    }
+
     @Test func noPivotWithoutADownload() {
         var states = states(pivot: nil)
         states.downloader = StateDownloader()
