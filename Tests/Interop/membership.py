@@ -8,6 +8,7 @@ import json
 import os
 import random
 import re
+import select
 import signal
 import subprocess
 import sys
@@ -82,7 +83,10 @@ class Sequence:
         self.change("add", *self.random.choice([[], ["--validator"], ["--validator"]]), status=0)
 
     def remove(self):
-        self.change("remove", self.validator(), *self.random.choice([[], ["--force"]]))
+        """All nodes are up, so a vote can remove any validator but the last."""
+        name, options = self.validator(), self.random.choice([[], ["--force"]])
+        is_last = sum("validator" in node for node in self.nodes()) == 1
+        self.change("remove", name, *options, status=1 if is_last else None if options else 0)
 
     def restart(self):
         self.change("restart", self.random.choice(["all", self.validator()]), "--executable", self.releases["good"], status=0)
@@ -95,13 +99,24 @@ class Sequence:
         self.change("add", "--validator", status=130, disturb=lambda process: process.send_signal(signal.SIGINT))
 
     def abandon(self):
-        """The cluster rolls back the upgrade of a command that was killed."""
+        """The cluster rolls back the upgrade of a command that was killed when a node had stopped, or had started again."""
         before = self.settings()
         words = ["restart", "validators", "--executable", self.releases["idle"], "--cluster", self.cluster.folder]
+        first = next(node for node in self.nodes() if "validator" in node)
+        with (
+            os.fdopen(os.pidfd_open(first["pid"])) as node,
+            subprocess.Popen([self.network.starling, "cluster", *words], stdout=subprocess.DEVNULL) as process,
+        ):
+            has_exited = select.select([node], [], [], 120)[0]
+            process.kill()
+        assert has_exited
+        self.cluster.soon(f"up == {len(before)} && blocks >= 2")
         with subprocess.Popen([self.network.starling, "cluster", *words], stdout=subprocess.DEVNULL) as process:
             wait_for(lambda: self.settings() != before, "the restart has begun")
             process.kill()
-        wait_for(lambda: self.settings() == before, "the change is rolled back")
+        # The next command must not take the abandoned binary for a proven one.
+        self.cluster.run("restart", first["name"])
+        assert self.settings() == before
 
     def kill_and_resume(self):
         words = self.random.choice([None, ["restart", "validators", "--executable", self.releases["idle"]], ["add", "--validator"]])

@@ -57,6 +57,13 @@ def resumed(network):
     network.ok("a resumed chain must grow if a block is due")
 
 
+def background(network):
+    dying = release(network, "dying", 'case "$*" in *node2*) exit 3;; esac')
+    command = ["cluster", "--nodes", "2", "--datadir", network.folder + "/background", "--background", "--executable", dying]
+    expect(command, "node2 died", 1)
+    network.ok("a background cluster with a dead node fails")
+
+
 def halted(network):
     cluster = Cluster(network, "--nodes", "2", "--block-time", "86400s", "--consensus", "pos", "--", "--record", "steps", *REFUSE_ALL[1:])
     assert "only the genesis block" in cluster.run("assert", "agree", status=1)
@@ -73,6 +80,7 @@ def halted(network):
     end = 26 + int.from_bytes(recording[18:22], "little")
     cut.write_bytes(recording[:17] + b"\0" + recording[18:end] + bytes(8))
     expect(["replay", cut], "nothing was compared", 1)
+    expect(["replay", cluster.folder / "node1/steps", "--until", "100000000"], "ends before step", 1)
     network.ok("assert, load and replay fail with nothing to check, and a suspended cluster still counts")
 
 
@@ -88,6 +96,7 @@ def main():
         playbook(network.write("load.json5", LOAD))
         unmet_goal(network)
         resumed(network)
+        background(network)
         halted(network)
     expect(["fuzz", "--consensus", "qbft", "--schedules", "0", "--validators", "4"], "0 schedules", 5)
     expect(["simulate", "steady", "--nodes", "3", "--duration", "1"], "inconclusive", 5)

@@ -179,6 +179,7 @@ struct FieldTests {
             .block(Self.hash), .snap, 200, 69, .max
         )
         chain.pool = PoolLimits(accountSlots: 3, globalSlots: 400, accountQueue: 5, globalQueue: 60)
+        chain.pool.retainsBlobs = true
         (chain.hasPrivateTransactions, chain.buildsWithBlobs) = (true, true)
         chain.allowedSenders = [.zero]
         guard case .chain(let recorded) = try Self.copy(RecordedHost(chain)) else { throw MalformedField() }
@@ -201,7 +202,7 @@ struct FieldTests {
         let counts: [(Any, Int)] = [
             (node, 23), (node.slotPolicy, 4), (rules, 5), (AdmissionOptions(policy: rules), 4), (ReachOptions(), 2),
             (node.addresses, 3),
-            (node.peerSources, 2), (chain, 18), (chain.pool, 18),
+            (node.peerSources, 2), (chain, 18), (chain.pool, 19),
             (chain.pool.unchecked, 5), (DHTOptions(), 4),
             (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 15),
         ]

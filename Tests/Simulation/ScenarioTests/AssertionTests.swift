@@ -57,6 +57,21 @@ struct AssertionTests {
                 "2 of 3 polls"))
     }
 
+    @Test func slowPollsOfAHungNodeCountByTheirDuration() throws {
+        var watch = AssertionWatch(try Assertion("height > 0 for 20s", Self.roster), Self.roster)
+        for second in [0.0, 1, 2, 3, 9, 15, 19, 20] {
+            watch.observe(Self.survey(silent: (9...19).contains(second) ? [3] : []), at: second)
+        }
+        #expect(watch.verdict.outcome == .fails && watch.verdict.found.hasSuffix("unknown for 16 s"))
+    }
+
+    @Test func theOnlyRunningNodeHasNobodyToAgreeWith() throws {
+        var survey = Self.survey([9])
+        #expect(try Self.verdict("agree", survey).outcome == .holds)
+        survey.hasAbsentNodes = true
+        #expect(try Self.verdict("agree", survey).outcome == .fails)
+    }
+
     @Test(arguments: [
         ("hight > 1", "or agree at 'hight > 1'"), ("height = 1", "expected >="),
         ("height >", "a whole number at the end"),

@@ -93,6 +93,7 @@ struct ClusterLayout {
     let sentryPlan: SentryPlan?
     /// The first JSON-RPC port that the cluster had before and has lost to another program; nil if it has lost none.
     let lostPort: UInt16?
+    let previousRunOptions: [String: String]
     private let standardPorts: StandardPorts?
 
     var presentNodes: [Node] { nodes.filter { !$0.isRemoved } }
@@ -131,7 +132,8 @@ struct ClusterLayout {
             let changed = zip(record.ports?.rpc ?? [], ports.rpc).first { $0 != $1 }
             lostPort = (options.baseHTTPPort ?? 0) == 0 ? changed?.0 : nil
             record.ports = ports
-            record.runOptions = (record.runOptions ?? [:]).merging(options.runOptions) { $1 }
+            previousRunOptions = record.runOptions ?? [:]
+            record.runOptions = options.runOptions
             mnemonicAccounts = record.mnemonicAccounts
             (self.record, sentryPlan) = (record, try record.sentryPlan())
             nodes = try Self.nodes(options, record, ports, folder.path)

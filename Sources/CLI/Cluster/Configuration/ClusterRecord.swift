@@ -33,7 +33,7 @@ struct ClusterRecord: Codable, Equatable {
     var genesisOptions: [String: String]?
     /// The settings of the nodes that were added, removed or restarted, by index.
     var members: [Int: NodeSettings]?
-    /// The `ClusterOptions.runOptions` of all runs, so that a later one can name those that it lacks.
+    /// The `ClusterOptions.runOptions` of the last run, so that the next one can name those that it lacks.
     var runOptions: [String: String]?
 
     static let name = "cluster.json"

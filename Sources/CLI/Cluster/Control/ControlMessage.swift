@@ -94,6 +94,8 @@ package struct ControlReply: Codable, Sendable {
     var unknownHeads: [String]?
     /// Those of the cluster's own nodes.
     var settings: [NodeSettings]?
+    /// Whether a node has unproven settings, which the cluster reverts unless a change is running.
+    var hasUnprovenSettings: Bool?
 
     /// - Throws: `control` if there is no reply, or if it is a refusal.
     static func accepted(_ reply: ControlReply?) throws(ClusterError) -> ControlReply {

@@ -77,13 +77,17 @@ package struct MembershipChange {
         try await perform(changingPeers: true) { (steps, first, state) throws(ClusterError) in
             let before = try await endCandidacies(of: names, steps, first)
             try before.checkRemoval(of: names, skipsVote: skipsVote)
-            if !skipsVote { try await before.checkHistory(without: names) }
+            if !skipsVote { try await before.checkHistory(without: names, hasHistory: ValidatorCensus.hasHistory) }
             let validators = Self.offlineFirst(names, before).filter(before.isValidator)
             let remedy = "--force removes a validator without a vote, if the chain continues without it"
             if !validators.isEmpty, !skipsVote, let ballot = try Ballot(before.status, remedy: remedy) {
                 for (index, node) in validators.enumerated() {
                     state = "No node was removed, but \(Self.list(validators[...index])) may have been voted out"
                     try await steps.vote(ballot, on: node, adds: false)
+                }
+                state = "No node was removed, but the validators have voted out \(Self.list(validators))"
+                if before.emptyBlockPeriod == nil {
+                    try await steps.awaitBlock(steps.highestBlock + 2, without: names, toBe: "safe to remove")
                 }
             } else if before.quorum == nil && !validators.isEmpty
                 || validators.contains(where: before.isOnline) && before.emptyBlockPeriod == nil,
@@ -94,6 +98,7 @@ package struct MembershipChange {
             let highest = try steps.highestBlock
             try await steps.awaitBlock(
                 highest, without: names, toBe: "safe to remove (no other node has block \(highest))")
+            state = "The removal was requested, and may have happened; see 'cluster status'"
             _ = try steps.cluster.ask(ControlRequest(.remove, nodes: names))
             for name in names { steps.report("\(name): removed") }
         }
@@ -117,18 +122,21 @@ package struct MembershipChange {
     private func rehearseRemoval(
         of validators: [Node], _ steps: MembershipSteps, _ before: ValidatorCensus, _ state: inout String
     ) async throws(ClusterError) {
-        let running = validators.filter { $0.pid != nil }.map(\.name)
+        let running = validators.filter { $0.pid != nil }
         state = "No node was removed, but \(Self.list(validators)) may be stopped"
         do throws(ClusterError) {
-            for name in running { try await steps.stop(name) }
+            for node in running { try await steps.stop(node.name, fallback: before.settings(of: node)) }
             steps.report("waiting for blocks without \(Self.list(validators))")
             let goal =
                 try steps.highestBlock
                 + UInt64(before.nodes.count(where: before.isValidator)) + 1
             try await steps.awaitBlock(goal, without: validators.map(\.name), toBe: "safe to remove")
         } catch {
-            for name in running { try? await steps.undoing.stop(name) }
-            if (try? steps.cluster.ask(ControlRequest(.start, nodes: running))) != nil { state = Self.unchanged }
+            for node in running { try? await steps.undoing.stop(node.name, fallback: before.settings(of: node)) }
+            if (try? steps.cluster.ask(ControlRequest(.start, nodes: running.map(\.name)))) != nil {
+                state = Self.unchanged
+                for node in running { try? steps.configure(node.name, before.settings(of: node), fallback: nil) }
+            }
             throw error
         }
     }
@@ -152,7 +160,7 @@ package struct MembershipChange {
             let lock = open(try status(changingPeers: changingPeers).folder, O_RDONLY | O_CLOEXEC)
             defer { close(lock) }
             var isFirstAttempt = true
-            while flock(lock, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK {
+            while try !acquire(lock) {
                 if exchange(&isFirstAttempt, with: false) { base.report("waiting for another add, remove or restart") }
                 guard !base.isInterrupted(), (try? await Task.sleep(for: .milliseconds(250))) != nil else {
                     throw .control("interrupted")
@@ -165,6 +173,14 @@ package struct MembershipChange {
         } catch {
             throw .control("\(error). \(state).")
         }
+    }
+
+    /// Takes the lock on the cluster's directory, unless the cluster needs it to roll back the change of a killed command.
+    private func acquire(_ lock: Int32) throws(ClusterError) -> Bool {
+        guard flock(lock, LOCK_EX | LOCK_NB) == 0 else { return errno != EWOULDBLOCK }
+        guard try status(changingPeers: false).hasUnprovenSettings == true else { return true }
+        flock(lock, LOCK_UN)
+        return false
     }
 
     private func status(changingPeers: Bool) throws(ClusterError) -> ControlReply {

@@ -40,7 +40,9 @@ struct MembershipSteps {
         }
     }
 
-    func stop(_ name: String) async throws(ClusterError) {
+    /// - Parameter fallback: the settings with which the cluster starts the node again if this command is killed.
+    func stop(_ name: String, fallback: NodeSettings) async throws(ClusterError) {
+        try configure(name, fallback, fallback: fallback)
         _ = try cluster.ask(ControlRequest(.stop, nodes: [name]))
         try await wait(on: name, toBe: "stopped") { node, _ in node.pid == nil && node.state != "stopping" }
     }
@@ -54,7 +56,7 @@ struct MembershipSteps {
     }
 
     func restart(_ name: String, with settings: NodeSettings, fallback: NodeSettings) async throws(ClusterError) {
-        try await stop(name)
+        try await stop(name, fallback: fallback)
         try configure(name, settings, fallback: fallback)
         try await catchUp(name, with: try cluster.ask(ControlRequest(.start, nodes: [name])))
     }
@@ -153,5 +155,4 @@ struct MembershipSteps {
             }
         }
     }
-
 }

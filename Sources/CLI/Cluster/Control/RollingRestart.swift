@@ -38,8 +38,7 @@ struct RollingRestart {
     }
 
     private func settings(of node: Node) -> (old: NodeSettings, new: NodeSettings) {
-        let old =
-            zip(before.status.nodes, before.status.settings ?? []).first { $0.0.name == node.name }?.1 ?? NodeSettings()
+        let old = before.settings(of: node)
         var new = old
         new.options += changes.options
         new.executable = changes.executable ?? old.executable

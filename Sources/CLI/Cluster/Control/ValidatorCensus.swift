@@ -47,6 +47,15 @@ struct ValidatorCensus {
 
     func isOnline(_ node: Node) -> Bool { online.contains { $0.name == node.name } }
 
+    /// Whether a node follows the chain, and so can sign. One that is behind may have a full disk, or be on another branch.
+    private func isCurrent(_ node: Node) -> Bool {
+        isOnline(node) && node.state == "up" && node.condition != ClusterHealth.Condition.behind.rawValue
+    }
+
+    func settings(of node: Node) -> NodeSettings {
+        zip(status.nodes, status.settings ?? []).first { $0.0.name == node.name }?.1 ?? NodeSettings()
+    }
+
     /// Throws unless the validators can produce the blocks that carry a vote.
     func checkVote() throws(ClusterError) {
         guard hasQuorum else {
@@ -77,7 +86,7 @@ struct ValidatorCensus {
             ValidatorQuorum(consensus, validators: $0.validators.dropLast(skipsVote ? 0 : leaving.count))
         }
         // Removing only offline validators halts nothing, as long as the others can return.
-        let left = (leaving.contains(where: isOnline) ? staying.filter(isOnline) : staying).count(where: isValidator)
+        let left = (leaving.contains(where: isOnline) ? staying.filter(isCurrent) : staying).count(where: isValidator)
         guard status.consensus != NewGenesis.proofOfStake || 3 * left >= 2 * staying.count(where: isValidator) else {
             throw .control(
                 "finality would stall, because it needs two thirds of the validators; \(remedy(among: staying))")
@@ -88,23 +97,31 @@ struct ValidatorCensus {
             "the chain would halt: \(consensus) would need \(need), with \(left) available; \(remedy(among: staying))")
     }
 
-    /// Throws if only these nodes have the old blocks, because the others prune them.
-    func checkHistory(without names: [String]) async throws(ClusterError) {
-        var holders: [String] = []
-        for node in online where node.height ?? 0 > 0 {
-            guard (try? await node.client?.call("eth_getBlockByNumber", ["0x1"], flag: false)) != nil else { continue }
-            guard names.contains(node.name) else { return }
-            holders.append(node.name)
+    /// Throws if the staying nodes have pruned the old blocks, and one of these nodes may still have them.
+    ///
+    /// - Parameter hasHistory: whether a node has block 1; nil if it doesn't respond.
+    func checkHistory(without names: [String], hasHistory: (Node) async -> Bool?) async throws(ClusterError) {
+        let staying = online.filter { !names.contains($0.name) && $0.height ?? 0 > 0 }
+        guard !staying.isEmpty else { return }
+        for node in staying where await hasHistory(node) == true { return }
+        for node in nodes where names.contains(node.name) {
+            guard await hasHistory(node) != false else { continue }
+            throw .control(
+                "no other online node has the old blocks, which \(node.name) may have; "
+                    + "first add a node that doesn't prune, or use --force to lose them")
         }
-        guard let holder = holders.first, online.contains(where: { !names.contains($0.name) && $0.height ?? 0 > 0 })
-        else { return }
-        throw .control(
-            "no other online node has the old blocks of \(holder); first add a node that doesn't prune, or use --force to lose them"
-        )
+    }
+
+    static func hasHistory(_ node: Node) async -> Bool? {
+        do {
+            return try await node.client?.call("eth_getBlockByNumber", ["0x1"], flag: false).json["hash"] != nil
+        } catch {
+            return error is RPCClient.Failure ? false : nil
+        }
     }
 
     private func remedy(among nodes: [Node]) -> String {
-        let offline = nodes.filter { isValidator($0) && !isOnline($0) }.map(\.name)
+        let offline = nodes.filter { isValidator($0) && !isCurrent($0) }.map(\.name)
         return offline.isEmpty
             ? "first add one with 'cluster add --validator'"
             : "first bring back \(offline.joined(separator: ", ")) (see 'cluster status')"

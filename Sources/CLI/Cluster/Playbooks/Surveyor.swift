@@ -20,6 +20,7 @@ package struct Surveyor: Sendable {
             await clients[$0].reading(
                 withFinal: status.consensus == ProofOfStake.title || status.nodes[$0].name != GethNode.name)
         }
+        survey.hasAbsentNodes = status.nodes.contains { $0.isAway && !$0.isRemoved }
         survey.silent = Set(asked).subtracting(survey.readings.keys)
         let heights = survey.readings.mapValues { survey.heads(upTo: $0.height) }
         for (node, found) in await hashes(at: heights) {

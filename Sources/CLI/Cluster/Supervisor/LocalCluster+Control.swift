@@ -34,6 +34,7 @@ extension LocalCluster {
         reply.finalityStall = await laboratory.beacon?.driver.finalityStall
         reply.consensus = layout.record.consensusName
         reply.settings = layout.nodes.map(\.settings)
+        reply.hasUnprovenSettings = !layout.fallbacks.isEmpty
         reply.setHeads(members.map(\.lastHeight))
         reply.blockTime = layout.record.blockTime
         reply.topology = layout.record.wiring.description
@@ -67,11 +68,14 @@ extension LocalCluster {
         try writeFiles()
     }
 
-    /// Rolls back what a killed `add` or `restart` has left unproven.
+    /// Rolls back what a killed `add`, `remove` or `restart` has left unproven, and starts the node if the command had stopped it.
     mutating func revertAbandonedChange() async throws(ClusterError) {
         guard let (index, fallback) = layout.fallbacks.first, !layout.folder.isChanging else { return }
+        if case .stopping = members[index].state { return }
         view.say("A change of \(Roster.name(index)) was abandoned, and is rolled back.")
-        if !fallback.isRemoved, fallback != layout.nodes[index].settings { await members[index].killAndRestart() }
+        if !fallback.isRemoved, fallback != layout.nodes[index].settings || !members[index].isAlive {
+            await members[index].killAndRestart()
+        }
         try await change(index, to: fallback.isRemoved ? nil : fallback)
     }
 

@@ -199,6 +199,8 @@ public struct LocalCluster {
             }
             return
         }
+        // Nobody watches a background cluster, so its command's exit status must report the dead nodes.
+        if options.isDetached { try checkAlive() }
         isIntroduced = true
         view.introduce(introduction.lines)
         try writeManifest()
@@ -245,9 +247,13 @@ public struct LocalCluster {
         guard try await goal.isMet(layout, members, latest, after: seconds, timeout: timeout, &view) else {
             return false
         }
+        try checkAlive()
+        return true
+    }
+
+    private func checkAlive() throws(ClusterError) {
         let dead = zip(members, layout.nodes).compactMap { $0.obituary($1) }
         guard dead.isEmpty else { throw .died(dead) }
-        return true
     }
 
     /// Stops all nodes, and kills those that don't end in time.

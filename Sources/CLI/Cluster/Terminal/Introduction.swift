@@ -21,10 +21,10 @@ struct Introduction {
         var lines = [
             "\(layout.isResumed ? "Resuming" : "Starting") \(nodes.count) node\(nodes.count == 1 ? "" : "s") in \(layout.root)"
         ]
-        let missing = (layout.record.runOptions ?? [:]).filter { options.runOptions[$0.key] == nil }.sorted(by: >)
+        let missing = layout.previousRunOptions.filter { options.runOptions[$0.key] == nil }.sorted(by: >)
         if !missing.isEmpty {
             let texts = missing.map { $1.isEmpty ? $0 : "\($0) \($1)" }.joined(separator: ", ")
-            lines.append("An earlier run had options that this one lacks: \(texts). To apply them, pass them again.")
+            lines.append("The previous run had options that this one lacks: \(texts). To apply them, pass them again.")
         }
         if let port = layout.lostPort { lines.append("Port \(port) is in use, so JSON-RPC uses different ports.") }
         if options.recipe.template != nil, !layout.isResumed {
@@ -57,15 +57,7 @@ struct Introduction {
     func lines(_ size: Console.Size?) -> [String] {
         if let size { return screen(size) }
         var lines = nodeLines + ["", Self.accountsTitle] + DevAccounts.funded.map { Self.cells(of: $0).joined() }
-        var notes = [middlewareNote].compactMap(\.self)
-        if let first = layout.mnemonicAccounts.first {
-            notes.insert(
-                "and \(layout.mnemonicAccounts.count) of \(first.key == nil ? "your" : "anvil's") mnemonic", at: 0)
-        }
-        lines += ["  " + notes.joined(separator: "; "), ""]
-        for node in layout.presentNodes {
-            for sidecar in node.sidecars { lines.append("\(node.name) \(sidecar.capability): \(sidecar.socket)") }
-        }
+        lines += ["  " + [mnemonicNote, middlewareNote].compactMap(\.self).joined(separator: "; "), ""]
         return lines + services + [chain, ""]
     }
 
@@ -73,10 +65,11 @@ struct Introduction {
     private func screen(_ size: Console.Size) -> [String] {
         let rpc = "JSON-RPC:  " + (layout.presentNodes.first?.rpcURL ?? "") + (middlewareNote.map { " (\($0))" } ?? "")
         let head = [chain, rpc] + services + ["", Self.accountsTitle]
-        let tail = [
-            "", "Send transactions:     \(options.command) load",
-            "All keys, URLs, ENRs:  \(options.command) cluster info", "",
-        ]
+        let tail =
+            (mnemonicNote.map { ["  " + $0] } ?? []) + [
+                "", "Send transactions:     \(options.command) load",
+                "All keys, URLs, ENRs:  \(options.command) cluster info", "",
+            ]
         // The table has three more lines, and the typed command and the cursor have one each.
         let used =
             (opening + head + tail).flatMap { Console.wrapped($0, width: size.width) }.count + layout.presentNodes.count
@@ -91,12 +84,22 @@ struct Introduction {
         ["  \(key.publicKey.address.checksummed)", "  0x\(Hex.encode(key.bytes))"]
     }
 
+    private var mnemonicNote: String? {
+        layout.mnemonicAccounts.first.map {
+            "and \(layout.mnemonicAccounts.count) of \($0.key == nil ? "your" : "anvil's") mnemonic"
+        }
+    }
+
     private var middlewareNote: String? {
         layout.record.isProofOfStake ? nil : "web3.py needs ExtraDataToPOAMiddleware"
     }
 
     private var services: [String] {
-        (options.metrics ? ["Prometheus: \(prometheus.command)"] : []) + (pageURL.map { ["Dashboard: \($0)"] } ?? [])
+        let sidecars = layout.presentNodes.flatMap { node in
+            node.sidecars.map { "\(node.name) \($0.capability): \($0.socket)" }
+        }
+        return sidecars + (options.metrics ? ["Prometheus: \(prometheus.command)"] : [])
+            + (pageURL.map { ["Dashboard: \($0)"] } ?? [])
     }
 
     private var chain: String {
@@ -114,7 +117,6 @@ struct Introduction {
         return
             "Chain ID \(layout.network.genesis.config.chainID), \(consensus), a block every \(layout.record.blockTime) s\(who)\(topology), "
             + "\(options.transport.title), \(layout.network.genesis.forkSummary(at: now))"
-
     }
 
     var prometheus: PrometheusFiles {

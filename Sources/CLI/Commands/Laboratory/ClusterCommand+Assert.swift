@@ -20,7 +20,8 @@ extension ClusterCommand {
 
                 A comparison applies to every node that wasn't deliberately stopped or paused, or to the nodes in \
                 parentheses: height(node1,4-6). Combine conditions with &&, || and !. With 'within', the condition \
-                must become true in that time. With 'for', it must stay true for that time.
+                must become true in that time. With 'for', it must never be false in that time, and the nodes must \
+                respond for most of it.
 
                 Exit codes: 0 if all assertions pass, 1 if one fails, 2 if the cluster doesn't respond, 64 for a \
                 syntax error.

@@ -46,6 +46,7 @@ struct ReplayRun {
             say("\(result) Recording stopped while the node kept running: \(why).")
             throw ExitCode.partial
         }
+        if let until = command.until { throw SetupError("the recording ends before step \(until) of --until") }
     }
 
     private var result: String {

@@ -11,6 +11,8 @@ extension RPCMethod {
             "Returns a recently mined blob, or null if the node doesn't have it."
         ) { (context, arguments) async throws(RPCError) in
             let hash = try arguments.hash(0)
+            // The head's transactions may not have left the pool yet.
+            if let blob = try? await context.blobs(in: .latest, matching: [hash]).blobs.first { return .data(blob) }
             for pooled in await context.node.minedWithSidecars() where pooled.transaction.blobHashes.contains(hash) {
                 guard let mined = try await context.minedTransaction(pooled.hash) else { continue }
                 return .optional(try await context.blobs(of: [mined], matching: [hash]).first) { .data($0) }

@@ -59,7 +59,11 @@ indirect enum Condition: Hashable, Sendable {
                 return Finding(
                     holds: wrong.isEmpty, text: "\(quantity) \(least)\(most > least ? " to \(most)" : "")\(place)")
             }
-        case .agree(let nodes): return Self.judge(nodes, in: survey, roster) { Self.agreement($0, roster) }
+        case .agree(let nodes):
+            guard survey.readings.count != 1 || !survey.hasAbsentNodes else {
+                return Finding(holds: nil, text: "only \(roster.text(Set(survey.readings.keys))) to compare")
+            }
+            return Self.judge(nodes, in: survey, roster) { Self.agreement($0, roster) }
         case .not(let inner):
             var finding = inner.finding(in: survey, base: base, roster)
             finding.holds?.toggle()

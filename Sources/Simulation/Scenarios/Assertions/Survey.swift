@@ -19,6 +19,8 @@ package struct Survey: Sendable {
     package var readings: [Int: Reading] = [:]
     /// The nodes that should answer and don't. Those that were stopped or paused on purpose are in neither list.
     package var silent: Set<Int> = []
+    /// Whether a node was stopped or paused on purpose.
+    package var hasAbsentNodes: Bool = false
 
     package init() {}
 

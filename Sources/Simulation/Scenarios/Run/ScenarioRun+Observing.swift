@@ -98,6 +98,7 @@ extension ScenarioRun {
     func survey() -> Survey {
         var survey = Survey()
         let nodes = simulation.nodes.filter { $0.isRunning && !$0.isPaused && isHonest($0.index) }
+        survey.hasAbsentNodes = nodes.count < simulation.nodes.count { isHonest($0.index) }
         for node in nodes {
             let status = node.chain.status
             survey.readings[node.index] = Survey.Reading(

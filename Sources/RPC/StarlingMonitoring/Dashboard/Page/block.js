@@ -46,7 +46,7 @@ async function finality(connection, item) {
 }
 
 const untimed = (item) =>
-  Number(item.difficulty) === 0 ? "Under proof of stake, each node gets its blocks from the consensus client, not by gossip." : "Arrival times are kept only for recent blocks that came by gossip.";
+  Number(item.difficulty) === 0 ? "This chain's blocks come from a consensus client or a development node, not by gossip." : "Arrival times are kept only for recent blocks that came by gossip.";
 
 /** The block's way through a cluster. `refresh` keeps the last times once the block is no longer recent. */
 function clusterPropagation(cluster, item) {
