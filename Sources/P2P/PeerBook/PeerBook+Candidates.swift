@@ -58,8 +58,7 @@ extension PeerBook {
         candidates.remove(id)
     }
 
-    /// Exempts nodes that the operator configured from the candidate filter, because their records may have no entry
-    /// for the chain.
+    /// Exempts nodes that the operator configured from the candidate filter, because their records may have no entry for the chain.
     package mutating func setUnfiltered(_ ids: [NodeID]) { candidates.unfiltered = Set(ids) }
 
     /// Trusts a node: it may connect even if all slots are taken, and no offence disconnects it.

@@ -100,8 +100,7 @@ extension PeerBook {
 
     /// A ready candidate that isn't static; nil if there is no slot for it.
     ///
-    /// Anchors come first; then nodes that have delivered blocks, until they have their share of the dialed slots; then
-    /// any other.
+    /// Anchors come first; then nodes that have delivered blocks, until they have their share of the dialed slots; then any other.
     private mutating func drawCandidate(now: Instant) -> NodeID? {
         guard hasDialedSlot else { return nil }
         while let id = contacts.popAnchor() { if candidates.isReady(id) { return id } }
@@ -117,15 +116,13 @@ extension PeerBook {
             || trusted.contains(candidate.contact.id) || yieldingPeer(toInbound: false) != nil
     }
 
-    /// Whether there is a slot for one more dial. Twice as many dials as free slots run at a time, since many fail
-    /// (go-ethereum p2p/dial.go).
+    /// Whether there is a slot for one more dial. Twice as many dials as free slots run at a time, since many fail (go-ethereum p2p/dial.go).
     private var hasDialedSlot: Bool {
         guard lacksDialedPeers, dialedCount + dialingCount < ramp.limit else { return false }
         return dialingCount < min(2 * (dialedSlots - dialedCount), limits.maxActiveDials)
     }
 
-    /// The number of dialed connections in the address's network group that aren't static and have never delivered a
-    /// block; 0 for a local address.
+    /// The number of dialed connections in the address's network group that aren't static and have never delivered a block; 0 for a local address.
     private func untestedDialedCount(inGroupOf ip: IPAddress, now: Instant) -> Int {
         guard !ip.isLAN else { return 0 }
         return connections.dialed.count { link in

@@ -39,8 +39,7 @@ extension PeerBook {
 
     /// Handles a node that responds in discovery again at this address, after it had stopped.
     ///
-    /// The backoff from dials that didn't reach it there is reset: either the node was offline, or the network was
-    /// down.
+    /// The backoff from dials that didn't reach it there is reset: either the node was offline, or the network was down.
     package mutating func returned(_ id: NodeID, to ip: IPAddress, now: Instant) {
         guard standings.ban(of: id, now: now) == nil, backoff.reset(id, unreachableAt: ip),
             connections.links(of: id).isEmpty
@@ -108,8 +107,7 @@ extension PeerBook {
             }
         }
         emit(.backedOff(id, failure, until: hasUntriedAddress ? now : readyAt))
-        // Only an unverified address is dropped, so that a peer can report a better one. Other nodes stay until they
-        // are evicted.
+        // Only an unverified address is dropped, so that a peer can report a better one. Other nodes stay until they are evicted.
         if isUnverified, !isStatic, !hasUntriedAddress {
             candidates.remove(id)
             return emit(.candidateDropped(id, .givenUp(failures: failures)))

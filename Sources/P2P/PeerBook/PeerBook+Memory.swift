@@ -56,8 +56,7 @@ extension PeerBook {
     /// with candidates from taking all slots.
     ///
     /// Peers that have delivered blocks come first, outbound before inbound; then the last run's anchors that delivered
-    /// blocks; then the other outbound peers, by contribution. Ties go to the oldest connection. At most two anchors
-    /// are in one network group.
+    /// blocks; then the other outbound peers, by contribution. Ties go to the oldest connection. At most two anchors are in one network group.
     package func anchors(now: Instant) -> [NodeContact] {
         let peers = connections.ready.filter { !$0.isInbound || contribution(of: $0, now: now) == .blocks }
             .sorted {
@@ -111,8 +110,7 @@ extension PeerBook {
     }
 
     /// Remembers a peer as a good contact if it has been connected for a while or has contributed, its score is zero,
-    /// and its address is verified. Link-local addresses are skipped: they may belong to another interface after a
-    /// restart.
+    /// and its address is verified. Link-local addresses are skipped: they may belong to another interface after a restart.
     mutating func updateContact(of link: ConnectionTable.Link, now: Instant) {
         let contribution = link.usefulness.contribution(table, now: now)
         guard let id = link.node, link.isReady(for: Self.goodContactAge, now: now) || contribution > .nothing,

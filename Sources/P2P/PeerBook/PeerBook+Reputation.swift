@@ -31,8 +31,7 @@ extension PeerBook {
 
     // MARK: Offences and merits
 
-    /// Penalizes a connected node for an offence. If the verdict is to disconnect, the connection is removed from the
-    /// book.
+    /// Penalizes a connected node for an offence. If the verdict is to disconnect, the connection is removed from the book.
     ///
     /// Late and empty responses are excused if a relay, a network change or the peer's upload limit can explain them.
     /// Otherwise they are `Lapses`, and too many close the connection, within the `RemovalQuota`.
@@ -58,8 +57,7 @@ extension PeerBook {
         return verdict
     }
 
-    /// Credits a peer with a merit. Merits decay. They protect the most useful peers from rotation, and never offset an
-    /// offence.
+    /// Credits a peer with a merit. Merits decay. They protect the most useful peers from rotation, and never offset an offence.
     ///
     /// - Parameters:
     ///   - bytes: the size of a response.
@@ -81,8 +79,7 @@ extension PeerBook {
         standings.pardon(id, now: now)
     }
 
-    /// Browser tabs have no score: their keys are free, and any web page can make a visitor's browser misbehave from
-    /// that address.
+    /// Browser tabs have no score: their keys are free, and any web page can make a visitor's browser misbehave from that address.
     private mutating func penalizeBrowser(_ tab: NodeID, for offence: Offence) -> Verdict {
         emit(.offence(tab, offence, score: table[offence].points))
         return table[offence].points > 0 ? .disconnect(table[offence].reason) : .keep
@@ -134,8 +131,7 @@ extension PeerBook {
 
     // MARK: Removal
 
-    /// The subjective rule that would remove the node but has exhausted its removal quota; nil if the node may be
-    /// removed.
+    /// The subjective rule that would remove the node but has exhausted its removal quota; nil if the node may be removed.
     private func exhaustedRule(against id: NodeID, at ip: IPAddress?, now: Instant) -> Offence? {
         guard let rule = standings[id]?.decisiveSubjectiveRule(for: .disconnectAt, table, now: now) else { return nil }
         // A connection that is about to become a peer counts as one, because a wrong local clock shows there first.
@@ -147,8 +143,7 @@ extension PeerBook {
         return removalQuota.permits(rule, id, at: ip, peerCount: peerCount, now: now) ? nil : rule
     }
 
-    /// Excludes a node whose score has reached `disconnectAt`, and bans it at `banAt`. A static node is only
-    /// disconnected.
+    /// Excludes a node whose score has reached `disconnectAt`, and bans it at `banAt`. A static node is only disconnected.
     private mutating func exclude(
         _ id: NodeID, at ip: IPAddress?, score: Int, for offence: Offence, now: Instant
     ) {

@@ -7,8 +7,7 @@ package import SansIO
 ///
 /// A connection begins with `startDials` or `admitInbound`. Report its progress with `identified`, `greeted`,
 /// `connected` and `disconnected`, or with `dialFailed` if TCP doesn't connect. Once the book has refused or closed a
-/// connection, later reports about it are ignored. After each batch of calls, call `startDials` and perform the effects
-/// from `takeEffects`.
+/// connection, later reports about it are ignored. After each batch of calls, call `startDials` and perform the effects from `takeEffects`.
 ///
 /// The states are documented in the types that hold them: connections in `ConnectionTable`, candidates in
 /// `CandidatePool`, penalized nodes in `Standing`, and slots in `Rotation`.

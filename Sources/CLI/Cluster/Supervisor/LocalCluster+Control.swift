@@ -99,7 +99,7 @@ extension LocalCluster {
 
     private mutating func carryOut(_ request: ControlRequest, _ now: Date) throws(Misstatement) {
         let indices = try indices(request)
-        for index in indices { carryOut(request.command, index, now) }
+        for index in indices { members[index].perform(request.command, at: now) }
         view.say("Request: \(request.command.rawValue) \(indices.map(Roster.name).joined(separator: ", ")).")
     }
 
@@ -112,16 +112,6 @@ extension LocalCluster {
                 "\(name) is held by an active fault; clear it with '\(ProgramName.invoked) cluster disrupt clear \(fault)'"
         }
         return member.refusal(of: command, name: name)
-    }
-
-    private mutating func carryOut(_ command: ControlRequest.Command, _ index: Int, _ now: Date) {
-        switch command {
-        case .stop: members[index].stop(at: now)
-        case .start: if !members[index].isAlive { members[index].wait() }
-        case .pause: members[index].process?.suspend()
-        case .resume: members[index].process?.resume()
-        case .status, .info, .disrupt, .join, .add, .remove, .configure: break
-        }
     }
 
     private func controlNodes(_ rows: [StatusTable.Row]) -> [ControlReply.Node] {
@@ -137,6 +127,16 @@ extension LocalCluster {
 }
 
 extension ClusterMember {
+    fileprivate mutating func perform(_ command: ControlRequest.Command, at now: Date) {
+        switch command {
+        case .stop: stop(at: now)
+        case .start: if !isAlive { wait() }
+        case .pause: process?.suspend()
+        case .resume: process?.resume()
+        case .status, .info, .disrupt, .join, .add, .remove, .configure: break
+        }
+    }
+
     /// The reason why the state of the process rules out a command; nil if it does not.
     fileprivate func refusal(of command: ControlRequest.Command, name: String) -> String? {
         switch command {

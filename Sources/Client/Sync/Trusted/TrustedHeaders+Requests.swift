@@ -27,8 +27,7 @@ extension TrustedHeaders {
         return (min(known, total), total)
     }
 
-    /// Returns the hash of a wanted header that apparently no peer has, because none has arrived for `searchTime`. Nil
-    /// if there is none, or no peer.
+    /// Returns the hash of a wanted header that apparently no peer has, because none has arrived for `searchTime`. Nil if there is none, or no peer.
     package func unknownBlock(now: Instant) -> Hash32? {
         guard let next, let lastResponse, now - lastResponse >= Self.searchTime, !peers.isEmpty else { return nil }
         return next
@@ -85,15 +84,13 @@ extension TrustedHeaders {
         if known < top {
             window = HeaderWindow(from: top, downTo: known + 1)
         } else {
-            // These headers are on a different branch than the known ones, and the fork point may be near: double the
-            // segment.
+            // These headers are on a different branch than the known ones, and the fork point may be near: double the segment.
             let count = min(segment.top.number - top, top, Self.maxSpeculativeHeaders)
             window = HeaderWindow(from: top, downTo: top - count + 1)
         }
     }
 
-    /// If the first part is late, which blocks all others, requests it from another peer too. The slow peer isn't
-    /// penalized.
+    /// If the first part is late, which blocks all others, requests it from another peer too. The slow peer isn't penalized.
     private mutating func replaceLatePeer(_ now: Instant) {
         guard let due = window.replacementTime(patience: stallPatience), due <= now, let slow = window.cancelFirst()
         else { return }

@@ -13,8 +13,7 @@ public import Storage
 ///
 /// A header is verified by its hash, so any peer can serve it. The next headers to store are requested by hash. Those
 /// below are requested by number from several peers in parallel (`HeaderWindow`), and linked once the ones above them
-/// have arrived. Each is therefore fetched once, unless a peer lies. Headers are stored as they are linked, so the
-/// download resumes after a restart.
+/// have arrived. Each is therefore fetched once, unless a peer lies. Headers are stored as they are linked, so the download resumes after a restart.
 ///
 /// `trust` may be called often, for example with each new head of the beacon chain, even while older headers are still
 /// missing. The headers of the previous trusted block are kept, and the new ones are linked to them.
@@ -56,8 +55,7 @@ public struct TrustedHeaders: Sendable {
         /// The end of the peer's back-off.
         var pausedUntil = Instant(nanoseconds: .min)
         var size = RequestSize(16...512, first: 192)
-        /// Whether it has sent headers of another branch, or large ones. It then gets only requests by hash, whose
-        /// responses can be verified at once.
+        /// Whether it has sent headers of another branch, or large ones. It then gets only requests by hash, whose responses can be verified at once.
         var isHashOnly = false
         var isBusy = false
     }
@@ -86,8 +84,7 @@ public struct TrustedHeaders: Sendable {
     static let patience = Duration.seconds(300)
     /// After this time without a header, the block is reported as unknown to peers (`unknownBlock`).
     static let searchTime = Duration.seconds(10)
-    /// Limits `parked`: new trusted blocks may arrive faster than the headers between them. Only the first window is
-    /// large.
+    /// Limits `parked`: new trusted blocks may arrive faster than the headers between them. Only the first window is large.
     private static let maxParked = 4
 
     /// The chain as stored, once the running task is done.

@@ -110,8 +110,7 @@ extension StateCheck {
         }
     }
 
-    /// Returns the response's accounts within a range, and whether the range may have more; nil if the peer lacks the
-    /// state.
+    /// Returns the response's accounts within a range, and whether the range may have more; nil if the peer lacks the state.
     private mutating func readAccounts(
         _ range: HashRange, _ reader: inout RLPReader
     ) throws(ResponseError) -> (accounts: Entries, hasMore: Bool)? {
@@ -180,8 +179,7 @@ extension StateCheck {
         var lists = try ResponseError.checking { try reader.readList() }
         let proof = try ResponseError.checking { try Self.readProof(&reader) }
         guard !lists.isAtEnd || !proof.isEmpty else {
-            // Either the peer lacks the state, or the accounts are from an earlier pivot and their storage is now
-            // empty.
+            // Either the peer lacks the state, or the accounts are from an earlier pivot and their storage is now empty.
             guard parts.contains(where: isFromEarlierPivot) else {
                 verdict = .absent
                 return markUndelivered()
@@ -207,8 +205,7 @@ extension StateCheck {
                     return markUndelivered()
                 }
                 // The storage of an account from an earlier pivot may have changed. If it is now empty, the response
-                // has no list for it, and an identical list of the next account may have been matched to it. The peer
-                // isn't at fault then.
+                // has no list for it, and an identical list of the next account may have been matched to it. The peer isn't at fault then.
                 guard parts[...index].contains(where: isFromEarlierPivot) else { throw .invalid }
                 if isFromEarlierPivot(part) {
                     stale[part.account, default: []].append(part)

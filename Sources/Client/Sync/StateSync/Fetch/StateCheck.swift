@@ -9,8 +9,7 @@ struct StateCheck: Sendable {
     enum Verdict: Sendable {
         case valid
         /// The peer lacks the state, or all requested items. This isn't penalized, because peers keep only recent
-        /// states. It includes a proof without entries, which go-ethereum sends if it imports a block while it reads
-        /// the range.
+        /// states. It includes a proof without entries, which go-ethereum sends if it imports a block while it reads the range.
         case absent
         /// The response contradicts the requested root.
         case invalid
