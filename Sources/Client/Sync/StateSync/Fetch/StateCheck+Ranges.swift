@@ -207,12 +207,9 @@ extension StateCheck {
                 // The storage of an account from an earlier pivot may have changed. If it is now empty, the response
                 // has no list for it, and an identical list of the next account may have been matched to it. The peer isn't at fault then.
                 guard parts[...index].contains(where: isFromEarlierPivot) else { throw .invalid }
-                if isFromEarlierPivot(part) {
-                    stale[part.account, default: []].append(part)
-                } else {
-                    missing.append(.slots(part))
-                }
-                missing += parts[(index + 1)...].map { .slots($0) }
+                let isStale = isFromEarlierPivot(part)
+                if isStale { stale[part.account, default: []].append(part) }
+                missing += parts[(isStale ? index + 1 : index)...].map { .slots($0) }
                 return
             }
             try ResponseError.checking { try entries.cut(to: part.range) }
