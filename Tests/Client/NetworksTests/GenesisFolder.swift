@@ -12,6 +12,8 @@ let noVectors: Comment = "no vectors"
 /// The repository's folder `Genesis`.
 enum GenesisFolder {
     static let names = ["mainnet", "sepolia", "holesky", "hoodi"]
+    /// Later than the vectors: go-ethereum#35734 and ethereum/pm#2305.
+    static let amsterdamTimes: [String: UInt64] = ["sepolia": 1_791_294_816, "hoodi": 1_797_361_944]
 
     static var url: URL {
         TestVectors.repository.appendingPathComponent("Genesis")
@@ -50,9 +52,9 @@ enum GenesisFolder {
             "bpo1": BlobParameters(target: 10, max: 15, baseFeeUpdateFraction: 8_346_193),
             "bpo2": BlobParameters(target: 14, max: 21, baseFeeUpdateFraction: 11_684_671),
         ]
-        if name == "sepolia" {
-            // Later than the vectors: go-ethereum#35734. The blobs stay as they were.
-            genesis.config.amsterdamTime = 1_791_294_816
+        if let time = amsterdamTimes[name] {
+            // The blobs stay as they were.
+            genesis.config.amsterdamTime = time
             genesis.config.blobSchedule["amsterdam"] = genesis.config.blobSchedule["bpo2"]
         }
         return genesis

@@ -53,12 +53,12 @@ import Testing
         #expect(network.networkID == facts["networkId"]?.uint64)
         #expect(network.genesis.alloc.count == facts["allocAccounts"]?.int)
         let ids = try #require(facts["forkIds"]?.array)
-        // The vectors are older than Sepolia's last fork.
+        // The vectors are older than Amsterdam.
         let known = expected.forkIDs.prefix(ids.count)
         #expect(known.map { ForkID(hash: $0.forkID.hash, next: 0).description } == ids.map { $0["hash"]?.string })
         let nexts = known.map(\.forkID.next)
         #expect(nexts.dropLast() == ids.map { $0["next"]?.uint64 }.dropLast().compactMap { $0 }[...])
-        #expect(expected.forkIDs.count == ids.count + (name == "sepolia" ? 1 : 0))
+        #expect(expected.forkIDs.count == ids.count + (GenesisFolder.amsterdamTimes[name] == nil ? 0 : 1))
         #expect(network.bootnodes.count >= (name == "holesky" ? 4 : 5))
         guard TestVectors.isPresent else { return }
         #expect(network.genesis.alloc == (try GenesisFolder.vector(name).alloc))
@@ -69,6 +69,7 @@ import Testing
     @Test func publicNetworksAsOfNovember2026() throws {
         let sepolia = try GenesisFolder.network("sepolia")
         #expect(sepolia.genesis.config.amsterdamTime == 1_791_294_816)
+        #expect(try GenesisFolder.network("hoodi").genesis.config.amsterdamTime == 1_797_361_944)
         let last = try #require(sepolia.expected?.forkIDs.suffix(2))
         #expect(
             last.map(\.forkID) == [ForkID(hash: 0x2689_56b6, next: 1_791_294_816), ForkID(hash: 0x6c1d_9423, next: 0)])
