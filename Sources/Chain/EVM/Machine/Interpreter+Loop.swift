@@ -98,7 +98,10 @@ extension Interpreter {
                 let isTaken = instruction.operation == .jump || !registers.top[-1].isZero
                 registers.top -= instruction.operation == .jump ? 1 : 2
                 guard isTaken else { break }
-                guard frame.pointee.codeMemory.isJumpDestination(target) else { throw .halted(.invalidJump) }
+                if _slowPath(!frame.pointee.codeMemory.isJumpDestination(target)) {
+                    frame.pointee.codeMemory = frame.pointee.code.analysed()
+                    guard frame.pointee.codeMemory.isJumpDestination(target) else { throw .halted(.invalidJump) }
+                }
                 registers.counter = frame.pointee.codeMemory.start + Int(target.limbs.0)
                 if _slowPath(registers.gas < frame.pointee.pollThreshold) { try poll(frame, gas: registers.gas) }
 

@@ -1,11 +1,14 @@
 import EthCrypto
 package import Primitives
+import Synchronization
 
-/// A contract's bytecode with its jump destination analysis. Cache it across transactions.
+/// A contract's bytecode with its jump destination analysis, which is made at the first jump. Cache it across transactions.
 package final class ContractCode: Sendable {
     package let hash: Hash32
     /// Initialized once, and freed with this object.
     nonisolated(unsafe) let memory: CodeMemory
+    /// The result of `CodeMemory.findJumpDestinations`.
+    private nonisolated(unsafe) let analysis: Atomic<UnsafePointer<UInt64>?> = Atomic(nil)
     /// The delegation target, if the code is a delegation indicator (EIP-7702).
     package let delegation: Address?
 
@@ -27,7 +30,26 @@ package final class ContractCode: Sendable {
             memory.count == 23 && memory.bytes.starts(with: designator) ? Address(memory.bytes[3...]) : nil
     }
 
-    deinit { memory.free() }
+    deinit {
+        memory.start.deallocate()
+        analysis.load(ordering: .acquiring)?.deallocate()
+    }
+
+    /// Returns the code with its jump destinations. If several threads analyse it at once, the first result is kept.
+    @inline(never)
+    func analysed() -> CodeMemory {
+        var result = memory
+        result.jumpDestinations = analysis.load(ordering: .acquiring)
+        if result.jumpDestinations == nil {
+            let bits = memory.findJumpDestinations()
+            let first = analysis.compareExchange(expected: nil, desired: bits, ordering: .acquiringAndReleasing)
+                .original
+            if first != nil { bits.deallocate() }
+            result.jumpDestinations = first ?? bits
+        }
+        result.analysedCount = UInt64(memory.count)
+        return result
+    }
 
     package static let empty = ContractCode([])
 
@@ -44,27 +66,24 @@ struct CodeMemory {
     let start: UnsafePointer<UInt8>
     let count: Int
     /// A bitmap of the valid jump destinations: JUMPDEST bytes that aren't PUSH data.
-    let jumpDestinations: UnsafePointer<UInt64>
+    fileprivate var jumpDestinations: UnsafePointer<UInt64>?
+    /// The number of bytes that the bitmap covers: none, or all.
+    fileprivate var analysedCount: UInt64 = 0
 
     /// - Parameter start: a buffer returned by `copy`.
     init(_ start: UnsafePointer<UInt8>, _ count: Int) {
         self.start = start
         self.count = count
-        jumpDestinations = Self.findJumpDestinations(start, count)
-    }
-
-    func free() {
-        start.deallocate()
-        jumpDestinations.deallocate()
     }
 
     var bytes: UnsafeBufferPointer<UInt8> { UnsafeBufferPointer(start: start, count: count) }
 
+    /// Always false before `ContractCode.analysed()`.
     @inline(__always)
     func isJumpDestination(_ offset: UInt256) -> Bool {
         let limbs = offset.limbs
-        guard limbs.1 | limbs.2 | limbs.3 == 0, limbs.0 < UInt64(count) else { return false }
-        return jumpDestinations[Int(limbs.0 >> 6)] >> (limbs.0 & 63) & 1 != 0
+        guard limbs.1 | limbs.2 | limbs.3 == 0, limbs.0 < analysedCount else { return false }
+        return jumpDestinations.unsafelyUnwrapped[Int(limbs.0 >> 6)] >> (limbs.0 & 63) & 1 != 0
     }
 
     static func copy(_ bytes: UnsafeRawBufferPointer) -> UnsafePointer<UInt8> {
@@ -74,13 +93,13 @@ struct CodeMemory {
         return UnsafePointer(copy)
     }
 
-    private static func findJumpDestinations(_ code: UnsafePointer<UInt8>, _ count: Int) -> UnsafePointer<UInt64> {
+    fileprivate func findJumpDestinations() -> UnsafePointer<UInt64> {
         let words = count / 64 + 1
         let bits = UnsafeMutablePointer<UInt64>.allocate(capacity: words)
         bits.initialize(repeating: 0, count: words)
         var offset = 0
         while offset < count {
-            let instruction = code[offset]
+            let instruction = start[offset]
             if instruction == 0x5b { bits[offset >> 6] |= 1 << UInt64(offset & 63) }
             offset += 0x60...0x7f ~= instruction ? Int(instruction) - 0x5e : 1
         }
