@@ -65,6 +65,7 @@ struct ArchiveImportTests {
     @Test(arguments: [
         #"<a href="../">../</a><a href="a-00002-5ec1ffb8.era1">a-000..&gt;</a> <a href='b.era1.sig'>…b8.era1</a>"#,
         #"<A HREF='https://host/x/a%2D00002-5ec1ffb8.era1?download=1'>"#, #"[{"name":"a-00002-5ec1ffb8.era1"}]"#,
+        #"<a href="/about">us</a><script>files = [{"name": "a-00002-5ec1ffb8.era1"}]</script>"#,
         "<Key>era/a-00002-5ec1ffb8.era1</Key>", "..%2F..%2Fa-00002-5ec1ffb8.era1\r\n",
     ])
     func indexPagesOfOtherServersAreRead(page: String) {

@@ -71,10 +71,15 @@ package struct MirrorIndex: Sendable {
     package static func archives(onPage bytes: [UInt8]) -> [String: Range<UInt64>?] {
         let separators = Set("\"'<>=,?# \t\r\n".utf8)
         let words = bytes.split(whereSeparator: separators.contains).map { String(decoding: $0, as: UTF8.self) }
-        // The text of a link may be abbreviated.
-        let links = words.indices.dropFirst().filter { words[$0 - 1].lowercased() == "href" }
+        // The text of a link may be abbreviated, so other words count only if no link leads to an archive.
+        let linked = archives(
+            among: words, at: words.indices.dropFirst().filter { words[$0 - 1].lowercased() == "href" })
+        return linked.isEmpty ? archives(among: words, at: Array(words.indices)) : linked
+    }
+
+    private static func archives(among words: [String], at indices: [Int]) -> [String: Range<UInt64>?] {
         var archives: [String: Range<UInt64>?] = [:]
-        for index in links.isEmpty ? Array(words.indices) : links {
+        for index in indices {
             guard let name = words[index].removingPercentEncoding?.split(separator: "/").last.map(String.init),
                 isArchive(name)
             else { continue }
