@@ -33,6 +33,8 @@ package enum ChainEvent: Sendable {
     /// Logs and state history are being indexed in the background. The last event has no blocks left.
     case indexing(blocksLeft: Int)
     case conflictingFinality(FinalityConflict)
+    /// The consensus client has chosen a branch without a block that it had finalized.
+    case finalizedBlockAbandoned(number: UInt64)
     /// A restored validator has the evidence that it is current.
     case signingResumed(head: UInt64)
 }

@@ -63,7 +63,9 @@ extension ChainEvent {
         case .localTransactions(let report): report
         case .pluginFailed(let fault): fault
         case .engine(let payload): payload
-        case .unknownCommand, .transactionTimedOut, .indexing, .conflictingFinality, .signingResumed: self
+        case .unknownCommand, .transactionTimedOut, .indexing, .conflictingFinality, .finalizedBlockAbandoned,
+            .signingResumed:
+            self
         }
     }
 }

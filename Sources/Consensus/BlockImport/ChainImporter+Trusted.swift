@@ -139,11 +139,10 @@ extension ChainImporter {
     private func drop(
         _ numbers: ClosedRange<UInt64>, _ parent: ChainHead, _ batch: inout WriteBatch, _ outcome: inout ImportOutcome
     ) throws(ImportError.Reason) {
-        let (safe, finalized) = try reading { () throws(StorageError) in
-            (try chain.newest(.safe), try chain.newest(.finalized))
+        outcome.abandonedFinalized = try reading { () throws(StorageError) in
+            try Reorganization.lowerFinality(to: BlockID(number: parent.number, hash: parent.hash), in: &batch, chain)
         }
-        if let finalized, finalized.number >= numbers.lowerBound { throw .finalized }
-        if let safe, safe.number >= numbers.lowerBound { batch.put(.safe, parent.hash) }
+        guard outcome.abandonedFinalized == nil || mayLeaveFinalized else { throw .finalized }
         for number in numbers {
             let body = try reading { () throws(StorageError) in
                 try chain.canonicalHash(number).flatMap { (hash) throws(StorageError) in
@@ -183,6 +182,7 @@ extension ChainImporter {
         let move = setHead(last.hash, now: now)
         outcome.newHead = move.newHead ?? outcome.newHead
         outcome.droppedBlocks += move.droppedBlocks
+        outcome.abandonedFinalized = move.abandonedFinalized ?? outcome.abandonedFinalized
         outcome.droppedTransactions += move.droppedTransactions
         outcome.addedTransactions += move.addedTransactions
         outcome.failure = move.failure

@@ -35,6 +35,8 @@ public struct ChainImporter: Sendable {
     package var mayLeaveState: Bool = false
     /// How the state reaches such a branch.
     package var stateRecovery: StateRecovery = .download
+    /// Whether the chain may move to a branch that leaves the finalized block, because a consensus client chooses it. A rewind never does.
+    package var mayLeaveFinalized: Bool = false
     /// The maximum number of trie nodes, accounts and slots that stay cached from block to block: about 100 MB. A side
     /// branch that exceeds it can't evict any, so its next block replays all changes since the fork.
     var maxCachedState: Int = 500_000

@@ -23,6 +23,8 @@ public struct ImportOutcome: Sendable {
     public var failure: ImportFailure?
     /// The conflict with a final block that has caused the failure.
     package var conflict: FinalityConflict?
+    /// The number of the finalized block that has left the chain (`ChainImporter.mayLeaveFinalized`).
+    package var abandonedFinalized: UInt64?
     /// The state after the last block, for the next import.
     package var state: KeptState?
     /// The state changes of the last block that was executed and didn't become the head.

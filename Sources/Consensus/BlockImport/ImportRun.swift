@@ -262,6 +262,7 @@ struct ImportRun {
             try self.move(from: current, to: candidate, body)
         }
         var transactions = (dropped: [Transaction](), added: [Transaction]())
+        var abandoned: UInt64?
         if let move {
             if diff == nil, !move.dropped.isEmpty, !move.added.isEmpty {
                 try Reexecution(importer)?.checkReorg(
@@ -269,11 +270,10 @@ struct ImportRun {
             }
             transactions = try reading { () throws(StorageError) in try move.write(into: &batch, chain) }
             if importer.rules.isFinalAtOnce { batch.put(.finalized, candidate.hash) }
-            if let first = move.dropped.first,
-                let safe = try reading({ () throws(StorageError) in try chain.newest(.safe) }),
-                safe.number >= first.number
-            {
-                batch.put(.safe, move.ancestor.hash)
+            if !move.dropped.isEmpty {
+                abandoned = try reading { () throws(StorageError) in
+                    try Reorganization.lowerFinality(to: move.ancestor, in: &batch, chain)
+                }
             }
         }
         if importer.executor != nil { try moveState(to: candidate, diff, by: move, &batch) }
@@ -285,6 +285,7 @@ struct ImportRun {
             head = candidate
             outcome.newHead = candidate
             outcome.droppedBlocks += move.dropped.count
+            outcome.abandonedFinalized = abandoned ?? outcome.abandonedFinalized
             let capacity = ImportOutcome.maxDroppedTransactions - outcome.droppedTransactions.count
             outcome.droppedTransactions += transactions.dropped.prefix(capacity)
             outcome.addedTransactions += transactions.added
@@ -337,7 +338,7 @@ struct ImportRun {
         try reading { () throws(StorageError) in
             let move = try Reorganization(from: current, to: block, body: body, chain: chain)
             guard let first = move.dropped.first, let finalized = try chain.newest(.finalized) else { return move }
-            return first.number > finalized.number ? move : nil
+            return first.number > finalized.number || importer.mayLeaveFinalized && !move.added.isEmpty ? move : nil
         }
     }
 

@@ -46,6 +46,18 @@ struct Reorganization {
         }
     }
 
+    /// Moves the safe and the finalized block back to `ancestor` if they are above it. Returns the number of such a finalized block.
+    static func lowerFinality(to ancestor: BlockID, in batch: inout WriteBatch, _ chain: ChainStore)
+        throws(StorageError)
+        -> UInt64?
+    {
+        guard try chain.newest(.safe)?.number ?? 0 > ancestor.number else { return nil }
+        batch.put(.safe, ancestor.hash)
+        guard let finalized = try chain.newest(.finalized), finalized.number > ancestor.number else { return nil }
+        batch.put(.finalized, ancestor.hash)
+        return finalized.number
+    }
+
     /// Adds the changes to a batch. Deletions come first, because a transaction or number may be in both branches.
     ///
     /// It loads one body at a time, so only the batch's index entries grow with the depth.

@@ -206,7 +206,11 @@ struct EngineTests {
             #expect(
                 try await client.call("eth_blockNumber", "")["result"]?.string == "0x2",
                 "older than the finalized block")
-            #expect(try await client.status("engine_forkchoiceUpdatedV2", Self.state(other.hash)) == "-38002")
+            // A branch that leaves the finalized block is followed, if the call itself is consistent.
+            #expect(try await client.status("engine_forkchoiceUpdatedV2", Self.state(other.hash)) == "VALID")
+            let finalized = try await client.call("eth_getBlockByNumber", #""finalized",false"#)
+            #expect(finalized["result"]?["hash"]?.string == first.hash.description)
+            #expect(try await client.status("engine_forkchoiceUpdatedV2", final) == "VALID")
 
             try await checkRefusals(client, on: two)
         }

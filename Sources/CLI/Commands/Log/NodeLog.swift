@@ -155,6 +155,11 @@ struct NodeLog {
                 "transaction \(hash) from \(sender) exceeded the time limit for building a block; it is left out for \(delay.components.seconds) s"
             )
         case .conflictingFinality(let conflict): line = .limited(.error, "conflicting finality", "\(conflict)")
+        case .finalizedBlockAbandoned(let number):
+            line = .limited(
+                .warning, "finalized block abandoned",
+                "the consensus client has chosen a branch without block \(number), which it had finalized; "
+                    + "the node follows it, so check the client's checkpoint")
         case .signingResumed(let head):
             line = .limited(.info, "signing resumed", "this validator has caught up to block \(head), and signs again")
         case .indexing(blocksLeft: 0): line = .limited(.info, "indexed", "logs and state history are indexed")

@@ -164,6 +164,7 @@ struct ChainQueue: Sendable {
                 $0.imported(result.outcome.imported, finalized: tip.finality.finalized?.number ?? 0, &$1)
             }
         }
+        if let number = result.outcome.abandonedFinalized { node.emit(.finalizedBlockAbandoned(number: number)) }
         guard node.configuration.trust == nil, conflict == nil, let found = result.outcome.conflict else { return }
         conflict = found
         node.emit(.conflictingFinality(found))

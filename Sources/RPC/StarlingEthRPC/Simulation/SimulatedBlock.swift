@@ -79,7 +79,10 @@ struct SimulatedBlock {
             }
             let nonce = if let nonce = call.nonce { nonce } else { try site.account(call.sender).nonce }
             let gasLimit = min(wanted, gasLeft)
-            let tracer = TransferTracer(tracesTransfers: request.tracesTransfers, firstIndex: logIndex, budget: budget)
+            // From Amsterdam on, the protocol logs transfers itself (EIP-7708).
+            let tracer = TransferTracer(
+                tracesTransfers: request.tracesTransfers && site.fork < .amsterdam, firstIndex: logIndex, budget: budget
+            )
             let result: TransactionResult
             do throws(CallFailure) {
                 result = try site.append(call, nonce: nonce, gasLimit: gasLimit, tracer)

@@ -77,7 +77,7 @@ extension EffectDigest {
             switch ChainEvent(payload: payload) {
             case .chain(let event): write(event, to: out.byte(5))
             case .localTransactions, .pluginFailed, .engine, .unknownCommand, .transactionTimedOut, .indexing,
-                .conflictingFinality, .signingResumed:
+                .conflictingFinality, .finalizedBlockAbandoned, .signingResumed:
                 out.byte(6).put(name)
             }
         case .sidecar(let name, let isAttached): out.byte(7).put(name).put(isAttached)

@@ -23,7 +23,7 @@ extension ScenarioRun {
             case .pluginFailed(let fault) where tally.pluginFailure == nil:
                 tally.pluginFailure = "the consensus plugin of \(Roster.name(node.index)) failed: \(fault)"
             case .pluginFailed, .engine, .unknownCommand, .transactionTimedOut, .indexing, .conflictingFinality,
-                .signingResumed:
+                .finalizedBlockAbandoned, .signingResumed:
                 break
             case nil: observe(event, by: node.index, indexes)
             }

@@ -134,6 +134,19 @@ struct TrustedChainTests {
         #expect(try head().hash == headers[19].hash)
     }
 
+    @Test func aConsensusClientMayLeaveTheFinalizedBlockForABranchButNotByARewind() throws {
+        var importer = importer
+        importer.mayLeaveFinalized = true
+        let headers = try trust(20, after: try head().header)
+        _ = importer.follow(TrustedStretch(low: 1, last: 20, top: 20), now: now)
+        try importer.declare(.finalized, headers[14].hash)
+        #expect(importer.setHead(headers[9].hash, now: now).failure != nil)
+        let branch = try trust(20, after: headers[9], salt: 1)
+        #expect(importer.follow(TrustedStretch(low: 11, last: 30, top: 30), now: now).abandonedFinalized == 15)
+        #expect(try head().hash == branch[19].hash)
+        #expect(try [chain.newest(.finalized)?.hash, chain.newest(.safe)?.hash] == [headers[9].hash, headers[9].hash])
+    }
+
     @Test func aHeaderThatBreaksARuleEndsTheWay() throws {
         var broken = try trust(3, after: try head().header)[2]
         broken.gasLimit *= 2
