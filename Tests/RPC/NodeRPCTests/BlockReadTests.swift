@@ -226,6 +226,19 @@ struct BlockReadTests {
         #expect(kept(of: [entry(0, logBytes: 0), entry(1, logBytes: 900_000)]) == [0])
     }
 
+    @Test func latestIsABlockWithABodyWhileOnlyHeadersHaveJoined() async throws {
+        let node = try TestNode()
+        let block = try await sealTransfers(node)
+        try change(node) {
+            $0.delete(.bodies, from: [0, 0, 0, 0, 0, 0, 0, 1], to: nil)
+            try ChainHistory(node.chain).addGap(1...block.number, to: &$0)
+        }
+        try await withServer(node) { (client) async throws in
+            #expect(try await client.result("eth_getBlockByNumber", #""latest",false"#)["number"] == "0x0")
+            #expect(try await client.result("eth_getBlockTransactionCountByNumber", #""latest""#) == "0x0")
+        }
+    }
+
     @Test func aKnownTransactionsReceiptIsAnErrorDuringABackfill() async throws {
         let node = try TestNode()
         let block = try await sealTransfers(node)

@@ -37,6 +37,18 @@ package struct ChainHistory: Sendable {
         max(try chain.historyStart(), try gaps()?.end ?? 0)
     }
 
+    /// Returns `head`, unless it is in a gap and lacks its body. Then returns the block before that gap, or else the genesis block.
+    package func newestBlock(withBodyUpTo head: BlockID) throws(StorageError) -> BlockID {
+        guard let gap = try gaps()?.ranges.first(where: { $0.contains(head.number) }) else { return head }
+        for number in [head.number, max(gap.lowerBound, 1) - 1, 0] {
+            guard let hash = try chain.canonicalHash(number),
+                try chain.hasRecord(in: .bodies, number: number, hash: hash)
+            else { continue }
+            return BlockID(number: number, hash: hash)
+        }
+        return head
+    }
+
     /// Records that a batch makes blocks canonical without their bodies. Pruned blocks aren't a gap.
     package func addGap(_ numbers: ClosedRange<UInt64>, to batch: inout WriteBatch) throws(StorageError) {
         let start: UInt64 = max(numbers.lowerBound, try chain.historyStart())

@@ -12,7 +12,7 @@ extension ChainReader {
     ///
     /// - Throws: `prunedHistory` if its body was pruned, or hasn't been backfilled.
     package func block(_ selector: BlockSelector) throws(RPCError) -> Block? {
-        guard let id: BlockID = try blockID(selector) else { return nil }
+        guard let id: BlockID = try selector.blockID(in: self) else { return nil }
         if let block: Block = try cachedBlock(id) { return block }
         guard let header: Header = try header(of: id) else { return nil }
         guard let block: Block = try storedBlock(id, header) else { throw try missingBody(id.number) }
@@ -72,13 +72,6 @@ extension ChainReader {
         return (block, known)
     }
 
-    /// The number and hash of the block that a client names; nil if it is unknown.
-    func blockID(_ selector: BlockSelector) throws(RPCError) -> BlockID? {
-        guard let hash: Hash32 = try hash(selector) else { return nil }
-        let number: UInt64? = try load { () throws(StorageError) in try store.number(of: hash) }
-        return number.map { BlockID(number: $0, hash: hash) }
-    }
-
     package func header(of id: BlockID) throws(RPCError) -> Header? {
         try load { () throws(StorageError) in try store.header(number: id.number, hash: id.hash) }
     }
@@ -122,5 +115,25 @@ extension ChainReader {
         // The response doesn't depend on this write, and the store reports a full or failing disk itself.
         if valid.count == senders.count { try? SenderTable(store).backfill(senders: valid, of: block.id) }
         return senders
+    }
+}
+
+extension BlockSelector {
+    /// Returns the block whose content a client requests; nil if it is unknown.
+    ///
+    /// During a sync, headers join the chain before their bodies. `latest` is then the newest block that can be returned.
+    func blockID(in chain: ChainReader) throws(RPCError) -> BlockID? {
+        guard let hash = try chain.hash(self),
+            let number = try chain.load({ () throws(StorageError) in try chain.store.number(of: hash) })
+        else { return nil }
+        let id = BlockID(number: number, hash: hash)
+        switch self {
+        case .latest, .pending:
+            guard chain.recentBlocks[hash] == nil else { return id }
+            return try chain.load { () throws(StorageError) in
+                try ChainHistory(chain.store).newestBlock(withBodyUpTo: id)
+            }
+        default: return id
+        }
     }
 }

@@ -40,7 +40,7 @@ extension ChainReader {
     ///
     /// - Throws: `prunedHistory` if the block's body was pruned, or hasn't been backfilled.
     package func minedTransaction(in selector: BlockSelector, at index: UInt64) throws(RPCError) -> MinedTransaction? {
-        guard let id: BlockID = try blockID(selector) else { return nil }
+        guard let id: BlockID = try selector.blockID(in: self) else { return nil }
         if let mined: MinedTransaction = try minedTransaction(at: Int(clamping: index), of: id) { return mined }
         let hasBody: Bool = try load { () throws(StorageError) in
             try store.hasRecord(in: .bodies, number: id.number, hash: id.hash)
