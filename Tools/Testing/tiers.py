@@ -94,6 +94,7 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("blobs", run + "blobs.py {starling}", WAITS),
         interop("replay", run + "replay.py {starling} equal 4"),
         interop("engine", run + "engine.py {starling}", WAITS),
+        interop("amsterdam", run + "amsterdam.py {starling}", WAITS),
         RELEASE.script("dns", "python3 Tests/Interop/dns.py {starling}", WAITS),
         replace(interop("history mirror", run + "history_mirror.py {starling}"), needs=("build", "pip", "nginx")),
         replace(interop("shared RPC", run + "shared_rpc.py {starling}"), needs=("build", "pip", "nginx")),

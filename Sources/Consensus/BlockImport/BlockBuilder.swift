@@ -33,9 +33,6 @@ public struct BlockBuilder: Sendable {
     /// The maximum size of all transactions in a block, in bytes. Drafts may only lower it.
     public static let maxTransactionBytes = BlockLimits.maxBuiltTransactionBytes
 
-    /// The gas of a transfer, the cheapest transaction. A block with less gas left is full.
-    private static let minTransactionGas: UInt64 = 21_000
-
     /// The number of transactions at which the executor may fail. Then the block is made without the rest.
     private static let maxFailures = 16
 
@@ -166,12 +163,14 @@ public struct BlockBuilder: Sendable {
         var (bytes, failures) = (0, 0)
         let maxBytes = min(draft.maxTransactionBytes, Self.maxTransactionBytes)
         let maxBlobs = takesBlobs ? BlobGas.parameters(at: context.timestamp, config: config)?.max ?? 0 : 0
+        let minGas = config.fork(number: context.number, time: context.timestamp).minTransactionGas
         for candidate in candidates
         where bytes + candidate.transaction.size <= maxBytes
             && (content.outcome.blobGasUsed + candidate.transaction.blobGas) / GasRules.gasPerBlob <= maxBlobs
         {
             let gasUsed = content.outcome.gasUsed
-            guard gasUsed <= context.gasLimit, context.gasLimit - gasUsed >= Self.minTransactionGas,
+            let blockGas = state.separateBlockGas ?? gasUsed
+            guard blockGas <= context.gasLimit, context.gasLimit - blockGas >= minGas,
                 failures < Self.maxFailures, content.transactions.count < BlockLimits.maxTransactions, !isCancelled()
             else { break }
             guard let executor = budget.executor(for: candidate) else { continue }

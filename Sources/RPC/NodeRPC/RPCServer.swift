@@ -128,7 +128,8 @@ public actor RPCServer {
         options.allowedHosts = allowedHosts
         // A payload in hexadecimal digits is twice as large as its block.
         options.maxBodyBytes = 64 << 20
-        options.maxHeldBytes = 256 << 20
+        // 32 bodies with their access lists take up to 410 MB at a gas limit of 200 million.
+        options.maxHeldBytes = 512 << 20
         // Consensus clients size their batches for go-ethereum, which allows this many calls.
         options.maxBatchCount = 2_000
         options.maxResponseBytes = 128 << 20

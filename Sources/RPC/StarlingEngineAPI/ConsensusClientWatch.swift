@@ -1,7 +1,7 @@
 import EthNode
 package import StarlingJSONRPC
 
-/// Warns if the consensus client is silent or its JWT is rejected, and repeats each warning every five minutes.
+/// Warns if the consensus client is silent or its JWT is rejected, and repeats each warning every five minutes. Also logs refused calls.
 package struct ConsensusClientWatch: Sendable {
     private static let patience: Duration = HealthCheck.maxForkchoiceAge
     private static let pause: Duration = .seconds(300)
@@ -15,6 +15,7 @@ package struct ConsensusClientWatch: Sendable {
         let start: ContinuousClock.Instant = .now
         while !Task.isCancelled, let silence = clients.forkchoiceAge {
             if let line = clients.forkMismatch.takeLogLine() { warn(line) }
+            if let line = clients.takeRefusals() { warn(line) }
             // A client whose payloads are refused isn't silent.
             let silence = clients.forkMismatch.warning() == nil ? silence : .zero
             watch.warnings(silence: silence, rejection: clients.takeRejection(), uptime: .now - start).forEach(warn)

@@ -22,8 +22,34 @@ extension RPCMethod {
         + [payloadBodiesByHash(1), payloadBodiesByHash(2), payloadBodiesByRange(1), payloadBodiesByRange(2)]
         + (1...3).map(getBlobs) + [getCells]
 
+    /// Creates a method whose errors and INVALID responses are logged, because the consensus client then abandons the block.
+    private static func loggingRefusals(
+        _ name: String, _ parameters: [String], _ summary: String,
+        _ body: @escaping @Sendable (RPCContext, RPCArguments) async throws(RPCError) -> JSON
+    ) -> RPCMethod {
+        RPCMethod(name, parameters, summary) { (context, arguments) async throws(RPCError) in
+            func note(_ reason: String) {
+                let hash = (arguments[0]?["blockHash"] ?? arguments[0]?["headBlockHash"])?.string.flatMap {
+                    Hash32(hex: $0)
+                }
+                context.node.clients.noteRefusal(
+                    "refused \(name)\(hash.map { " for block \($0)" } ?? ""): \(reason.prefix(500))")
+            }
+            do throws(RPCError) {
+                let result = try await body(context, arguments)
+                let status = result["payloadStatus"] ?? result
+                if status["status"] == "INVALID" { note("invalid: " + (status["validationError"]?.string ?? "")) }
+                return result
+            } catch {
+                // A fork mismatch has a warning of its own, with the remedy.
+                if context.node.clients.forkMismatch.warning() == nil { note(error.message) }
+                throw error
+            }
+        }
+    }
+
     private static func forkchoiceUpdated(_ version: Int) -> RPCMethod {
-        RPCMethod(
+        loggingRefusals(
             "engine_forkchoiceUpdatedV\(version)", ["state", "attributes?"] + (version >= 4 ? ["custody?"] : []),
             "Makes a block the head, or follows the chain that leads to it. With attributes it prepares the next block."
         ) { (context, arguments) async throws(RPCError) in
@@ -50,7 +76,7 @@ extension RPCMethod {
 
     private static func newPayload(_ version: Int) -> RPCMethod {
         let beside = ["versionedHashes?", "parentBeaconBlockRoot?", "executionRequests?"]
-        return RPCMethod(
+        return loggingRefusals(
             "engine_newPayloadV\(version)", ["payload"] + beside.prefix(version < 3 ? 0 : version == 3 ? 2 : 3),
             "Checks a block, executes it if the node can, and stores it."
         ) { (context, arguments) async throws(RPCError) in
@@ -82,7 +108,7 @@ extension RPCMethod {
     }
 
     private static func getPayload(_ version: Int) -> RPCMethod {
-        RPCMethod(
+        loggingRefusals(
             "engine_getPayloadV\(version)", ["payloadId"], "The best block that was built since forkchoiceUpdated."
         ) { (context, arguments) async throws(RPCError) in
             let id = try arguments.bytes(0)
@@ -169,9 +195,11 @@ extension RPCContext {
 }
 
 extension ChainReader {
-    /// As in go-ethereum. The specification asks for 32 at least.
+    /// As in go-ethereum.
     static let maxBodies = 1024
-    /// The maximum size of the encoded transactions in a response, in bytes.
+    /// The specification requires this many, whatever their size.
+    private static let guaranteedBodies: Int = 32
+    /// The maximum size of the encoded transactions and access lists in a response with more bodies, in bytes.
     private static let maxBodyBytes = 64 << 20
 
     fileprivate func payloadBodies(
@@ -193,7 +221,7 @@ extension ChainReader {
                 members.append("blockAccessList", .optional(list) { .data($0) })
                 bytes += list?.count ?? 0
             }
-            guard bytes <= Self.maxBodyBytes else {
+            guard bytes <= Self.maxBodyBytes || count <= Self.guaranteedBodies else {
                 throw .tooLargeRequest("\(count) bodies are too many for one response")
             }
             bodies.append(.object(members))

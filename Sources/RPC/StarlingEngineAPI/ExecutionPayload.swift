@@ -1,5 +1,6 @@
 import Chain
 import EthCrypto
+import Execution
 import Primitives
 import RLP
 import StarlingEthRPC
@@ -92,6 +93,15 @@ struct ExecutionPayload: Sendable {
         let block = Block(header: header, body: BlockBody(transactions: decoded, withdrawals: withdrawals))
         guard block.hash == blockHash else {
             throw Fault(text: "blockhash mismatch, want \(blockHash), got \(block.hash)")
+        }
+        do throws(AccessListError) {
+            if let accessList { _ = try AccessList(rlp: accessList, gasLimit: header.gasLimit) }
+        } catch {
+            switch error {
+            // Execution decides on a list that only breaks a rule or a size limit.
+            case .brokenRule, .malformed(.tooMany): break
+            case .malformed: throw Fault(text: "invalid block access list: \(error)")
+            }
         }
         return block
     }

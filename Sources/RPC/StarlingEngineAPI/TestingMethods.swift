@@ -31,7 +31,8 @@ extension RPCMethod {
                 let head = try chain.head()
                 guard head.hash == parent else { throw .failed("parentHash is not current head") }
                 let payload = try BuiltPayload(
-                    final, on: head, transactions, isExact: wanted != nil, chain, executor, isCancelled: isOver)
+                    final, on: head, transactions, isExact: wanted != nil, targetGasLimit: attributes.targetGasLimit,
+                    chain, executor, isCancelled: isOver)
                 return .payload(payload, version: 4)
             }
         }
@@ -50,11 +51,13 @@ extension BuiltPayload {
     ///
     /// - Parameter isExact: whether a transaction that can't be in the block is an error.
     fileprivate init(
-        _ draft: BlockDraft, on parent: ChainHead, _ transactions: [Transaction], isExact: Bool, _ chain: ChainReader,
-        _ executor: (any BlockExecutor)?, isCancelled: @escaping @Sendable () -> Bool
+        _ draft: BlockDraft, on parent: ChainHead, _ transactions: [Transaction], isExact: Bool,
+        targetGasLimit: UInt64?,
+        _ chain: ChainReader, _ executor: (any BlockExecutor)?, isCancelled: @escaping @Sendable () -> Bool
     ) throws(RPCError) {
         guard let executor else { throw .failed("\(ExecutionError.notExecuting)") }
         var builder = BlockBuilder(chain: chain.store, config: chain.config, executor: executor)
+        if let targetGasLimit { builder.targetGasLimit = targetGasLimit }
         builder.takesBlobs = isExact
         builder.isCancelled = isCancelled
         let fork = chain.config.fork(number: parent.number + 1, time: draft.timestamp)

@@ -65,3 +65,8 @@ extension Transaction {
         return (UInt64(zeros), UInt64(data.count - zeros))
     }
 }
+
+extension Fork {
+    /// The gas of the cheapest transaction: a transfer, or from Amsterdam on a call of the sender itself (EIP-2780).
+    package var minTransactionGas: UInt64 { self >= .amsterdam ? 12_000 : 21_000 }
+}

@@ -1,3 +1,5 @@
+package import Primitives
+
 /// The Ethereum Virtual Machine.
 package struct Machine {
     package var environment: Environment
@@ -23,5 +25,17 @@ package struct Machine {
     package func run(_ message: Message) throws(Interruption) -> Outcome {
         let interpreter = Interpreter(self)
         return try interpreter.run(message)
+    }
+
+    /// Reports a message that has used all of its gas before its first instruction to the tracer, as one failed frame.
+    package func trace(unstarted message: Message, to callee: Address, gas: UInt64, _ outcome: Outcome) {
+        guard let tracer else { return }
+        message.input.withUnsafeBytes { input in
+            tracer.entered(
+                TracedFrame(
+                    kind: message.recipient == nil ? .create : .call, depth: 0, from: message.caller, to: callee,
+                    input: input, gas: gas, value: message.value))
+        }
+        tracer.left(outcome, gasUsed: gas)
     }
 }

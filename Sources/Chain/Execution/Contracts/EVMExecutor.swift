@@ -102,6 +102,8 @@ public struct EVMExecutor: ContractExecutor {
         /// eth_call and its like: nobody has signed it, so neither the nonce nor the sender's code nor limits of gas count. Fees are paid as
         /// the transaction offers them; one that offers none pays none, even below the base fee.
         package var isDryRun = false
+        /// The most gas for execution from Amsterdam on; the rest pays only for state (EIP-8037). It limits transactions, not calls.
+        package var maxExecutionGas: UInt64 = Transaction.maxGasLimit
         /// Precompiled contracts that are elsewhere, by their new address (eth_simulateV1). An address with zero has lost its own.
         package var movedPrecompiles: [Address: Address] = [:]
         /// The price of blob gas, if it isn't the one that follows from the context.

@@ -18,9 +18,9 @@ struct GrowingBudget {
     var state: StateGas
 
     /// - Parameter intrinsic: what the transaction has paid already, which counts for the limit of the execution's gas (EIP-7825).
-    init(limit: UInt64, intrinsic: UInt64) {
+    init(limit: UInt64, intrinsic: UInt64, maxExecution: UInt64) {
         let available = limit - min(intrinsic, limit)
-        execution = min(available, Transaction.maxGasLimit - min(intrinsic, Transaction.maxGasLimit))
+        execution = min(available, maxExecution - min(intrinsic, maxExecution))
         state = StateGas(available - execution)
     }
 
@@ -44,7 +44,8 @@ extension TransactionRun {
     /// Runs the message after the transaction has paid for what depends on the state (EIP-2780).
     func runGrowing(_ machine: Machine, _ message: Message, nonce: UInt64) throws(Interruption) -> Outcome {
         let journal = machine.journal
-        var budget = GrowingBudget(limit: gas.limit, intrinsic: gas.intrinsic)
+        var budget = GrowingBudget(limit: gas.limit, intrinsic: gas.intrinsic, maxExecution: options.maxExecutionGas)
+        let executionGas = budget.execution
         let checkpoint = journal.checkpoint()
         var hasPaid = try payAuthorizations(to: message.recipient, &budget, journal)
         if hasPaid {
@@ -60,6 +61,8 @@ extension TransactionRun {
             budget.halt()
             var outcome = Outcome(.halted(.outOfGas), gasLeft: 0)
             outcome.stateGas = budget.state
+            let callee = message.recipient ?? Address(ofContractBy: sender, nonce: nonce)
+            machine.trace(unstarted: message, to: callee, gas: executionGas, outcome)
             return outcome
         }
         var message = message

@@ -8,7 +8,7 @@ struct TransactionRun {
     let transaction: Transaction
     let sender: Address
     private let context: BlockContext
-    private let options: EVMExecutor.Options
+    let options: EVMExecutor.Options
     private let environment: Environment
     let gas: GasPurchase
 

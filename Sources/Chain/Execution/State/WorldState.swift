@@ -58,6 +58,9 @@ public struct WorldState: Sendable {
         do throws(StateError) { self.init(try chain.state(after: block)) } catch { throw ExecutionError(error) }
     }
 
+    /// From Amsterdam on, the gas that counts for the current block: the larger of execution gas and state gas (EIP-8037).
+    package var separateBlockGas: UInt64? { record?.gasUsed }
+
     /// Whether what isn't in memory is read from the tables as they are, without the history.
     package var isReadFromTables: Bool { reader.isAtHead }
 

@@ -45,13 +45,12 @@ public struct BestTransactions: Sequence, IteratorProtocol, Sendable {
     }
 
     /// Returns the transactions to fill a block with; see `TransactionPool.candidates`.
-    consuming func candidates(gasLimit: UInt64, spare: Int) -> [PoolEntry] {
-        let transferGas: UInt64 = 21_000
-        let limit = Int(clamping: gasLimit / transferGas).addingReportingOverflow(spare)
+    consuming func candidates(gasLimit: UInt64, minGas: UInt64, spare: Int) -> [PoolEntry] {
+        let limit = Int(clamping: gasLimit / minGas).addingReportingOverflow(spare)
         var candidates: [PoolEntry] = []
         while candidates.count < (limit.overflow ? .max : limit.partialValue), let next = next() {
-            // Each transaction before this one uses at least as much gas as a transfer.
-            let used = UInt64(Swift.max(0, candidates.count - spare)) * transferGas
+            // Each transaction before this one uses at least `minGas`.
+            let used = UInt64(Swift.max(0, candidates.count - spare)) * minGas
             if used <= gasLimit, next.transaction.gasLimit <= gasLimit - used {
                 candidates.append(next)
             } else {

@@ -140,7 +140,7 @@ public struct TransactionPool: Sendable {
     ///
     /// - Parameter spare: the number of transactions that may fail.
     public func candidates(baseFee: UInt256?, gasLimit: UInt64, spare: Int = 256) -> [PoolEntry] {
-        best(baseFee: baseFee).candidates(gasLimit: gasLimit, spare: spare)
+        best(baseFee: baseFee).candidates(gasLimit: gasLimit, minGas: head.fork.minTransactionGas, spare: spare)
     }
 }
 

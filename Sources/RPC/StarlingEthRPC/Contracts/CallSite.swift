@@ -18,6 +18,8 @@ package struct CallSite {
     var precompiles: [Address: Address] = [:]
     /// Whether nonces count, and a call must pay the base fee, as in a block.
     var isValidating = false
+    /// Whether a call has only as much execution gas as a transaction may have, because one will be sent in its place.
+    var limitsExecutionGas: Bool = false
     /// As in `EVMExecutor.Options`.
     var blockHash: ((UInt64) throws(ExecutionError) -> Hash32)?
     /// Watches the calls that have no other tracer.
@@ -82,7 +84,7 @@ package struct CallSite {
         let transaction = try checked(call, nonce: call.nonce ?? 0, gasLimit: gasLimit)
         if let result = try executeByApplication(transaction, tracer) { return result }
         return try execute(transaction, tracer) { (site, options) throws(ExecutionError) in
-            options.isDryRun = true
+            site.configureDryRun(&options)
             return try EVMExecutor().execute(
                 transaction, on: &site.state, in: site.context, config: site.config, options: options)
         }
@@ -95,10 +97,15 @@ package struct CallSite {
         let transaction = try checked(call, nonce: nonce, gasLimit: gasLimit)
         if let result = try executeByApplication(transaction, tracer, isKept: true) { return result }
         return try execute(transaction, tracer) { (site, options) throws(ExecutionError) in
-            options.isDryRun = true
+            site.configureDryRun(&options)
             return try EVMExecutor().perform(
                 transaction, on: &site.state, in: site.context, config: site.config, options: options)
         }
+    }
+
+    private func configureDryRun(_ options: inout EVMExecutor.Options) {
+        options.isDryRun = true
+        if !limitsExecutionGas, !isValidating { options.maxExecutionGas = .max }
     }
 
     /// Executes a transaction of the chain again.

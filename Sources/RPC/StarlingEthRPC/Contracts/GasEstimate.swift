@@ -15,12 +15,19 @@ package struct GasEstimate {
     private var site: CallSite
     private let call: CallRequest
 
-    package init(_ call: CallRequest, on site: CallSite) { (self.site, self.call) = (site, call) }
+    package init(_ call: CallRequest, on site: CallSite) {
+        self.site = site
+        self.site.limitsExecutionGas = true
+        self.call = call
+    }
 
     /// - Throws: why the call fails with any gas limit.
     package mutating func gasNeeded() throws(RPCError) -> UInt64 {
         var high = try maximum()
-        if try isTransfer(), try suffices(Self.transferGas) { return Self.transferGas }
+        if try isTransfer(), let result = try run(Self.transferGas), case .returned = result.ending {
+            // From Amsterdam on, a transfer without value or to the sender costs less.
+            return site.fork >= .amsterdam ? result.gasBeforeRefunds : Self.transferGas
+        }
         guard let result = try run(high) else { throw Self.tooExpensive(high) }
         switch result.ending {
         case .returned: break
@@ -41,7 +48,7 @@ package struct GasEstimate {
 
     /// The highest gas limit that the client, the block, the balance and the operator allow.
     private mutating func maximum() throws(RPCError) -> UInt64 {
-        var most = call.gas.flatMap { $0 >= Self.transferGas ? $0 : nil } ?? site.context.gasLimit
+        var most = call.gas.flatMap { $0 >= site.fork.minTransactionGas ? $0 : nil } ?? site.context.gasLimit
         if site.fork == .osaka { most = min(most, Transaction.maxGasLimit) }
         if site.fork >= .amsterdam { most = min(most, Transaction.maxTotalGasLimit) }
         if !call.feeCap.isZero {

@@ -9,6 +9,9 @@ struct LogScan: Scan {
     private static let maxLogs = 20_000
     /// Maximum size of the result, in bytes.
     private static let maxBytes = 25_000_000
+    /// The only limit for the logs of a single block, because its range can't be narrowed. 200 million gas of token transfers
+    /// take 70 MB.
+    private static let maxBlockBytes: Int = 100_000_000
 
     private let filter: LogFilter
     /// Opened by the first step.
@@ -96,6 +99,12 @@ struct LogScan: Scan {
         }
         if !isFirst, !found.isEmpty { text.append(UInt8(ascii: ",")) }
         text += found
+        if isFirst, candidates.isEmpty, next > last {
+            guard text.count > Self.maxBlockBytes else { return }
+            throw .failed(
+                "the logs of block \(header.number) have more than \(Self.maxBlockBytes) bytes: filter by address or topics"
+            )
+        }
         guard count <= Self.maxLogs else {
             throw .failed("more than \(Self.maxLogs) logs match: narrow the block range, or filter by more topics")
         }

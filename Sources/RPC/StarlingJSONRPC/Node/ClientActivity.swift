@@ -29,6 +29,7 @@ package final class ClientActivity: Sendable {
         var calls: [String: Calls] = [:]
         var forkchoice: ContinuousClock.Instant?
         var rejection: JWTRejection?
+        var refusal: (first: String, count: Int)?
         var follower: AsyncStream<ClientCall>.Continuation?
     }
 
@@ -69,6 +70,16 @@ package final class ClientActivity: Sendable {
 
     /// Returns the reason of the last rejected JWT since the previous call.
     package func takeRejection() -> JWTRejection? { state.withLock { $0.rejection.take() } }
+
+    /// The Engine API has refused a payload or a fork choice.
+    package func noteRefusal(_ text: String) {
+        state.withLock { $0.refusal = ($0.refusal?.first ?? text, ($0.refusal?.count ?? 0) + 1) }
+    }
+
+    /// Returns a log line for the refusals since the previous call. It describes the first, which has probably caused the others.
+    package func takeRefusals() -> String? {
+        state.withLock { $0.refusal.take() }.map { $1 == 1 ? $0 : "\($0) (and \($1 - 1) later refusals)" }
+    }
 
     /// The methods that were called, by name.
     package var calls: [(method: String, calls: Calls)] {
