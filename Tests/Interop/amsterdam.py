@@ -74,6 +74,7 @@ def calls(chain):
     assert node.call("eth_call", long, "latest") == "0x"
     assert "error" not in node.call("debug_traceCall", long, "latest", {"tracer": "callTracer"})
     assert fails(node, "eth_estimateGas", long), "no transaction may execute that much"
+    assert node.call("eth_createAccessList", long | {"from": RICH.address}, "latest")["error"] == "out of gas"
     payment = {"from": RICH.address, "to": OTHER, "value": "0x1"}
     estimates = [node.call("eth_estimateGas", payment | change) for change in ({}, {"value": "0x0"}, {"to": RICH.address})]
     assert [int(gas, 16) for gas in estimates] == [21_000, 15_000, 12_000], estimates
@@ -99,10 +100,10 @@ def large_responses(chain):
     chain.send(LOGS, 100_000, 1)
     chain.mine_all()
     assert fails(chain.node, "eth_getLogs", {"fromBlock": number, "address": LOGS}), "a range can be narrowed"
-    for _ in range(18):
+    for _ in range(20):
         chain.send(OTHER, 7_800_000, data=bytes(120_000))
     bodies = chain.engine.call("engine_getPayloadBodiesByHashV2", [chain.mine_all()["blockHash"]] * 32)
-    assert len(bodies) == 32 and all(bodies)
+    assert len(bodies) == 32 and sum(len(text) // 2 for body in bodies for text in body["transactions"]) > 64 << 20
 
 
 def refusals(chain):
@@ -121,14 +122,17 @@ def abandoned_finality(chain):
     side = chain.beacon.add_block()["blockHash"]
     chain.beacon.finalized = chain.beacon.add_block(parent=fork)["blockHash"]
     chain.beacon.add_block()
-    chain.beacon.finalized = ZERO
+    chain.beacon.finalized = chain.node.block("0x1")["hash"]
     chain.beacon.add_block(parent=side)
-    assert chain.node.block("finalized")["hash"] == fork
+    assert chain.node.block("finalized")["number"] == "0x1"
     wait_for(lambda: "which it had finalized" in chain.node.text(), "the warning", 30)
 
 
 def building(chain):
     """Execution gas and state gas each have the whole limit."""
+    calls = [{"to": MIXED, "gas": hex(220_000), "data": f"0x{slot:064x}"} for slot in range(1, 31)]
+    simulated = chain.node.call("eth_simulateV1", {"blockStateCalls": [{"calls": calls}]}, "latest")[0]
+    assert [call["status"] for call in simulated["calls"]] == ["0x1"] * 30
     for slot in range(1, 61):
         chain.send(MIXED, 220_000, slot)
     payload = chain.mine_all()

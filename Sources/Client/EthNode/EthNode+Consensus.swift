@@ -64,7 +64,7 @@ extension EthNode {
         guard configuration.trust != nil, case .external = requester else { return }
         transactions.headConfirmed(&node)
         downloads.headers.stop()
-        sync.trustedImport.stop()
+        sync.trustedImport.stop(hasCancelled: chain.cancelTrusted())
     }
 
     /// Relays a block that was committed by a request. When validators agree on a block, all of them have it, and its

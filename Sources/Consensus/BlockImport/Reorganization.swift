@@ -46,7 +46,8 @@ struct Reorganization {
         }
     }
 
-    /// Moves the safe and the finalized block back to `ancestor` if they are above it. Returns the number of such a finalized block.
+    /// Moves the safe block back to `ancestor` if it is above it. If the finalized block is too, returns its number, and resets both to
+    /// the genesis block, because the consensus client may then declare any block again.
     static func lowerFinality(to ancestor: BlockID, in batch: inout WriteBatch, _ chain: ChainStore)
         throws(StorageError)
         -> UInt64?
@@ -54,7 +55,9 @@ struct Reorganization {
         guard try chain.newest(.safe)?.number ?? 0 > ancestor.number else { return nil }
         batch.put(.safe, ancestor.hash)
         guard let finalized = try chain.newest(.finalized), finalized.number > ancestor.number else { return nil }
-        batch.put(.finalized, ancestor.hash)
+        guard let genesis = try chain.canonicalHash(0) else { throw .damaged(reason: "the genesis block is missing") }
+        batch.put(.safe, genesis)
+        batch.put(.finalized, genesis)
         return finalized.number
     }
 

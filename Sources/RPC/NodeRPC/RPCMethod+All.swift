@@ -241,7 +241,7 @@ private let referenceHead: String = """
     | Memory of queued calls | 64 MB for each kind of call. Beyond that, calls fail with error -32005 |
     | Gas per call | 50 million (`--rpc.gascap`) |
     | EVM time | 5 seconds per call (`--rpc.evmtimeout`); 5 seconds per transaction in a trace |
-    | Logs per `eth_getLogs` call | 20,000, unless they are all in one block |
+    | Logs per `eth_getLogs` call | 20,000, unless the query names one block |
     | Result size for logs, traces and simulations | 25 MB; 100 MB for the logs of one block |
     | Result size for `eth_createAccessList` | 25 MB |
     | Gas of a block passed to `debug_traceBlock` | Twice its parent's gas limit, plus `--rpc.gascap` |

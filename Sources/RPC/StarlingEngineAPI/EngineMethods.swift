@@ -41,8 +41,7 @@ extension RPCMethod {
                 if status["status"] == "INVALID" { note("invalid: " + (status["validationError"]?.string ?? "")) }
                 return result
             } catch {
-                // A fork mismatch has a warning of its own, with the remedy.
-                if context.node.clients.forkMismatch.warning() == nil { note(error.message) }
+                note(error.message)
                 throw error
             }
         }
@@ -197,7 +196,7 @@ extension RPCContext {
 extension ChainReader {
     /// As in go-ethereum.
     static let maxBodies = 1024
-    /// The specification requires this many, whatever their size.
+    /// The specification requires this many, so only the server's limit for all responses applies to them.
     private static let guaranteedBodies: Int = 32
     /// The maximum size of the encoded transactions and access lists in a response with more bodies, in bytes.
     private static let maxBodyBytes = 64 << 20

@@ -16,4 +16,15 @@ import Testing
         schedule.finish(try #require(range), newHead: 5, hasFailed: false)
         #expect(schedule.isPending == arrives)
     }
+
+    @Test func aCancelledRangeDoesNotBlockTheNextChain() {
+        var schedule = TrustedImport()
+        let segment = TrustedChain.Segment(top: BlockID(number: 5, hash: .zero), low: 1, next: .zero, isJoined: true)
+        for _ in 0..<2 {
+            schedule.start()
+            let range = schedule.begin(segment, below: .max, now: Instant(unixSeconds: 1))
+            #expect(range != nil)
+            schedule.stop(hasCancelled: true)
+        }
+    }
 }

@@ -102,6 +102,13 @@ struct ChainQueue: Sendable {
 
     mutating func enqueue(trusted stretch: TrustedStretch, top: BlockID?) { local.append(.trusted(stretch, top: top)) }
 
+    /// Drops the queued blocks of a trusted chain that a newer fork choice has replaced. Returns whether there were any.
+    mutating func cancelTrusted() -> Bool {
+        let count = local.count
+        local.removeAll { if case .trusted = $0 { true } else { false } }
+        return local.count < count
+    }
+
     mutating func enqueue(closeGap numbers: Range<UInt64>) { local.append(.closeGap(numbers)) }
 
     mutating func enqueue(_ change: DevelopmentChange, for receiver: ChangeReceiver) {

@@ -24,7 +24,12 @@ struct TrustedImport: Sendable {
     }
 
     /// Abandons the trusted chain, because the fork choice has selected another head.
-    mutating func stop() { isPending = false }
+    ///
+    /// - Parameter hasCancelled: whether the range from `begin` was dropped before its import started.
+    mutating func stop(hasCancelled: Bool) {
+        isPending = false
+        if hasCancelled { isRunning = false }
+    }
 
     /// Returns the range to import now; nil if there is none, or if an import is running.
     ///

@@ -21,6 +21,7 @@ struct AccessListSearch {
         guard UInt64(authorizations.count) <= site.limits.gasLimit(of: call) / Self.authorizationGas else {
             throw .failed("insufficient gas to process all authorizations")
         }
+        self.site.limitsExecutionGas = true
         let nonce = try self.site.account(call.sender).nonce
         self.call.nonce = call.nonce ?? nonce
         var excluded = Set(Precompile.addresses(at: site.fork))

@@ -42,7 +42,8 @@ struct FeeHistory: Scan {
         if case .number(let number) = selector, number > head {
             throw .failed("request beyond head block: requested \(number), head \(head)")
         }
-        let newest = try chain.header(selector).number
+        var newest = try chain.header(selector).number
+        if !percentiles.isEmpty, let withBody = try selector.blockID(in: chain) { newest = withBody.number }
         numbers = newest + 1 - min(count, Self.maxBlocks, newest + 1)...newest
         oldest = numbers?.lowerBound
     }

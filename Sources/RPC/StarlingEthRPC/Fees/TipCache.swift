@@ -34,7 +34,8 @@ package final class TipCache: Sendable {
         var tips: [UInt256] = []
         var hash = head.hash
         for _ in 0..<Self.blockCount {
-            guard let block = try chain.block(.hash(hash, mustBeCanonical: false)), block.number > 0 else { break }
+            // During a sync, the newest blocks may lack their bodies.
+            guard let block = try? chain.block(.hash(hash, mustBeCanonical: false)), block.number > 0 else { break }
             let paid = block.transactions
                 .compactMap { $0.effectiveTip(baseFee: block.header.baseFeePerGas) }
                 .filter { $0 >= Self.ignoredBelow }

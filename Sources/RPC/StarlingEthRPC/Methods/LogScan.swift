@@ -14,6 +14,7 @@ struct LogScan: Scan {
     private static let maxBlockBytes: Int = 100_000_000
 
     private let filter: LogFilter
+    private var isOneBlock: Bool = true
     /// Opened by the first step.
     private var index: LogIndex?
     /// The blocks that aren't searched yet.
@@ -39,6 +40,7 @@ struct LogScan: Scan {
             }
             (next, last) = (try chain.header(from).number, try chain.header(to).number)
             guard next <= last else { throw .invalidParameters("invalid block range params") }
+            isOneBlock = next == last
         }
     }
 
@@ -99,7 +101,7 @@ struct LogScan: Scan {
         }
         if !isFirst, !found.isEmpty { text.append(UInt8(ascii: ",")) }
         text += found
-        if isFirst, candidates.isEmpty, next > last {
+        if isOneBlock {
             guard text.count > Self.maxBlockBytes else { return }
             throw .failed(
                 "the logs of block \(header.number) have more than \(Self.maxBlockBytes) bytes: filter by address or topics"

@@ -71,7 +71,7 @@ struct SimulatedBlock {
         let budget: TraceBudget = TraceBudget(bytes: maxBytes)
         for call in plan.calls {
             try call.checkChain(config)
-            let available = header.gasLimit - min(outcome.gasUsed, header.gasLimit)
+            let available = header.gasLimit - min(site.state.separateBlockGas ?? outcome.gasUsed, header.gasLimit)
             let wanted = call.gas ?? available
             guard wanted <= available else {
                 throw RPCError(

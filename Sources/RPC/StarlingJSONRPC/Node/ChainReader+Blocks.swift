@@ -122,7 +122,7 @@ extension BlockSelector {
     /// Returns the block whose content a client requests; nil if it is unknown.
     ///
     /// During a sync, headers join the chain before their bodies. `latest` is then the newest block that can be returned.
-    func blockID(in chain: ChainReader) throws(RPCError) -> BlockID? {
+    package func blockID(in chain: ChainReader) throws(RPCError) -> BlockID? {
         guard let hash = try chain.hash(self),
             let number = try chain.load({ () throws(StorageError) in try chain.store.number(of: hash) })
         else { return nil }

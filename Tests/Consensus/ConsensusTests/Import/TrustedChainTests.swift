@@ -144,7 +144,8 @@ struct TrustedChainTests {
         let branch = try trust(20, after: headers[9], salt: 1)
         #expect(importer.follow(TrustedStretch(low: 11, last: 30, top: 30), now: now).abandonedFinalized == 15)
         #expect(try head().hash == branch[19].hash)
-        #expect(try [chain.newest(.finalized)?.hash, chain.newest(.safe)?.hash] == [headers[9].hash, headers[9].hash])
+        try importer.declare(.finalized, headers[3].hash)
+        #expect(try [chain.newest(.finalized)?.number, chain.newest(.safe)?.number] == [4, 4])
     }
 
     @Test func aHeaderThatBreaksARuleEndsTheWay() throws {
