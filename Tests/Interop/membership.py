@@ -40,6 +40,7 @@ def release(network, name, fragment):
 class Sequence:
     def __init__(self, network, seed):
         self.network, self.seed, self.random = network, seed, random.Random(seed)
+        self.has_forced = False
         self.consensus = ["clique", "qbft", "pos"][seed % 3]
         self.releases = {name: release(network, name, fragment) for name, fragment in RELEASES.items()}
         self.cluster = Cluster(network, "--consensus", self.consensus, "--nodes", str(self.random.randint(1, 4)))
@@ -83,10 +84,11 @@ class Sequence:
         self.change("add", *self.random.choice([[], ["--validator"], ["--validator"]]), status=0)
 
     def remove(self):
-        """All nodes are up, so a vote can remove any validator but the last."""
+        """A vote can remove any validator but the last, unless --force has left an absent one in the set."""
         name, options = self.validator(), self.random.choice([[], ["--force"]])
         is_last = sum("validator" in node for node in self.nodes()) == 1
-        self.change("remove", name, *options, status=1 if is_last else None if options else 0)
+        self.has_forced |= bool(options)
+        self.change("remove", name, *options, status=1 if is_last else None if self.has_forced else 0)
 
     def restart(self):
         self.change("restart", self.random.choice(["all", self.validator()]), "--executable", self.releases["good"], status=0)

@@ -183,6 +183,9 @@ extension Genesis {
                 $0 > time ? "\(fork.key.dropLast("Time".count)) in \($0 - time) s" : nil
             }
         }
-        return ([config.fork(number: 0, time: time).name] + upcoming).joined(separator: ", ")
+        // A BPO fork changes only the blob parameters, so it isn't a `Fork`.
+        let active = ChainConfig.timeForks.last { config[keyPath: $0.path].map { $0 <= time } == true }?.key
+        let bpo = active.flatMap { $0.hasPrefix("bpo") ? " with \($0.dropLast("Time".count))" : nil } ?? ""
+        return ([config.fork(number: 0, time: time).name + bpo] + upcoming).joined(separator: ", ")
     }
 }

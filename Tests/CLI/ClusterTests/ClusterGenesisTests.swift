@@ -69,6 +69,9 @@ struct ClusterGenesisTests {
         let prague = try #require(genesis.config.pragueTime)
         #expect(prague >= genesis.timestamp + 30)
         #expect(genesis.forkSummary(at: prague - 30) == "cancun, prague in 30 s, osaka in 120 s, amsterdam in 120 s")
+        var withBPO = genesis
+        (withBPO.config.bpo1Time, withBPO.config.amsterdamTime) = (prague + 90, nil)
+        #expect(withBPO.forkSummary(at: prague + 90) == "osaka with bpo1")
         #expect(account(SystemContracts.builderExits.hex, genesis)?.code.isEmpty == false)
     }
 

@@ -10,6 +10,7 @@ import NodeCore
 import NodeNIO
 import NodeRecord
 import Primitives
+import Storage
 import Testing
 
 @Suite("A library program's validator keeps its signed height", .timeLimit(.minutes(1)))

@@ -75,6 +75,7 @@ package struct MembershipChange {
     /// - Parameter skipsVote: whether to leave the nodes' keys in the validator set.
     package func remove(_ names: [String], skipsVote: Bool) async throws(ClusterError) {
         try await perform(changingPeers: true) { (steps, first, state) throws(ClusterError) in
+            try first.checkRemoval(of: names, skipsVote: skipsVote)
             let before = try await endCandidacies(of: names, steps, first)
             try before.checkRemoval(of: names, skipsVote: skipsVote)
             if !skipsVote { try await before.checkHistory(without: names, hasHistory: ValidatorCensus.hasHistory) }
@@ -113,7 +114,10 @@ package struct MembershipChange {
         }
         guard !candidates.isEmpty, let ballot = try Ballot(census.status, remedy: "") else { return census }
         try census.checkVote()
-        for node in candidates { try await steps.vote(ballot, on: node, adds: false) }
+        steps.report("\(Self.list(candidates)): not in the validator set; withdrawing any votes to join it")
+        var quiet = steps
+        quiet.report = { _ in }
+        for node in candidates { try await quiet.vote(ballot, on: node, adds: false) }
         try await steps.awaitBlock(steps.highestBlock + 2, without: candidates.map(\.name), toBe: "voted out")
         return try await steps.census()
     }

@@ -8,7 +8,7 @@ struct MembershipSteps {
     /// The seconds that each step may take; nil for a default that allows for the block time.
     var timeout: Double?
     var isInterrupted: () -> Bool
-    let report: (String) -> Void
+    var report: (String) -> Void
     /// The seconds between the blocks of an idle chain, if that exceeds the block time.
     var emptyBlockPeriod: UInt64?
 

@@ -28,6 +28,7 @@ struct ClusterGoal {
         let heights = counting.map { latest[$0]?.snapshot.number ?? 0 }
         let isComplete = !counting.isEmpty && !members.contains { $0.isComingBack }
         let isOver = elapsed > timeout
+        let absent = zip(members, layout.nodes).filter { !$0.counts && !$1.isRemoved }.map(\.1.name)
         if let wanted = untilPeered, !hasPeered {
             hasPeered = isComplete && peers.allSatisfy { $0 >= wanted }
             if hasPeered {
@@ -35,13 +36,13 @@ struct ClusterGoal {
                 view.say(
                     "Every node has at least \(wanted) \(wanted == 1 ? "peer" : "peers"), \(seconds) s after startup.")
             } else if isOver {
-                throw .untilPeered(wanted, seconds: timeout, why: why("peer counts are", peers, members))
+                throw .untilPeered(wanted, seconds: timeout, why: why("peer counts are", peers, absent))
             }
         }
         firstHeight = firstHeight ?? heights.max()
         if let block = untilBlock {
             guard isComplete, heights.allSatisfy({ $0 >= block }) else {
-                if isOver { throw .untilBlock(block, seconds: timeout, why: why("heights are", heights, members)) }
+                if isOver { throw .untilBlock(block, seconds: timeout, why: why("heights are", heights, absent)) }
                 return false
             }
             // A stored block says nothing about this run, so a resumed chain must grow if a block is due in time.
@@ -62,9 +63,7 @@ struct ClusterGoal {
             view.say("Every node has block \(block), \(hash).")
         }
         guard untilBlock != nil || hasPeered else { return false }
-        let unchecked =
-            zip(members, layout.nodes).filter { !$0.counts && !$1.isRemoved }.map(\.1.name)
-            + (hasGeth ? [GethNode.name] : [])
+        let unchecked = absent + (hasGeth ? [GethNode.name] : [])
         if !unchecked.isEmpty { view.say("Not checked: \(unchecked.joined(separator: ", ")).") }
         return true
     }
@@ -77,11 +76,9 @@ struct ClusterGoal {
         throw .differentHashes(block, hashes.map { $0 ?? "?" })
     }
 
-    private func why<Number: BinaryInteger>(_ words: String, _ numbers: [Number], _ members: [ClusterMember]) -> String
-    {
-        let dead = members.count { !$0.counts }
-        return "\(words) \(numbers.map { "\($0)" }.joined(separator: ", "))"
-            + (dead > 0 ? "; \(dead) \(dead == 1 ? "is" : "are") not running" : "")
+    private func why<Number: BinaryInteger>(_ words: String, _ numbers: [Number], _ absent: [String]) -> String {
+        "\(words) \(numbers.map { "\($0)" }.joined(separator: ", "))"
+            + (absent.isEmpty ? "" : "; not running: \(absent.joined(separator: ", "))")
     }
 
     private func hashes(of block: UInt64, _ nodes: [ClusterLayout.Node]) async -> [String?] {

@@ -118,6 +118,7 @@ extension NodeBinary {
     /// Checks a binary before any node is stopped for it, and returns its absolute path.
     static func checked(_ path: String, option: String) throws -> String {
         let absolute = UserPath(path).absolute
+        guard access(absolute, F_OK) == 0 else { throw ValidationError("\(option) \(path) doesn't exist") }
         guard takesFaults(absolute) else {
             throw ValidationError("\(option) \(path) is not an executable of Starling 0.2.0 or later")
         }

@@ -66,7 +66,8 @@ export async function open({ connection, name, cluster }) {
   const refresh = async () => {
     const [polled, snapshot] = await Promise.all([watch.next(), cluster?.next()]);
     const state = { ...polled, faultHistory: snapshot?.faultHistory, forkTree: snapshot?.forkTree, nodes: snapshot?.nodes };
-    say(title, name || (state.status?.network ? `Node on ${state.status.network}` : "Node"));
+    // A network from a genesis file has its path as its name.
+    say(title, name || (/^[^/]+$/.test(state.status?.network ?? "") ? `Node on ${state.status.network}` : "Node"));
     say(lead, summary(state));
     say(place, sentence(state.status?.reach?.text));
     say(trouble, sentence((state.status?.problems ?? []).join("; ")));
