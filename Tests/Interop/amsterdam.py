@@ -34,7 +34,7 @@ CODES = {
 class Chain:
     def __init__(self, network, name, gas_limit):
         forks = ["cancun", "prague", "osaka", "amsterdam"]
-        blobs = dict.fromkeys(forks, {"target": 6, "max": 9, "baseFeeUpdateFraction": 5007716})
+        blobs = {fork: {"target": 6, "max": 9, "baseFeeUpdateFraction": 5007716} for fork in forks}
         config = {f"{fork}Time": 0 for fork in forks} | {"blobSchedule": blobs, "depositContractAddress": "0x" + "dd" * 20}
         alloc = {address[2:]: {"balance": "0x1", "code": "0x" + code} for address, code in CODES.items()}
         genesis = GENESIS | {"config": GENESIS["config"] | config, "alloc": GENESIS["alloc"] | alloc, "gasLimit": hex(gas_limit)}

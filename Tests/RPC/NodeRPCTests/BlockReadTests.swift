@@ -234,10 +234,10 @@ struct BlockReadTests {
             try ChainHistory(node.chain).addGap(1...block.number, to: &$0)
         }
         try await withServer(node) { (client) async throws in
-            #expect(try await client.result("eth_getBlockByNumber", #""latest",false"#)["number"] == "0x0")
-            #expect(try await client.result("eth_getBlockTransactionCountByNumber", #""latest""#) == "0x0")
-            #expect(try await client.result("eth_maxPriorityFeePerGas", "") == "0xf4240")
-            #expect(try await client.result("eth_feeHistory", #""0x4","latest",[50]"#)["oldestBlock"] == "0x0")
+            #expect(try await client.result("eth_getBlockByNumber", #""latest",false"#)["number"]?.string == "0x0")
+            #expect(try await client.result("eth_getBlockTransactionCountByNumber", #""latest""#).string == "0x0")
+            #expect(try await client.result("eth_maxPriorityFeePerGas", "").string == "0xf4240")
+            #expect(try await client.result("eth_feeHistory", #""0x4","latest",[50]"#)["oldestBlock"]?.string == "0x0")
         }
     }
 
