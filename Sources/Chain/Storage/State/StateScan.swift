@@ -109,11 +109,13 @@ public struct StateScan: Sendable {
         let (start, before): ([UInt8], Int) = (Schema.slotKey(account, nextSlot), counts.slots)
         (nextOwner, nextSlot) = (nil, .zero)
         try inStorage { () throws(StorageError) in
-            try store.scan(.slots, from: start) { key, value in
-                guard key.starts(with: account.bytes), let slot = Hash32(key[32...]) else {
-                    nextOwner = Hash32(key.prefix(32))
+            try store.scanInPlace(.slots, from: start, limit: .max) { key, value in
+                let owner: Hash32? = key.count < 32 ? nil : key.loadUnaligned(as: Hash32.self)
+                guard owner == account, key.count == 64 else {
+                    nextOwner = owner
                     return false
                 }
+                let slot: Hash32 = key.loadUnaligned(fromByteOffset: 32, as: Hash32.self)
                 do throws(StateError) {
                     if counts.slots > before, (counts.slots - before).isMultiple(of: Self.slotsPerStep) {
                         try passNodes(to: receive)
@@ -123,7 +125,7 @@ public struct StateScan: Sendable {
                         }
                     }
                     counts.slots += 1
-                    try inTrie { () throws(TrieError) in try builder.add(slot: value, at: slot, of: account) }
+                    try inTrie { () throws(TrieError) in try builder.add(slot: Array(value), at: slot, of: account) }
                 } catch {
                     failure = error
                 }

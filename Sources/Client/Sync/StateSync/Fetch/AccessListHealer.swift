@@ -14,12 +14,15 @@ import Storage
 /// A block that a reorg has abandoned may have changed entries that are in no later list. Its own list identifies them,
 /// and they are refetched first.
 struct AccessListHealer {
-    /// The maximum number of lists applied in one step, and of abandoned blocks. Their changes are held in memory.
+    /// The maximum number of lists that are requested or applied in one step, and of abandoned blocks.
     private static let maxLists = 128
 
     let progress: StateProgress
     let pivots: [StatePivot]
     let chain: ChainStore
+    /// A step ends with the list that reaches one of these limits. Bytes bound the bytecode in memory. Accounts and slots bound
+    /// the trie nodes: a change may take ten bytes in a list, and several kilobytes in a large state's tries.
+    var limits: (bytes: Int, changes: Int) = (8 << 20, 32_768)
 
     /// Moves the state towards the pivot's, by a limited number of blocks.
     func run() throws(StateError) -> StateTask.Result.Outcome {
@@ -41,9 +44,21 @@ struct AccessListHealer {
 
     private func applyLists(_ since: BlockID, to pivot: StatePivot) throws(ListError) -> StateTask.Result.Outcome {
         let blocks = try blocks(after: since, to: pivot.block)
-        let last = blocks.last ?? since
-        guard !blocks.isEmpty || last == pivot.block else { throw .missing([]) }
-        let diff = try diff(by: try changes(of: blocks))
+        guard !blocks.isEmpty || since == pivot.block else { throw .missing([]) }
+        let missing: [BlockID] = try withoutLists(blocks)
+        // The stored lists are applied first. Otherwise each short step would wait for the few lists that it brings into reach.
+        guard missing.isEmpty || missing.first != blocks.first else { throw .missing(missing) }
+        var changes: [Address: AccountChange] = [:]
+        var (last, bytes, count) = (since, 0, 0)
+        for block in blocks {
+            guard block != missing.first, bytes < limits.bytes, count < limits.changes else { break }
+            let (list, size): (AccessList, Int) = try list(of: block)
+            list.merge(into: &changes)
+            last = block
+            bytes += size
+            count += list.changes.reduce(0) { $0 + 1 + $1.slots.count }
+        }
+        let diff = try diff(by: changes)
         guard last != pivot.block || diff.root == pivot.root else {
             throw .unusable("applying the access lists doesn't produce the state root of block \(last.number)")
         }
@@ -116,49 +131,58 @@ struct AccessListHealer {
 
     /// The accounts and slots that blocks have changed.
     private func changedKeys(by blocks: [BlockID]) throws(ListError) -> [Hash32: [MissingSlots]] {
+        let missing: [BlockID] = try withoutLists(blocks)
+        guard missing.isEmpty else { throw .missing(missing) }
+        var changed: [Address: Set<Hash32>] = [:]
+        for block in blocks {
+            for change in try list(of: block).list.changes {
+                changed[change.address, default: []].formUnion(change.slots.keys)
+            }
+            guard changed.values.reduce(changed.count, { $0 + $1.count }) <= StateDownloader.maxChanges else {
+                throw .unusable("a reorg removed blocks with more than \(StateDownloader.maxChanges) state changes")
+            }
+        }
         var keys: [Hash32: [MissingSlots]] = [:]
-        var count = 0
-        for change in try changes(of: blocks).values {
-            let account = Keccak256.hash(change.address)
+        for (address, slots) in changed {
+            let account = Keccak256.hash(address)
             // The storage root is only known once the account is refetched.
-            keys[account] = change.slots.keys.map { Keccak256.hash($0) }.sorted().compactMap { slot in
+            keys[account] = slots.map { Keccak256.hash($0) }.sorted().compactMap { slot in
                 HashRange(slot, slot).map { MissingSlots(of: account, root: .zero, in: .zero, $0) }
             }
-            count += 1 + change.slots.count
-        }
-        guard count <= StateDownloader.maxChanges else {
-            throw .unusable("a reorg removed blocks with \(count) state changes")
         }
         return keys
     }
 
-    /// Returns the merged changes in the access lists of these blocks.
-    private func changes(of blocks: [BlockID]) throws(ListError) -> [Address: AccountChange] {
+    /// Returns the blocks whose access lists aren't stored.
+    private func withoutLists(_ blocks: [BlockID]) throws(ListError) -> [BlockID] {
         var missing: [BlockID] = []
-        var gasLimits: [UInt64] = []
         for block in blocks {
-            let header = try reading { () throws(StorageError) in
-                try chain.header(number: block.number, hash: block.hash)
-            }
-            guard let header, header.blockAccessListHash != nil else {
-                throw .unusable("block \(block.number) has no access list")
-            }
-            gasLimits.append(header.gasLimit)
+            _ = try header(of: block)
             let isStored = try reading { () throws(StorageError) in
                 try chain.hasRecord(in: .accessLists, number: block.number, hash: block.hash)
             }
             if !isStored { missing.append(block) }
         }
-        guard missing.isEmpty else { throw .missing(missing) }
-        var changes: [Address: AccountChange] = [:]
-        for (block, gasLimit) in zip(blocks, gasLimits) {
-            let rlp = try reading { () throws(StorageError) in try chain.encodedAccessList(block.hash) }
-            guard let rlp, let list = try? AccessList(rlp: rlp, gasLimit: gasLimit) else {
-                throw .unusable("the access list of block \(block.number) is invalid")
-            }
-            list.merge(into: &changes)
+        return missing
+    }
+
+    /// Returns the header of a block that commits to an access list.
+    private func header(of block: BlockID) throws(ListError) -> Header {
+        let header = try reading { () throws(StorageError) in try chain.header(number: block.number, hash: block.hash) }
+        guard let header, header.blockAccessListHash != nil else {
+            throw .unusable("block \(block.number) has no access list")
         }
-        return changes
+        return header
+    }
+
+    /// Returns a stored access list, and the size of its encoding.
+    private func list(of block: BlockID) throws(ListError) -> (list: AccessList, bytes: Int) {
+        let gasLimit: UInt64 = try header(of: block).gasLimit
+        let rlp = try reading { () throws(StorageError) in try chain.encodedAccessList(block.hash) }
+        guard let rlp, let list = try? AccessList(rlp: rlp, gasLimit: gasLimit) else {
+            throw .unusable("the access list of block \(block.number) is invalid")
+        }
+        return (list, rlp.count)
     }
 }
 

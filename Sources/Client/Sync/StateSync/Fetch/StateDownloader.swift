@@ -51,8 +51,11 @@ public struct StateDownloader: Sendable {
 
     /// Account requests pause while this many storage ranges are queued.
     private static let maxWaitingSlots = 8_192
-    /// Above this number of changes in memory, they are written before healing continues.
+    /// The maximum number of accounts and slots that are refetched after a reorg. They are written together.
     static let maxChanges = 262_144
+    /// Above this number of changes from comparing tries, they are written before healing continues. In a large state, each
+    /// takes several kilobytes of trie nodes while it is written.
+    private static let maxComparedChanges: Int = 65_536
     private static let maxPivots = 8
     /// Requests pause while this many responses are being checked, because peers may be faster than this node.
     private static let maxChecking = 2
@@ -127,7 +130,7 @@ public struct StateDownloader: Sendable {
         case .fetching:
             return [
                 .accounts: estimate(progress.accounts),
-                .slots: estimate(progress.slots, waiting: parts.slots.count + Int(missingSlots.total)),
+                .slots: estimate(progress.slots, waiting: parts.slotCount + Int(missingSlots.total)),
                 .codes: estimate(progress.codes, waiting: parts.codes.count),
             ]
         case .building(let scan):
@@ -283,7 +286,7 @@ public struct StateDownloader: Sendable {
             pivots = Array(pivots.suffix(1))
             self.since = since
             progress?.since = since
-            parts.stale = accounts
+            parts.add(stale: accounts)
             phase = .comparing(hasBegun: true)
         case .failed(let error, let isConcurrent):
             if isConcurrent { checking -= 1 }
@@ -319,7 +322,7 @@ public struct StateDownloader: Sendable {
         if checking == 0 { since = progress?.since }
         if case .accounts(let range) = request.content { accountCoverage += range.share }
         add(check.missing)
-        for (account, slots) in check.stale { parts.stale[account, default: []] += slots }
+        parts.add(stale: check.stale)
         changes.add(check.changes)
         missingSlots.merge(check.estimate)
         bytes.staged += check.stagedBytes
@@ -398,7 +401,11 @@ public struct StateDownloader: Sendable {
 
     /// Whether the changes must be written before healing continues. Pending bytecode comes first, because the changed
     /// accounts refer to it.
-    private var isFull: Bool { changes.count > Self.maxChanges && parts.codes.isEmpty }
+    private var isFull: Bool { hasTooManyChanges && parts.codes.isEmpty }
+
+    private var hasTooManyChanges: Bool {
+        changes.count > (parts.isComparingTries ? Self.maxComparedChanges : Self.maxChanges)
+    }
 
     private mutating func request(_ pivot: StatePivot, _ now: Instant) {
         let isHealing: Bool
@@ -433,9 +440,9 @@ public struct StateDownloader: Sendable {
         if case .fetching = phase, let pivot { parts.refreshLargeStorage(to: pivot.root) }
         if let (account, slots) = parts.takeStale() { return .account(account, slots) }
         if let codes = parts.takeCodes() { return .codes(codes) }
-        if peer.hasNodes, changes.count <= Self.maxChanges, let nodes = parts.takeNodes() { return .nodes(nodes) }
+        if peer.hasNodes, !hasTooManyChanges, let nodes = parts.takeNodes() { return .nodes(nodes) }
         if let slots = parts.takeSlots(bytes: peer.bytes) { return .slots(slots) }
-        guard parts.slots.count < Self.maxWaitingSlots else { return nil }
+        guard parts.slotCount < Self.maxWaitingSlots else { return nil }
         return parts.takeAccounts().map { .accounts($0) }
     }
 }

@@ -10,12 +10,18 @@ struct StateParts: Sendable {
     private static let maxStorages = 512
 
     private(set) var accounts: [HashRange] = []
-    private(set) var slots = Deque<MissingSlots>()
+    /// Whole storage tries, oldest first.
+    private(set) var storages: Deque<MissingSlots> = []
+    /// Ranges of large storage tries, in key order. A huge contract is thus downloaded from its first slot to its last, which
+    /// keeps this queue short, and keeps the files of successive bulk loads from overlapping.
+    private(set) var slotRanges: Deque<MissingSlots> = []
     private(set) var codes: [Hash32] = []
     /// Deduplicates `codes`, because accounts may share bytecode.
     private var codeSet: Set<Hash32> = []
     /// Accounts to fetch again, with the slots that wait for them.
-    var stale: [Hash32: [MissingSlots]] = [:]
+    private(set) var stale: [Hash32: [MissingSlots]] = [:]
+    /// The keys of `stale`, oldest first.
+    private var staleOrder: Deque<Hash32> = []
     /// The trie nodes to request. They are requested by path, so they are valid for one state only.
     private(set) var nodes: [TrieNodePosition] = []
     /// The root of that state; nil while no tries are compared.
@@ -25,14 +31,20 @@ struct StateParts: Sendable {
 
     /// Whether nothing is to be fetched.
     var isEmpty: Bool {
-        accounts.isEmpty && slots.isEmpty && codes.isEmpty && stale.isEmpty && nodes.isEmpty
+        accounts.isEmpty && slotCount == 0 && codes.isEmpty && stale.isEmpty && nodes.isEmpty
     }
+
+    /// The number of queued storage tries and ranges.
+    var slotCount: Int { storages.count + slotRanges.count }
+
+    var isComparingTries: Bool { comparedRoot != nil }
 
     mutating func add(_ parts: [MissingPart]) {
         for part in parts {
             switch part {
             case .accounts(let range): accounts.append(range)
-            case .slots(let part): slots.append(part)
+            case .slots(let part) where part.range == .all: storages.append(part)
+            case .slots(let part): add(range: part)
             case .code(let hash): add(code: hash)
             case .changes: lacksTries = true
             }
@@ -43,9 +55,11 @@ struct StateParts: Sendable {
     mutating func requeue(_ request: StateRequest) {
         switch request.content {
         case .accounts(let range): accounts.append(range)
-        case .slots(let parts): slots.prepend(contentsOf: parts)
+        case .slots(let parts):
+            storages.prepend(contentsOf: parts.filter { $0.range == .all })
+            for part in parts where part.range != .all { add(range: part) }
         case .codes(let hashes): for hash in hashes { add(code: hash) }
-        case .account(let hash, let parts): stale[hash, default: []] += parts
+        case .account(let hash, let parts): add(stale: [hash: parts])
         case .nodes(let positions): add(positions, of: request.pivot)
         }
     }
@@ -65,35 +79,50 @@ struct StateParts: Sendable {
         if codeSet.insert(hash).inserted { codes.append(hash) }
     }
 
+    private mutating func add(range part: MissingSlots) {
+        var (low, high) = (0, slotRanges.count)
+        while low < high {
+            let middle: Int = (low + high) / 2
+            let other: MissingSlots = slotRanges[middle]
+            let isBefore: Bool = (other.account, other.range.first) < (part.account, part.range.first)
+            if isBefore { low = middle + 1 } else { high = middle }
+        }
+        slotRanges.insert(part, at: low)
+    }
+
+    /// Queues accounts to fetch again, with the slots that wait for them.
+    mutating func add(stale accounts: [Hash32: [MissingSlots]]) {
+        for (account, slots) in accounts.sorted(by: { $0.key < $1.key }) {
+            if stale[account] == nil { staleOrder.append(account) }
+            stale[account, default: []] += slots
+        }
+    }
+
     mutating func takeStale() -> (account: Hash32, slots: [MissingSlots])? {
-        guard let account = stale.keys.min() else { return nil }
+        guard let account = staleOrder.popFirst() else { return nil }
         return (account, stale.removeValue(forKey: account) ?? [])
     }
 
-    /// If the next slots are part of a large storage trie with an outdated root, all its parts wait for one request for
+    /// If the next range belongs to a large storage trie with an outdated root, all its parts wait for one request for
     /// the account.
     ///
     /// Otherwise each part would cost a discarded response after each move of the pivot.
     mutating func refreshLargeStorage(to state: Hash32) {
-        guard let first = slots.first, first.range != .all, first.state != state else { return }
-        func isOutdated(_ part: MissingSlots) -> Bool { part.account == first.account && part.state != state }
-        stale[first.account, default: []] += slots.filter(isOutdated)
-        slots.removeAll(where: isOutdated)
+        guard let first = slotRanges.first, first.state != state else { return }
+        let ranges: [MissingSlots] = Array(slotRanges.prefix { $0.account == first.account })
+        slotRanges.replaceSubrange(0..<ranges.count, with: ranges.filter { $0.state == state })
+        add(stale: [first.account: ranges.filter { $0.state != state }])
     }
 
     mutating func takeAccounts() -> HashRange? { accounts.popLast() }
 
     /// Removes and returns several whole storage tries, or one range of a large one.
     mutating func takeSlots(bytes: Int) -> [MissingSlots]? {
-        guard let first = slots.popFirst() else { return nil }
-        var taken = [first]
+        guard !storages.isEmpty else { return slotRanges.popFirst().map { [$0] } }
         // Most storage tries are small.
-        let most = min(Self.maxStorages, max(1, bytes >> 10))
-        while first.range == .all, taken.count < most, let next = slots.first, next.range == .all {
-            taken.append(next)
-            slots.removeFirst()
-        }
-        return taken
+        let count: Int = min(storages.count, Self.maxStorages, max(1, bytes >> 10))
+        defer { storages.removeFirst(count) }
+        return Array(storages.prefix(count))
     }
 
     mutating func takeCodes() -> [Hash32]? {
