@@ -254,7 +254,7 @@ let rpc = layer(
         module(
             "StarlingTraceRPC",
             """
-            Primitives SansIO RLP EthCrypto Chain Storage EVM Execution StarlingJSONRPC StarlingEthRPC
+            Primitives SansIO RLP EthCrypto KeyValue Chain Storage EVM Execution StarlingJSONRPC StarlingEthRPC
             """),
         module(
             "StarlingEngineAPI",
@@ -423,12 +423,17 @@ let examples = [
     example("UnixSocket", executable: "starling-unix-socket", "StarlingP2P NIOCore NIOPosix"),
 ]
 
-/// Programs on the public API, for Tools/bench and Tests/Library/run.
+/// Programs on the public API, for Tools/bench, Tools/interop and Tests/Library/run.
 let tools: [Target] = [
-    ("starling-bench-messaging", "Tools/Benchmarks/Messaging"), ("starling-exchange", "Tests/Library/Exchange"),
-].map { name, path in
+    ("starling-bench-messaging", "Tools/Benchmarks/Messaging", "StarlingP2P"),
+    (
+        "starling-bench-state", "Tools/Benchmarks/State",
+        "Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution RocksStore Networks"
+    ),
+    ("starling-exchange", "Tests/Library/Exchange", "StarlingP2P"),
+].map { name, path, imports in
     .executableTarget(
-        name: name, dependencies: ["StarlingP2P"], path: path, packageAccess: false, swiftSettings: strict)
+        name: name, dependencies: dependencies(imports), path: path, packageAccess: false, swiftSettings: strict)
 }
 
 /// The directories of Tests match those of Sources.
@@ -489,7 +494,7 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         tests("SyncTests", "Sync TestChains"),
     ],
     "RPC": [
-        tests("NodeRPCTests", "Networks NodeRPC TestVectors")
+        tests("NodeRPCTests", "Networks NodeRPC TestChains TestVectors")
     ],
     "Extensions": [
         tests("ArchivesTests", "SansIO StarlingArchives"),
