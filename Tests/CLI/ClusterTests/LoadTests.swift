@@ -1,7 +1,9 @@
 import ArgumentParser
 import Chain
 import EthCrypto
+import Execution
 import Foundation
+import Networks
 import NodeRPC
 import Primitives
 import Scenarios
@@ -51,6 +53,47 @@ struct LoadTests {
     @Test(arguments: [0, -1, Double.nan, .infinity, 1e7])
     func wrongRatesAreRefused(_ rate: Double) {
         #expect(throws: ClusterError.self) { try Self.plan(rate: rate).check() }
+    }
+
+    @Test(arguments: [Fork.byzantium, .london, .osaka, .amsterdam], [0, 1_000])
+    func eachKindHasEnoughGasAndTokensGoToNewHolders(_ fork: Fork, dataBytes: Int) throws {
+        var genesis = Genesis.devnet()
+        genesis.begin(with: fork)
+        var plan = try Self.plan("transfer,contract,token")
+        plan.dataBytes = dataBytes
+        var state = WorldState()
+        for key in plan.keys { try state.add(1_000_000_000_000_000_000, to: key.publicKey.address) }
+        let chain = LoadChain(
+            id: genesis.config.chainID, baseFee: fork >= .london ? 7 : nil, hasStateGas: fork >= .amsterdam)
+        let context = BlockContext(number: 1, timestamp: 1, gasLimit: 30_000_000, baseFee: chain.baseFee, author: .zero)
+        var signer = LoadSigner(plan, plan.shares[0], chain)
+        var transfers: [Log] = []
+        for _ in 0..<12 {
+            let transaction = try RecoveredTransaction(recovering: signer.next().transaction)
+            let receipt = try EVMExecutor().apply(
+                transaction, on: &state, in: context, gasUsed: 0, config: genesis.config)
+            #expect(receipt.status == .succeeded)
+            transfers += receipt.logs.filter { $0.topics.count == 3 && $0.address == transaction.transaction.to }
+        }
+        try #require(Set(transfers.map { $0.topics[2] }).count == 3)
+
+        let key = plan.shares[0].key
+        func call(_ data: [UInt8], by sender: Address) throws -> TransactionResult.Ending {
+            let call = LegacyTransaction(nonce: 0, gasPrice: 0, gasLimit: 200_000, to: transfers[0].address, data: data)
+            var options = EVMExecutor.Options()
+            options.isDryRun = true
+            return try EVMExecutor().execute(
+                RecoveredTransaction(call.signed(by: key, chainID: chain.id), sender: sender), on: &state, in: context,
+                config: genesis.config, options: options
+            ).ending
+        }
+        let balanceOf = Keccak256.hash("balanceOf(address)".utf8).bytes.prefix(4)
+        var balances: [(Hash32, UInt64)] = transfers.map { ($0.topics[2], 1) }
+        balances.append((transfers[0].topics[1], UInt64.max - 3))
+        for (holder, balance) in balances {
+            #expect(try call(balanceOf + holder.bytes, by: .zero) == .returned(UInt256(balance).bigEndian.bytes))
+        }
+        #expect(try call(LoadToken.transfer(to: key.publicKey.address), by: .zero) == .reverted([]))
     }
 
     @Test func onlyWhatIsNotAcknowledgedIsSentAgain() throws {
@@ -119,7 +162,7 @@ extension ClusterControlTests {
         let refusal = await #expect(throws: ClusterError.self) { _ = try await plan.run() }
         #expect(refusal?.description.contains("blob transactions need Cancun") == true)
 
-        (plan.mix, plan.dataBytes, plan.wait) = (try LoadMix("transfer,contract"), 100, .seconds(90))
+        (plan.mix, plan.dataBytes, plan.wait) = (try LoadMix("transfer,contract,token"), 100, .seconds(90))
         let victim = Mutex(nodes[1].pid)
         let report = try await plan.run { _ in if let pid = victim.withLock({ $0.take() }) { kill(pid, SIGKILL) } }
         #expect(report.lost == 0 && report.agreed && report.acknowledged > 0, "\(report)")

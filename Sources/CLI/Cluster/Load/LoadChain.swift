@@ -10,6 +10,8 @@ struct LoadChain: Sendable {
     var baseFee: UInt256?
     /// The version of blobs' sidecars: 1 from Osaka on (EIP-7594).
     var sidecarVersion: UInt8 = 1
+    /// Whether new state and calldata have Amsterdam's higher prices (EIP-8037, EIP-7976).
+    var hasStateGas: Bool = false
     /// No block up to this number can have a transaction of the load.
     var floor: UInt64 = 0
     /// The next nonce of each sender.
@@ -57,6 +59,7 @@ extension LoadChain {
             )
         }
         self.init(id: best.id, baseFee: best.head["baseFeePerGas"]?.string.flatMap { UInt256($0) })
+        hasStateGas = best.head["blockAccessListHash"]?.string != nil
         // The branch of a node that is behind, or away, may win. One that is far behind is only syncing.
         let lowest: UInt64 = surveys.map(\.height).filter { best.height - $0 < 1_024 }.min() ?? 0
         floor = lowest - min(lowest, 64)
@@ -109,13 +112,16 @@ extension LoadChain {
             throw .options(
                 "the sender \(senders[poor]) has no ether on this chain; fund it, or pass other keys with --key")
         }
-        guard plan.mix.turns.contains(.contract) else { return }
-        do {
-            let creation: JSON = ["from": .data(senders[0]), "data": .data(LoadSigner.creation)]
-            _ = try await node.client.call("eth_estimateGas", json: [creation])
-        } catch {
-            guard error is RPCClient.Failure else { return }
-            throw .options("this chain doesn't support contract transactions (\(error)); remove contract from the mix")
+        for (kind, code) in [(LoadMix.Kind.contract, LoadSigner.creation), (.token, LoadToken.creation)]
+        where plan.mix.turns.contains(kind) {
+            do {
+                let creation: JSON = ["from": .data(senders[0]), "data": .data(code)]
+                _ = try await node.client.call("eth_estimateGas", json: [creation])
+            } catch {
+                guard error is RPCClient.Failure else { return }
+                throw .options(
+                    "this chain doesn't support \(kind) transactions (\(error)); remove \(kind) from the mix")
+            }
         }
     }
 }

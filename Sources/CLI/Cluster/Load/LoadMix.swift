@@ -1,7 +1,7 @@
 /// The kinds of transactions in a load, and their weights.
 package struct LoadMix: Sendable, Equatable {
     enum Kind: String, CaseIterable {
-        case transfer, contract, blob
+        case transfer, contract, token, blob
     }
 
     /// Each kind as often as its weight says, evenly spread.

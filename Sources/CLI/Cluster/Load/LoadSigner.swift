@@ -19,6 +19,7 @@ struct LoadSigner {
     private let recipient: Address
     /// Each sender creates a contract of its own, so the order of nonces puts the creation before the calls on every branch.
     private var contract: Address?
+    private var token: Address?
     /// The number of transactions so far.
     private(set) var count = 0
 
@@ -32,17 +33,33 @@ struct LoadSigner {
 
     mutating func next() -> PooledTransaction {
         defer { count += 1 }
-        // A byte costs at most 40 gas (EIP-7623), and 68 before Istanbul.
-        let gas = 21_000 + UInt64(plan.dataBytes) * (chain.baseFee == nil ? 68 : 40)
+        let gas = intrinsicGas(bytes: plan.dataBytes)
         switch share.kinds[count % share.kinds.count] {
         case .transfer: return signed(to: recipient, value: .one, data: data, gas: gas)
         case .blob: return blob(gas: gas)
         case .contract:
-            if let contract { return signed(to: contract, value: .zero, data: data, gas: gas + 30_000) }
+            if let contract { return signed(to: contract, value: .zero, data: data, gas: gas + 30_000 + slotStateGas) }
             contract = Address(ofContractBy: sender, nonce: nonce)
-            return signed(to: nil, value: .zero, data: Self.creation, gas: 90_000)
+            return signed(to: nil, value: .zero, data: Self.creation, gas: chain.hasStateGas ? 300_000 : 90_000)
+        case .token:
+            if let token {
+                // The holder depends on the nonce, so a later run doesn't repeat it.
+                let call = LoadToken.transfer(to: Address(lastBytesOf: seed)) + data
+                return signed(
+                    to: token, value: .zero, data: call, gas: intrinsicGas(bytes: call.count) + 35_000 + slotStateGas)
+            }
+            token = Address(ofContractBy: sender, nonce: nonce)
+            return signed(to: nil, value: .zero, data: LoadToken.creation, gas: chain.hasStateGas ? 700_000 : 150_000)
         }
     }
+
+    /// A byte costs at most 40 gas (EIP-7623), 64 from Amsterdam on, and 68 before Istanbul.
+    private func intrinsicGas(bytes: Int) -> UInt64 {
+        21_000 + UInt64(bytes) * (chain.hasStateGas ? 64 : chain.baseFee == nil ? 68 : 40)
+    }
+
+    /// The state gas for a new storage slot, rounded up.
+    private var slotStateGas: UInt64 { chain.hasStateGas ? 100_000 : 0 }
 
     /// Bytes that compression doesn't shorten.
     private var data: [UInt8] {

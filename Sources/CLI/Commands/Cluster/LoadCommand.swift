@@ -19,7 +19,8 @@ struct LoadCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Comma-separated kinds: transfer, contract, blob. Weights are written as transfer=9,contract=1.",
+            "Comma-separated kinds: transfer, contract, token (ERC-20 transfers to new holders), blob. "
+                + "Weights are written as transfer=9,contract=1.",
             valueName: "kinds"))
     var mix = "transfer"
 
