@@ -242,7 +242,10 @@ private let referenceHead: String = """
     | Gas per call | 50 million (`--rpc.gascap`) |
     | EVM time | 5 seconds per call (`--rpc.evmtimeout`); 5 seconds per transaction in a trace |
     | Logs per `eth_getLogs` call | 20,000, unless the query names one block |
-    | Result size for logs, traces and simulations | 25 MB; 100 MB for the logs of one block |
+    | Result size for logs, traces and simulations | 25 MB |
+    | Result size for the logs of one block | 200 MB |
+    | Result size for the traces of a stored block | 25 MB for every 25 million gas used, rounded up; at most 200 MB |
+    | Memory of requests and unread responses | 256 MiB for all connections. Beyond that, the connection that holds the most is closed |
     | Result size for `eth_createAccessList` | 25 MB |
     | Gas of a block passed to `debug_traceBlock` | Twice its parent's gas limit, plus `--rpc.gascap` |
     | Gas cost of one MODEXP in a call or trace, divided by the exponent's length in bytes | 100 million. This only matters with a raised `--rpc.gascap` |

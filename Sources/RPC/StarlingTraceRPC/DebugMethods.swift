@@ -91,10 +91,10 @@ extension RPCMethod {
             name, [parameter, "options?"], "Traces all transactions of a block.",
             .write { (context, arguments) async throws(RPCError) in
                 let (selector, request) = (try selector(arguments), try arguments.trace(1))
-                let maxBytes = context.options.maxResponseBytes
                 return try await context.including(selector).compute { (chain, limits) throws(RPCError) in
-                    var replay = try Replay(
-                        try chain.tracedBlock(selector), chain, limits.renewed(), maxBytes: maxBytes)
+                    let block = try chain.tracedBlock(selector)
+                    let maxBytes = limits.maxTraceBytes(ofBlockWithGas: block.header.gasUsed)
+                    var replay = try Replay(block, chain, limits.renewed(), maxBytes: maxBytes)
                     return try replay.traces(request)
                 }
             })

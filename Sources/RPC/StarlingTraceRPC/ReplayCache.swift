@@ -1,4 +1,6 @@
+import Chain
 import Execution
+import KeyValue
 import StarlingJSONRPC
 
 /// The changes of a block's first transactions.
@@ -7,8 +9,10 @@ struct ReplayedPrefix: Sendable {
     private(set) var changes: [TransactionChanges?] = []
     private(set) var byteCount: Int = 0
 
-    /// Later transactions of a block aren't cached. A block of 1,000 ERC-20 transfers takes a quarter of this.
-    static let maxBytes: Int = 8 << 20
+    /// Later transactions of a block aren't cached. The most transactions that a full block can have take 1.5 KB each.
+    static let maxBytes: Int = 1_536 * Int(BlockLimits.referenceGasLimit / Fork.amsterdam.minTransactionGas)
+    /// The limit for all blocks. An entry may take half of it.
+    static let cacheBytes: Int = 64 << 20
 
     /// Adds the changes of the transaction at `index`, if it is the next one and they fit.
     mutating func add(_ new: TransactionChanges?, at index: Int) {
@@ -23,5 +27,5 @@ struct ReplayedPrefix: Sendable {
 typealias ReplayCache = HashCache<ReplayedPrefix>
 
 extension RPCContext {
-    var replayCache: ReplayCache { shared.object { ReplayCache(maxBytes: 64 << 20) } }
+    var replayCache: ReplayCache { shared.object { ReplayCache(maxBytes: ReplayedPrefix.cacheBytes) } }
 }

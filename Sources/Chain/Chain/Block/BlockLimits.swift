@@ -19,6 +19,11 @@ package enum BlockLimits {
     package static let maxProposedHeaderBytes: Int = maxEnvelopeBytes / 2
     /// The size of a new block's transactions. The whole block then stays within the 8 MiB of EIP-7934.
     package static let maxBuiltTransactionBytes: Int = maxProposedTransactionBytes - maxEnvelopeBytes
+
+    /// The gas limit for which results and caches are sized, as on Sepolia. Blocks with more gas are still valid.
+    package static let referenceGasLimit: UInt64 = 200_000_000
+    /// The size of the logs or the receipts of such a block as JSON. An empty log, the densest item, takes less than a byte per gas.
+    package static let maxResultBytes: Int = Int(referenceGasLimit)
 }
 
 extension Block {

@@ -1,3 +1,4 @@
+import Chain
 package import Execution
 import Primitives
 package import StarlingJSONRPC
@@ -16,6 +17,9 @@ package struct CallLimits: Sendable {
     private let isAbandoned: @Sendable () -> Bool
     private let start = ContinuousClock.now
 
+    /// The gas of a block for which its traces may have `maxResponseBytes`.
+    private static let gasPerResponse: UInt64 = 25_000_000
+
     init(_ options: RPCOptions, isAbandoned: @escaping @Sendable () -> Bool) {
         (gasCap, time, self.isAbandoned) = (options.gasCap, options.callTime, isAbandoned)
         maxResponseBytes = options.maxResponseBytes
@@ -33,6 +37,13 @@ package struct CallLimits: Sendable {
     package func gasLimit(of call: CallRequest) -> UInt64 {
         // go-ethereum's default without a cap.
         gasCap == 0 ? call.gas ?? .max / 2 : min(call.gas ?? gasCap, gasCap)
+    }
+
+    /// The maximum size of the traces of a stored block. With the default options, that is a byte per gas.
+    package func maxTraceBytes(ofBlockWithGas gasUsed: UInt64) -> Int {
+        let shares = (min(gasUsed, BlockLimits.referenceGasLimit) + Self.gasPerResponse - 1) / Self.gasPerResponse
+        let (bytes, overflow) = maxResponseBytes.multipliedReportingOverflow(by: max(1, Int(shares)))
+        return overflow ? .max : bytes
     }
 
     private var isLate: Bool { time > .zero && start.duration(to: .now) > time }

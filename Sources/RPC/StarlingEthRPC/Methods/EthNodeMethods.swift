@@ -56,7 +56,11 @@ extension RPCMethod {
         },
         RPCMethod("eth_blockNumber", [], "Returns the number of the latest block.", work: .point) {
             (chain, _) throws(RPCError) in
-            .quantity(try chain.head().number)
+            // During a sync, this isn't the newest header.
+            guard let latest = try BlockSelector.latest.blockID(in: chain) else {
+                throw .internalError("the head block isn't in the database")
+            }
+            return .quantity(latest.number)
         },
         SyncingMethod.method(reportsBackfill: true),
         RPCMethod("eth_mining", [], "Returns whether the node produces blocks.") {

@@ -9,9 +9,8 @@ struct LogScan: Scan {
     private static let maxLogs = 20_000
     /// Maximum size of the result, in bytes.
     private static let maxBytes = 25_000_000
-    /// The only limit for the logs of a single block, because its range can't be narrowed. 200 million gas of token transfers
-    /// take 70 MB.
-    private static let maxBlockBytes: Int = 100_000_000
+    /// The only limit for the logs of a single block, because its range can't be narrowed.
+    static let maxBlockBytes: Int = BlockLimits.maxResultBytes
 
     private let filter: LogFilter
     private var isOneBlock: Bool = true

@@ -30,7 +30,8 @@ struct ChangeScan: Scan {
             try chain.load { () throws(StorageError) in try trail.catchUp(chain.store, rewinds) }
         }
         steps += 1
-        if count < Self.maxCount, text.count < Self.maxBytes, steps <= Self.maxSteps, try move(chain) { return false }
+        // A full scan ends in the same step: one block's logs may be too large to wait for another turn.
+        if steps <= Self.maxSteps, try move(chain), count < Self.maxCount, text.count < Self.maxBytes { return false }
         text.append(UInt8(ascii: "]"))
         return true
     }

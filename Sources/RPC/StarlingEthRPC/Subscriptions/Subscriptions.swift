@@ -156,7 +156,8 @@ package final class Subscriptions: SubscriptionSource {
                     // Otherwise all have gone meanwhile.
                     if state.places[feed] == place { state.places[feed] = news.place }
                 }
-                for (id, results) in news.results { tell(Notices(results, for: id), to: id) }
+                let bytes = news.results.values.joined().reduce(0) { $0 + Notices.envelopeBytes + $1.count }
+                for (id, results) in news.results { tell(Notices(results, for: id, burstBytes: bytes), to: id) }
                 guard news.again == .zero else { return news.again }
             } catch {
                 return Self.pause

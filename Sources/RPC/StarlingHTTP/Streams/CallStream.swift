@@ -24,6 +24,7 @@ final class CallStream: ChannelDuplexHandler {
     private var nextID: UInt64 = 0
     /// The size of the responses that the socket hasn't accepted as a whole.
     private var responseBytes = 0
+    private var backlog: NoticeBacklog
     private var isReadDue = false
     /// Whether the connection ends with the response to the last message.
     private var isLast = false
@@ -33,6 +34,7 @@ final class CallStream: ChannelDuplexHandler {
 
     init(_ service: StreamService, for client: IPAddress, _ load: StreamLoad) {
         (self.service, self.client, self.load) = (service, client, load)
+        backlog = NoticeBacklog(maxBytes: service.maxBacklogBytes)
     }
 
     func handlerAdded(context: ChannelHandlerContext) {
@@ -118,7 +120,7 @@ final class CallStream: ChannelDuplexHandler {
     private func deliver(_ notices: Notices) {
         guard let context, !isOver else { return }
         // A large response that is on its way is no fault of its reader.
-        guard load.waitingBytes - responseBytes <= service.maxBacklogBytes else { return end(.slowReader) }
+        guard backlog.admits(notices, waitingBytes: load.waitingBytes - responseBytes) else { return end(.slowReader) }
         context.writeAndFlush(wrapOutboundOut(.notices(notices)), promise: nil)
         load.report()
     }

@@ -7,11 +7,17 @@ package struct Notices: Sendable {
     private(set) var frames = ByteBuffer()
     /// For the Unix socket, each in a line.
     private(set) var lines = ByteBuffer()
+    /// The size of these and all other notifications that are sent at the same moment, such as those of one block.
+    let burstBytes: Int
+
+    /// The size of a notification besides its result, rounded up.
+    package static let envelopeBytes: Int = 128
 
     /// - Parameters:
     ///   - results: the text of each notification's result.
     ///   - id: of the subscription.
-    package init(_ results: [[UInt8]], for id: String) {
+    package init(_ results: [[UInt8]], for id: String, burstBytes: Int = 0) {
+        self.burstBytes = burstBytes
         let head = Array(
             #"{"jsonrpc":"2.0","method":"eth_subscription","params":{"subscription":"\#(id)","result":"#.utf8)
         for result in results {

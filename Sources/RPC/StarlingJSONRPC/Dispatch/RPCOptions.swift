@@ -24,6 +24,8 @@ public struct RPCOptions: Sendable {
     public var maxBatchCount = 1000
     /// Maximum size of the responses to a batch in bytes. The last response may exceed it; the calls after that one get
     /// an error.
+    ///
+    /// It also limits a trace. The traces of a whole block may have this size for every 25 million gas, up to eight times.
     public var maxResponseBytes = 25_000_000
     /// Maximum number of open connections. When a client connects beyond it, the connection that has been idle or
     /// without a whole request for longest is closed, among those of the address with the most connections.
@@ -33,7 +35,9 @@ public struct RPCOptions: Sendable {
     public var maxConnections = max(1, min(1024, FileDescriptors.limit / 4))
     /// Maximum memory for requests that aren't answered yet and responses that aren't received yet, over all
     /// connections, in bytes. At least the sum of `maxBodyBytes` and `maxResponseBytes`.
-    public var maxHeldBytes = 128 * 1024 * 1024
+    ///
+    /// The default holds the logs of a full block at a gas limit of 200 million, also as notifications.
+    public var maxHeldBytes: Int = 256 << 20
     /// Maximum time without a request, after which a connection is closed.
     public var idleTimeout = Duration.seconds(120)
     /// Maximum time from the first byte of a request to the end of its head.
@@ -44,7 +48,8 @@ public struct RPCOptions: Sendable {
     public var responseTimeout = Duration.seconds(10)
     /// Minimum rate in bytes per second at which a client must receive a response.
     public var minResponseRate = 64 * 1024
-    /// Maximum size of what a subscriber hasn't received when there is more to tell, in bytes. A slower reader loses its connection.
+    /// Maximum size of what a subscriber hasn't received when there is more to tell, in bytes, besides the notifications of two blocks.
+    /// A slower reader loses its connection.
     package var maxBacklogBytes = 4 << 20
     /// Maximum gas of a call of eth_call and its like, which nobody pays for; 0 for no limit.
     package var gasCap: UInt64 = 50_000_000

@@ -13,6 +13,8 @@ package final class BlockCache: Sendable {
         package let block: Block
         package var senders: [Address?]?
         package var receipts: [IndexedReceipt]?
+        /// Whether the receipts were too large for the cache. Decoding all of them for one receipt would then be wasted.
+        var hasOversizedReceipts: Bool = false
 
         package init(_ block: Block) { self.block = block }
 
@@ -44,6 +46,9 @@ package final class BlockCache: Sendable {
     /// - Parameter maxBytes: the limit of all entries together. The default holds about 50 mainnet blocks with their receipts.
     package init(maxBytes: Int = 32 << 20) { self.maxBytes = maxBytes }
 
+    /// By default, this fits any block at `BlockLimits.referenceGasLimit`, and the receipts of one that is full of transfers.
+    private var maxEntryBytes: Int { maxBytes / 2 }
+
     package subscript(hash: Hash32) -> Entry? { state.withLock { $0.entries[hash]?.entry } }
 
     /// The header that was last requested as `latest`.
@@ -52,10 +57,10 @@ package final class BlockCache: Sendable {
         set { state.withLock { $0.head = newValue } }
     }
 
-    /// Adds an entry, or replaces that of the same block. An entry above a quarter of the limit is ignored.
+    /// Adds an entry, or replaces that of the same block. An entry above `maxEntryBytes` is ignored.
     package func insert(_ entry: Entry) {
         let (hash, bytes): (Hash32, Int) = (entry.block.hash, entry.byteCount)
-        guard bytes <= maxBytes / 4 else { return }
+        guard bytes <= maxEntryBytes else { return }
         // The evicted entries are returned so that they are freed after the lock is released.
         _ = state.withLock { (state) -> [Entry] in
             let replaced: Int? = state.entries.updateValue((entry, bytes), forKey: hash)?.bytes
@@ -75,6 +80,10 @@ package final class BlockCache: Sendable {
     func update(_ hash: Hash32, _ change: (inout Entry) -> Void) {
         guard var entry: Entry = self[hash] else { return }
         change(&entry)
+        if entry.byteCount > maxEntryBytes {
+            entry.receipts = nil
+            entry.hasOversizedReceipts = true
+        }
         insert(entry)
     }
 }

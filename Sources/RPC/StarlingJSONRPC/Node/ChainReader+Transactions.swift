@@ -62,7 +62,11 @@ extension ChainReader {
 
     /// - Throws: an error if the store doesn't have the block's receipts.
     package func receipt(of mined: MinedTransaction) throws(RPCError) -> IndexedReceipt {
-        if let block = mined.decoded, let receipts = try? indexedReceipts(of: block) { return receipts[mined.index] }
+        if let block = mined.decoded, recentBlocks[block.hash]?.hasOversizedReceipts != true,
+            let receipts = try? indexedReceipts(of: block)
+        {
+            return receipts[mined.index]
+        }
         let stored: IndexedReceipt? = try load { () throws(StorageError) in
             try BlockItems(store).receipt(at: mined.index, of: mined.block)
         }

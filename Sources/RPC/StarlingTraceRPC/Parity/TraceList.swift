@@ -8,12 +8,15 @@ import StarlingJSONRPC
 struct TraceList {
     private let chain: ChainReader
     private let limits: CallLimits
+    /// The limit for the fullest block so far.
+    private var maxBytes: Int
     private var selection: TraceSelection?
     private var text: [UInt8] = [UInt8(ascii: "[")]
 
     init(_ chain: ChainReader, _ limits: CallLimits) {
         self.chain = chain
         self.limits = limits
+        maxBytes = limits.maxResponseBytes
     }
 
     mutating func finish() -> [UInt8] {
@@ -69,16 +72,15 @@ struct TraceList {
         of block: Block, _ kind: TraceRequest.Kind, elements: ([UInt8]) -> ArraySlice<UInt8> = { $0[...] }
     ) throws(RPCError) {
         guard !block.transactions.isEmpty else { return }
-        var replay = try Replay(block, chain, limits.renewed(), maxBytes: limits.maxResponseBytes)
+        maxBytes = max(maxBytes, limits.maxTraceBytes(ofBlockWithGas: block.header.gasUsed))
+        var replay = try Replay(block, chain, limits.renewed(), maxBytes: maxBytes)
         while replay.index < block.transactions.count, selection?.isFull != true {
             try append(elements(try replay.trace(TraceRequest(kind), heldBytes: text.count, selection: selection)))
         }
     }
 
     private mutating func append(_ elements: ArraySlice<UInt8>) throws(RPCError) {
-        guard text.count + elements.count <= limits.maxResponseBytes else {
-            throw Replay.tooLarge(limits.maxResponseBytes)
-        }
+        guard text.count + elements.count <= maxBytes else { throw Replay.tooLarge(maxBytes) }
         if text.count > 1, !elements.isEmpty { text.append(UInt8(ascii: ",")) }
         text += elements
     }
