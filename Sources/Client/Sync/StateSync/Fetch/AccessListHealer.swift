@@ -138,8 +138,8 @@ struct AccessListHealer {
             for change in try list(of: block).list.changes {
                 changed[change.address, default: []].formUnion(change.slots.keys)
             }
-            guard changed.values.reduce(changed.count, { $0 + $1.count }) <= StateDownloader.maxChanges else {
-                throw .unusable("a reorg removed blocks with more than \(StateDownloader.maxChanges) state changes")
+            guard changed.values.reduce(changed.count, { $0 + $1.count }) <= StateChanges.maxRefetched else {
+                throw .unusable("a reorg removed blocks with more than \(StateChanges.maxRefetched) state changes")
             }
         }
         var keys: [Hash32: [MissingSlots]] = [:]

@@ -5,6 +5,12 @@ import Storage
 
 /// The accounts and slots of the pivot's state that differ from the local state.
 struct StateChanges: Sendable {
+    /// The maximum number of accounts and slots that are refetched after a reorg. They are written together.
+    static let maxRefetched: Int = 262_144
+    /// Above this number of changes from comparing tries, they are written before healing continues. In a large state, each
+    /// takes several kilobytes of trie nodes while it is written.
+    static let maxCompared: Int = 65_536
+
     /// Nil for an account that isn't in the pivot's state. A non-empty storage root is ignored, because the root is
     /// computed from the slots.
     var accounts: [Hash32: Account?] = [:]

@@ -51,11 +51,6 @@ public struct StateDownloader: Sendable {
 
     /// Account requests pause while this many storage ranges are queued.
     private static let maxWaitingSlots = 8_192
-    /// The maximum number of accounts and slots that are refetched after a reorg. They are written together.
-    static let maxChanges = 262_144
-    /// Above this number of changes from comparing tries, they are written before healing continues. In a large state, each
-    /// takes several kilobytes of trie nodes while it is written.
-    private static let maxComparedChanges: Int = 65_536
     private static let maxPivots = 8
     /// Requests pause while this many responses are being checked, because peers may be faster than this node.
     private static let maxChecking = 2
@@ -404,7 +399,7 @@ public struct StateDownloader: Sendable {
     private var isFull: Bool { hasTooManyChanges && parts.codes.isEmpty }
 
     private var hasTooManyChanges: Bool {
-        changes.count > (parts.isComparingTries ? Self.maxComparedChanges : Self.maxChanges)
+        changes.count > (parts.isComparingTries ? StateChanges.maxCompared : StateChanges.maxRefetched)
     }
 
     private mutating func request(_ pivot: StatePivot, _ now: Instant) {
