@@ -22,6 +22,8 @@ NETWORK: list[str] = named("Cluster NodeRPC Program NodeNIO Content P2P History 
 ALL: list[str] = NETWORK + COMPUTE + UNIT
 # The nightly tier takes these from the two lists above: propagation models and teaching examples.
 NIGHTLY: list[str] = named("Swarm Techniques")
+# Modules and suites whose fixtures follow `TestFork`. The nightly tier runs them on Amsterdam.
+ON_EACH_FORK: list[str] = ["NodeRPCTests", "ConsensusTests.BuilderTests"]
 # Suites that keep a core busy for minutes. Each is a part of its own, so that its module doesn't outlast all other parts.
 SLOW_SUITES: dict[str, list[str]] = {
     "ScenarioTests": ["SentryTests", "ScenarioRunTests", "PlaybookTests"],

@@ -168,6 +168,7 @@ def nightly_scripts() -> list[Part]:
         interop("benchmarks", run + "speed.py speed --quick --cache {scratch}/chains --starling {starling}", 1),
         interop("messaging benchmark", "{products}/starling-bench-messaging --quick", 1),
         interop("membership campaign", run + "membership.py {starling} 1 20 4"),
+        interop("membership rollbacks", run + "membership.py {starling} rollbacks", WAITS),
         interop("playbooks without transactions", run + "verdicts.py {starling} playbooks"),
         interop("techniques", run + "techniques.py {starling}", WAITS),
         interop("libp2p bridge", "python3 Examples/libp2p-bridge/test_forwarder.py", WAITS),
@@ -207,6 +208,13 @@ def long_scripts() -> list[Part]:
     return [*parts, mixed, tracers, mistakes("all mistakes", "--seconds 300 --misses 2", ALONE)]
 
 
+def amsterdam_tests() -> list[Part]:
+    """Runs `modules.ON_EACH_FORK` again, with Amsterdam's rules in the fixtures."""
+    parts = map(RELEASE.module, modules.ON_EACH_FORK)
+    fork = {"TEST_STARLING_FORK": "amsterdam"}
+    return [replace(part, name=f"{part.name} on Amsterdam", environment={**part.environment, **fork}) for part in parts]
+
+
 def pip() -> Part:
     return Part("pip", ["Tests/Interop/python", *PYTHON_PACKAGES], needs=(), cores=WAITS)
 
@@ -221,11 +229,12 @@ def integration() -> list[Part]:
 
 
 def nightly() -> list[Part]:
-    return [*RELEASE.compile(modules.NIGHTLY + ALL_PROGRAMS), pip(), *nightly_scripts(), *RELEASE.test_modules(modules.NIGHTLY)]
+    names = modules.NIGHTLY + [name.partition(".")[0] for name in modules.ON_EACH_FORK]
+    return [*RELEASE.compile(names + ALL_PROGRAMS), pip(), *nightly_scripts(), *RELEASE.test_modules(modules.NIGHTLY), *amsterdam_tests()]
 
 
 def long() -> list[Part]:
-    scripts = [*integration_scripts(kills=10), *nightly_scripts(), *long_scripts()]
+    scripts = [*integration_scripts(kills=10), *nightly_scripts(), *amsterdam_tests(), *long_scripts()]
     return [*RELEASE.compile(modules.ALL + ALL_PROGRAMS), pip(), *checks(RELEASE), *RELEASE.test_modules(modules.ALL), *scripts]
 
 

@@ -4,6 +4,7 @@ import NodeRPC
 import Primitives
 import Storage
 import Synchronization
+import TestChains
 import TestVectors
 import Testing
 
@@ -178,7 +179,10 @@ struct BlockReadTests {
         try change(node) { $0.put(body: body, number: block.number, hash: block.hash) }
         try await withServer(node) { (client) async throws in
             let receipt = try await client.result("eth_getTransactionReceipt", #""\#(wanted.hash)""#)
-            #expect(receipt["transactionIndex"]?.string == "0x1" && receipt["gasUsed"]?.string == "0x5208")
+            #expect(receipt["transactionIndex"]?.string == "0x1")
+            // The recipient's transfer to itself costs less from Amsterdam on.
+            let isCheaper = try TestFork.isAmsterdam && wanted.sender() == wanted.to
+            #expect(receipt["gasUsed"]?.uint64 == (isCheaper ? 12_000 : 21_000))
             #expect(try await client.error("eth_getBlockByHash", #""\#(block.hash)",false"#).code == -32603)
         }
     }
@@ -236,6 +240,7 @@ struct BlockReadTests {
         try await withServer(node) { (client) async throws in
             #expect(try await client.result("eth_getBlockByNumber", #""latest",false"#)["number"]?.string == "0x0")
             #expect(try await client.result("eth_getBlockTransactionCountByNumber", #""latest""#).string == "0x0")
+            #expect(try await client.result("eth_blockNumber").string == "0x0")
             #expect(try await client.result("eth_maxPriorityFeePerGas", "").string == "0xf4240")
             #expect(try await client.result("eth_feeHistory", #""0x4","latest",[50]"#)["oldestBlock"]?.string == "0x0")
         }

@@ -5,6 +5,7 @@ import Gossip
 import Primitives
 import RLP
 import Storage
+import TestChains
 import TestVectors
 import Testing
 
@@ -23,7 +24,7 @@ struct ChainMethodTests {
     }
 
     private static func call(_ contract: TestContract, nonce: UInt64) -> Transaction {
-        EthMethodTests.transfer(nonce: nonce, to: contract.address, value: .zero, gasLimit: 100_000)
+        EthMethodTests.transfer(nonce: nonce, to: contract.address, value: .zero, gasLimit: 100_000 + TestFork.slotGas)
     }
 
     @Test func headersAndEncodings() async throws {
@@ -41,7 +42,9 @@ struct ChainMethodTests {
             #expect(try await client.result("eth_getHeaderByHash", hash).object == header)
             let block = try #require(try await client.result("eth_getBlockByHash", hash).object)
             #expect(header.allSatisfy { block[$0.key] == $0.value })
-            #expect(Set(block.keys).subtracting(header.keys) == ["size", "totalDifficulty", "transactions", "uncles"])
+            let others =
+                ["size", "totalDifficulty", "transactions", "uncles"] + (TestFork.isAmsterdam ? ["withdrawals"] : [])
+            #expect(Set(block.keys).subtracting(header.keys) == Set(others))
 
             #expect(try await client.result("debug_getRawBlock", hash).string == "0x" + Hex.encode(stored.rlp))
             #expect(try await client.result("debug_getRawHeader", hash).string == "0x" + Hex.encode(head.header.rlp))
@@ -54,7 +57,12 @@ struct ChainMethodTests {
                 try await client.result("eth_getRawTransactionByBlockNumberAndIndex", #""0x1","0x1""#).string == "0x")
             #expect(try await client.result("eth_getHeaderByNumber", #""0x2""#) == .null)
             #expect(try await client.result("eth_getUncleByBlockNumberAndIndex", #""0x1","0x0""#) == .null)
-            #expect(try await client.error("eth_getBlockAccessList", #""latest""#).code == -32001)
+            if TestFork.isAmsterdam {
+                let accounts = try await client.result("eth_getBlockAccessList", #""latest""#).array ?? []
+                #expect(accounts.contains { $0["address"]?.string == transaction.to?.description })
+            } else {
+                #expect(try await client.error("eth_getBlockAccessList", #""latest""#).code == -32001)
+            }
         }
     }
 

@@ -1,10 +1,12 @@
 import Chain
 import EthCrypto
+import Execution
 import KeyValue
 import NodeRPC
 import Primitives
 import RLP
 import Storage
+import TestChains
 import TestVectors
 import Testing
 import Trie
@@ -32,6 +34,8 @@ struct EthMethodTests {
         let node = try TestNode()
         let transaction = Self.transfer(data: [1, 0])
         let larger = Self.transfer(gasLimit: 30_000, data: [1, 0])
+        // From Amsterdam on, the floor for calldata is 64 gas per byte (EIP-7976).
+        let gas: UInt64 = TestFork.isAmsterdam ? 21_128 : 21_020
         try await withServer(node) { (client) async throws in
             let error = try await client.error("eth_sendRawTransaction", Self.send(transaction))
             #expect(error == RPCError(code: -32000, message: "intrinsic gas too low: needed 21020"))
@@ -63,11 +67,11 @@ struct EthMethodTests {
 
             let receipt = try await client.result("eth_getTransactionReceipt", quoted)
             #expect(receipt["status"]?.string == "0x1")
-            #expect(receipt["gasUsed"]?.uint64 == 21_020)
-            #expect(receipt["cumulativeGasUsed"]?.uint64 == 21_020)
+            #expect(receipt["gasUsed"]?.uint64 == gas)
+            #expect(receipt["cumulativeGasUsed"]?.uint64 == gas)
             #expect(receipt["effectiveGasPrice"]?.uint64 == 1_875_000_000)
             #expect(receipt["contractAddress"] == .null)
-            #expect(receipt["logs"] == .array([]))
+            #expect(receipt["logs"]?.array?.count == (TestFork.isAmsterdam ? 1 : 0))
             #expect(receipt["logsBloom"]?.string?.utf8.count == 514)
             #expect(receipt["root"] == nil)
             #expect(try await client.result("eth_getBlockReceipts", #""0x1""#) == .array([receipt]))
@@ -78,7 +82,7 @@ struct EthMethodTests {
             #expect(try await client.result("eth_getTransactionByBlockNumberAndIndex", #""0x1","0x1""#) == .null)
 
             let balance = try await client.result("eth_getBalance", #""\#(DevAccounts.address(0))","latest""#)
-            let cost = Self.ether &+ UInt256(21_020) &* UInt256(1_875_000_000)
+            let cost = Self.ether &+ UInt256(gas) &* UInt256(1_875_000_000)
             #expect(balance.string == (Self.ether &* 1_000_000 &- cost).hexQuantity)
             let before = try await client.result("eth_getBalance", #""\#(DevAccounts.address(0))","0x0""#)
             #expect(before.string == (Self.ether &* 1_000_000).hexQuantity)
@@ -98,7 +102,7 @@ struct EthMethodTests {
             #expect(block["totalDifficulty"]?.string == "0x5")
             #expect(block["transactions"] == .array([]))
             #expect(block["uncles"] == .array([]))
-            #expect(block["withdrawals"] == nil)
+            #expect(block["withdrawals"] == (TestFork.isAmsterdam ? .array([]) : nil))
             let stored = try #require(try node.chain.block(head.hash))
             #expect(block["size"]?.uint64 == UInt64(stored.rlp.count))
             for parameters in [#""0x2",true"#, #""pending",true"#] {
@@ -243,7 +247,7 @@ struct EthMethodTests {
     @Test func contractsAreRefusedInPlainWords() async throws {
         let contract = Address(lastBytesOf: .emptyCodeHash)
         let slot = Hash32(filledBy: { $0[31] = 7 })
-        let node = try TestNode { genesis in
+        let node = try TestNode(executor: TransferExecutor()) { genesis in
             let account = GenesisAccount(balance: 5, nonce: 1, code: [0x60, 0x00], storage: [slot: slot])
             genesis.setAlloc(genesis.alloc + [GenesisAllocation(address: contract, account: account)])
         }
@@ -346,7 +350,7 @@ struct EthMethodTests {
     }
 
     @Test func callsAndEstimatesOfTransfers() async throws {
-        let node = try TestNode()
+        let node = try TestNode(executor: TransferExecutor())
         let (from, to) = (DevAccounts.address(0), DevAccounts.address(1))
         let nobody = Address(lastBytesOf: .emptyCodeHash)
         try await withServer(node) { (client) async throws in
@@ -406,7 +410,7 @@ struct EthMethodTests {
 
     /// What the estimate says is what the chain takes.
     @Test func theEstimateIsExact() async throws {
-        let node = try TestNode()
+        let node = try TestNode(executor: TransferExecutor())
         let data: [UInt8] = (0..<200).map { UInt8($0 % 5) }
         try await withServer(node) { (client) async throws in
             let call =

@@ -1,4 +1,5 @@
 import Chain
+import Execution
 import NodeRPC
 import Primitives
 import Storage
@@ -16,7 +17,7 @@ struct FeeMethodTests {
     }
 
     @Test func historyOfASmallChain() async throws {
-        let node = try TestNode()
+        let node = try TestNode(executor: TransferExecutor())
         try await withServer(node) { (client) async throws in
             try node.seal()
             // 42 000 gas, half of it at a tip of 1 gwei, half at 3 gwei.
@@ -115,7 +116,7 @@ struct FeeMethodTests {
     }
 
     @Test func beforeLondonTheBaseFeeIsZero() async throws {
-        let node = try TestNode { $0.config.londonBlock = 2 }
+        let node = try TestNode(executor: TransferExecutor()) { $0.config.londonBlock = 2 }
         try node.seal()
         try await withServer(node) { (client) async throws in
             let history = try await client.result("eth_feeHistory", #""0x2","latest""#)

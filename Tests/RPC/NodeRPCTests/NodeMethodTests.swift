@@ -10,6 +10,7 @@ import Primitives
 import SansIO
 import Storage
 import Sync
+import TestChains
 import TestVectors
 import Testing
 
@@ -103,7 +104,7 @@ struct NodeMethodTests {
             #expect(eth["difficulty"]?.int == 3)
             #expect(eth["config"]?["chainId"]?.int == 13_370)
             #expect(eth["config"]?["londonBlock"]?.int == 0)
-            #expect(eth["config"]?["shanghaiTime"] == nil)
+            #expect(eth["config"]?["shanghaiTime"] == (TestFork.isAmsterdam ? .number("0") : nil))
             #expect(eth["config"]?["clique"] == .object(["period": .number("2"), "epoch": .number("30000")]))
         }
     }

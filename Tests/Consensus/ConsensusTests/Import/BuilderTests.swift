@@ -5,6 +5,7 @@ import Execution
 import Primitives
 import SansIO
 import Storage
+import TestChains
 import Testing
 
 /// Executes transfers, and fails at those of some senders.
@@ -24,7 +25,10 @@ private struct Failing: BlockExecutor {
     ) throws(ExecutionError) {}
 }
 
+/// The tests that don't need an executor of their own also run on `TestFork.selected`.
 struct BuilderTests {
+    private let fork: Fork? = TestFork.selected
+
     @Test("what the executor fails at is left out, and blocks go on")
     func failures() throws {
         func built(_ failing: String, period: UInt64 = 1) throws -> BuiltBlock {
@@ -50,8 +54,8 @@ struct BuilderTests {
 
     @Test("a cancelled builder executes no more transactions")
     func cancelled() throws {
-        let node = try CliqueFixture(signers: "A")
-        var builder = BlockBuilder(chain: node.chain, config: node.genesis.config, executor: TransferExecutor())
+        let node = try CliqueFixture(signers: "A", fork: fork)
+        var builder = node.builder
         builder.isCancelled = { true }
         var random = NodeRandom(seed: 1)
         let plan = try #require(
@@ -66,10 +70,13 @@ struct BuilderTests {
 
     @Test("takes what can be executed, in its order, and says why not the rest")
     func skips() throws {
-        let node = try CliqueFixture(signers: "AB")
+        let node = try CliqueFixture(signers: "AB", fork: fork)
         let poor = CliqueFixture.transfer("P", nonce: 0)
-        let creation = LegacyTransaction(nonce: 0, gasPrice: 2_000_000_000, gasLimit: 100_000, to: nil)
-            .signed(by: CliqueFixture.key("Z"), chainID: 7)
+        // The EVM refuses a creation only for another reason, such as its nonce.
+        let creation = LegacyTransaction(
+            nonce: fork == nil ? 0 : 1, gasPrice: 2_000_000_000, gasLimit: 100_000, to: nil
+        )
+        .signed(by: CliqueFixture.key("Z"), chainID: 7)
         let foreign = LegacyTransaction(nonce: 0, gasPrice: 2_000_000_000, gasLimit: 21_000, to: Address())
             .signed(by: CliqueFixture.key("Z"), chainID: 8)
         let x = (0..<3).map { CliqueFixture.transfer("X", nonce: $0) }
@@ -84,7 +91,7 @@ struct BuilderTests {
             return
         }
         #expect(reasons[1] == .nonceTooHigh(expected: 1, found: 2))
-        #expect(reasons[2] == .contractCreation)
+        #expect(reasons[2] == (fork == nil ? .contractCreation : .nonceTooHigh(expected: 0, found: 1)))
         #expect(reasons[3] == .invalidTransaction(.wrongChainID(expected: 7, found: 8)))
         #expect(reasons[4] == .nonceTooLow(expected: 2, found: 0))
         #expect(built.receipts.map(\.cumulativeGasUsed) == [21_000, 42_000, 63_000])
@@ -94,7 +101,7 @@ struct BuilderTests {
 
     @Test("a block is full when no transaction fits, and a transaction too large for the rest doesn't end it")
     func full() throws {
-        let node = try CliqueFixture(signers: "AB")
+        let node = try CliqueFixture(signers: "AB", fork: fork)
         let parent = try node.head()
         let limit = GasRules.nextGasLimit(parent: parent.header, desired: 30_000_000, config: node.genesis.config)
         let count = Int(limit / 21_000)
@@ -103,14 +110,16 @@ struct BuilderTests {
         let many = (0..<UInt64(count + 5)).map { CliqueFixture.transfer("X", nonce: $0, value: 1) }
         let built = try node.built(on: parent, by: "B", [many[0], big] + many[1...])
         #expect(built.block.transactions.count == count)
-        #expect(built.skipped.map(\.transaction) == [big])
+        // From Amsterdam on, a cheaper transaction than these might still fit, so they are tried.
+        let hasCapacity = limit % 21_000 >= (fork ?? .istanbul).minTransactionGas
+        #expect(built.skipped.map(\.transaction) == [big] + (hasCapacity ? many[count...] : []))
         #expect(built.block.header.gasUsed == UInt64(count) * 21_000)
         try node.add(built.block)
     }
 
     @Test("gas limits move towards the target, base fees follow the use")
     func headers() throws {
-        let node = try CliqueFixture(signers: "A", isLondon: true)
+        let node = try CliqueFixture(signers: "A", isLondon: true, fork: fork)
         var last = try node.head().header
         for _ in 0..<3 {
             let block = try node.grow(by: "A")
@@ -136,7 +145,7 @@ struct BuilderTests {
 
     @Test("a chain of period 0 makes no empty blocks")
     func periodZero() throws {
-        let node = try CliqueFixture(signers: "A", period: 0)
+        let node = try CliqueFixture(signers: "A", period: 0, fork: fork)
         #expect(throws: BuildError.nothingToSeal) { try node.built(on: try node.head(), by: "A") }
         #expect(throws: BuildError.nothingToSeal) {
             try node.built(on: try node.head(), by: "A", [CliqueFixture.transfer("P", nonce: 0)])
@@ -189,8 +198,8 @@ struct BuilderTests {
     }
 
     @Test func aDraftsTransactionsAreIncludedInOrderOrNamed() throws {
-        let node = try CliqueFixture(signers: "A")
-        let builder = BlockBuilder(chain: node.chain, config: node.genesis.config, executor: TransferExecutor())
+        let node = try CliqueFixture(signers: "A", fork: fork)
+        let builder = node.builder
         let (head, pooled) = try (node.head(), RecoveredTransaction(recovering: CliqueFixture.transfer("Z", nonce: 0)))
         func build(_ chosen: [Transaction]) throws(BuildError) -> [Transaction] {
             var draft = BlockDraft(parent: head.hash, timestamp: head.timestamp + 1, author: Address())

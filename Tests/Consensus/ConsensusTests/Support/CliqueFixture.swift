@@ -22,8 +22,9 @@ struct CliqueFixture {
     static let genesisTime: UInt64 = 1_000_000
     static let ether = UInt256(1_000_000_000_000_000_000)
 
+    /// - Parameter fork: Prague or a later fork, whose blocks the EVM executes. Nil for Istanbul or London, with only transfers.
     init(
-        signers: String, period: UInt64 = 1, epoch: UInt64 = 30_000, isLondon: Bool = false,
+        signers: String, period: UInt64 = 1, epoch: UInt64 = 30_000, isLondon: Bool = false, fork: Fork? = nil,
         store: any KeyValueStore = MemoryStore(), proposals: [CliqueProposal] = [],
         sections: [String: ConfigSection] = [:]
     ) throws {
@@ -36,15 +37,27 @@ struct CliqueFixture {
         config.constantinopleBlock = 0
         config.petersburgBlock = 0
         config.istanbulBlock = 0
-        if isLondon {
+        if isLondon || fork != nil {
             config.berlinBlock = 0
             config.londonBlock = 0
         }
+        if let fork {
+            config.shanghaiTime = 0
+            config.cancunTime = 0
+            config.pragueTime = 0
+            config.osakaTime = fork >= .osaka ? 0 : nil
+            config.amsterdamTime = fork >= .amsterdam ? 0 : nil
+            let blobs = BlobParameters(target: 6, max: 9, baseFeeUpdateFraction: 5_007_716)
+            config.blobSchedule = ["cancun": blobs, "prague": blobs]
+        }
+        // From Amsterdam on, 21,000 gas pay only for a transfer to an account that exists.
+        let funded: [Character] = fork == nil ? ["X", "Y", "Z"] : ["X", "Y", "Z", "Q"]
+        let executor: any BlockExecutor = fork == nil ? TransferExecutor() : EVMExecutor()
         config.clique = CliqueConfig(period: period, epoch: epoch)
         config.sections = sections
         var genesis = Genesis(
             config: config, gasLimit: 8_000_000, difficulty: 1,
-            alloc: ["X", "Y", "Z"].map {
+            alloc: funded.map {
                 GenesisAllocation(address: Self.address($0), account: GenesisAccount(balance: Self.ether))
             })
         genesis.timestamp = Self.genesisTime
@@ -54,8 +67,8 @@ struct CliqueFixture {
         chain = ChainStore(store)
         rules = try #require(CliqueRules(chainConfig: config))
         try GenesisState.commit(genesis, into: chain)
-        importer = ChainImporter(chain: chain, config: config, rules: rules, executor: TransferExecutor())
-        builder = BlockBuilder(chain: chain, config: config, executor: TransferExecutor())
+        importer = ChainImporter(chain: chain, config: config, rules: rules, executor: executor)
+        builder = BlockBuilder(chain: chain, config: config, executor: executor)
     }
 
     /// One key a letter.

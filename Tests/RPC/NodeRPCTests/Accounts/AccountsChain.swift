@@ -5,12 +5,14 @@ import Networks
 import NodeCore
 import NodeNIO
 import NodeRPC
+import TestChains
 import TestVectors
 import Testing
 
 /// Runs a development chain with automine, set up as `starling dev` does it.
 func withAccountsChain(
-    fork: Fork = .newest, _ options: DevelopmentSetup.Options = .init(), _ body: (RPCClient) async throws -> Void
+    fork: Fork = TestFork.selected ?? .newest, _ options: DevelopmentSetup.Options = .init(),
+    _ body: (RPCClient) async throws -> Void
 ) async throws {
     var node = NodeConfiguration(key: DevAccounts.nodeKey(0), clientID: "starling/test", udpPort: 0, tcpPort: 0)
     node.discoveryEnabled = false

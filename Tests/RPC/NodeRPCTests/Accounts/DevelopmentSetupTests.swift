@@ -5,6 +5,7 @@ import Foundation
 import Networks
 import NodeRPC
 import Primitives
+import TestChains
 import TestVectors
 import Testing
 
@@ -66,7 +67,8 @@ struct DevelopmentSetupTests {
     @Test("keyless deployments and the CREATE2 factory work")
     func deployments() async throws {
         try await withAccountsChain { client in
-            let creation = LegacyTransaction(nonce: 0, gasPrice: 100_000_000_000, gasLimit: 100_000, to: nil, data: [0])
+            let gas = 100_000 + TestFork.accountGas
+            let creation = LegacyTransaction(nonce: 0, gasPrice: 100_000_000_000, gasLimit: gas, to: nil, data: [0])
             let raw = Hex.encode(creation.signed(by: DevAccounts.key(0), chainID: nil).encoded)
             #expect(try await client.mined(#""0x\#(raw)""#, with: "eth_sendRawTransaction")["status"]?.string == "0x1")
             // The factory takes a salt and init code, here for a contract of one byte.
@@ -85,7 +87,8 @@ struct DevelopmentSetupTests {
             let padding = String(repeating: "00", count: initCodeSize - 5)
             return #"{"data":"0x61\#(String(codeSize, radix: 16))5ff3\#(padding)"\#(more)}"#
         }
-        try await withAccountsChain(.init(codeSizeLimit: limit)) { client in
+        // Under Amsterdam, code of this size costs more than a development block's gas.
+        try await withAccountsChain(fork: .osaka, .init(codeSizeLimit: limit)) { client in
             let size = limit ?? 24_576
             let receipt = try await client.mined(creation(codeSize: size, initCodeSize: 2 * size))
             let address = try #require(receipt["contractAddress"]?.string)

@@ -2,6 +2,7 @@ import Chain
 import Execution
 import NodeRPC
 import Primitives
+import TestChains
 import TestVectors
 import Testing
 
@@ -83,7 +84,7 @@ struct EVMCallTests {
             (Self.call(.loop, #","gas":"0x5300""#), -32000, "out of gas"),
             (
                 Self.call(.loop, #","gas":"0x1""#), -32000,
-                "err: intrinsic gas too low: have 1, want 21000 (supplied gas 1)"
+                "err: intrinsic gas too low: have 1, want \(TestFork.callGas) (supplied gas 1)"
             ),
             (Self.call(.probe, #","gasPrice":"0x1""#), -32000, "err: max fee per gas less than block base fee"),
             (Self.call(.probe, #","chainId":"0x1""#), -32000, "chainId does not match node's"),

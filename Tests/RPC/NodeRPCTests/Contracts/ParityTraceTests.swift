@@ -1,5 +1,6 @@
 import Chain
 import Primitives
+import TestChains
 import TestVectors
 import Testing
 
@@ -7,6 +8,7 @@ import Testing
 struct ParityTraceTests {
     private typealias Dev = DevelopmentFixture
     private static let callee: Address = .init(UInt256(0xbeef))
+    private static let gas: UInt64 = 0x80000 + TestFork.slotGas + 3 * TestFork.accountGas
 
     /// The contract sets slot 1 to 7, and calls a precompile and the callee. Then it creates a contract that self-destructs, and one
     /// that halts. The callee reverts with the byte 0x2a.
@@ -15,7 +17,7 @@ struct ParityTraceTests {
         let code =
             "6007600155 5f5f5f5f60045afa50 60015f5f5f5f61beef5af150 6133ff5f52 6002601e6003f050 60fe5f53 60015f5ff0"
         try await dev.install(code.filter { $0 != " " })
-        return try await dev.send(",'value':'0x5','gas':'0x80000'")
+        return try await dev.send(",'value':'0x5','gas':'\(UInt256(gas).hexQuantity)'")
     }
 
     private static func json(_ text: String) throws -> JSONValue {
@@ -30,7 +32,7 @@ struct ParityTraceTests {
             #expect(traces.compactMap { $0["traceAddress"] } == (try Self.json("[[],[0],[1],[1,0],[2]]").array))
             #expect(traces.map { $0["subtraces"]?.int } == [3, 0, 1, 0, 0])
             #expect(traces.map { $0["error"]?.string } == [nil, "Reverted", nil, nil, "Bad instruction"])
-            #expect(traces[0]["action"]?["gas"]?.uint64 == UInt64(0x80000 - 21_000))
+            #expect(traces[0]["action"]?["gas"]?.uint64 == Self.gas - 21_000)
             #expect(traces[1]["result"]?["output"]?.string == "0x2a")
             #expect(traces[3]["action"]?["balance"]?.string == "0x3" && traces[4]["result"] == .null)
             #expect(try await dev.call("trace_block", "1").array == traces)
@@ -43,7 +45,7 @@ struct ParityTraceTests {
                 "debug_traceTransaction", "'\(hash)',{'tracer':'muxTracer','tracerConfig':\(config)}")
             let flat = try #require(mux["flatCallTracer"]?.array)
             try #require(flat.count == 6)
-            #expect(flat[0]["action"]?["gas"]?.string == "0x80000" && flat[2]["error"]?.string == "execution reverted")
+            #expect(flat[0]["action"]?["gas"]?.uint64 == Self.gas && flat[2]["error"]?.string == "execution reverted")
             #expect(
                 try await dev.call("debug_traceTransaction", "'\(hash)',{'tracer':'prestateTracer'}")
                     == mux["prestateTracer"])
@@ -84,9 +86,11 @@ struct ParityTraceTests {
             #expect(replay["stateDiff"]?["\(Dev.contract)"] == diff && replay["stateDiff"]?["\(Self.callee)"] == nil)
 
             let ops = try #require(replay["vmTrace"]?["ops"]?.array)
+            // Two pushes, and the first write to a cold slot.
+            let left = Self.gas - 21_000 - 6 - (TestFork.isAmsterdam ? 12_100 + TestFork.slotGas : 22_100)
             #expect(
                 ops[2]["ex"]
-                    == (try Self.json("{'used':481182,'push':[],'mem':null,'store':{'key':'0x1','val':'0x7'}}")))
+                    == (try Self.json("{'used':\(left),'push':[],'mem':null,'store':{'key':'0x1','val':'0x7'}}")))
             let call = try #require(ops.first { $0["op"]?.string == "CALL" })
             #expect(call["ex"]?["mem"] == (try Self.json("{'off':0,'data':'0x2a'}")))
             #expect(call["sub"]?["code"]?.string == "0x602a5f5360015ffd" && call["sub"]?["ops"]?.array?.count == 6)

@@ -39,9 +39,9 @@ struct ReplayCacheTests {
         }
     }
 
-    /// The block's last transaction overwrites the amended slot, so both blocks have the same hash.
+    /// The block's last transaction overwrites the amended slot, so both blocks have the same hash, unless they have an access list.
     @Test func followTheAmendedStateOfADevelopmentChain() async throws {
-        try await Dev.run { dev in
+        try await Dev.run(fork: .osaka) { dev in
             // With input it sets slot 0 to 1. Without, it increments it.
             try await dev.install("36600c575f546001015f55005b60015f55")
             try await dev.call("evm_setAutomine", "false")

@@ -2,6 +2,7 @@ import Chain
 import Execution
 import NodeRPC
 import Primitives
+import TestChains
 import TestVectors
 import Testing
 
@@ -39,7 +40,8 @@ struct SimulationTests {
                 "eth_simulateV1",
                 #"{"traceTransfers":true,"blockStateCalls":[{"calls":[\#(calls.joined(separator: ","))]}]}"#)
             let logs = try #require(blocks[0]?["calls"]?[0]?["logs"]?.array)
-            let ether = "0xeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee"
+            // From Amsterdam on, the logs are the protocol's own (EIP-7708).
+            let ether = "0x" + String(repeating: TestFork.isAmsterdam ? "f" : "e", count: 39) + "e"
             #expect(logs.map { $0["address"]?.string } == [ether, payer.description, ether])
             #expect(logs.map { $0["logIndex"]?.string } == ["0x0", "0x1", "0x2"])
             #expect(logs[2]["data"]?.string == UInt256(7).bigEndian.description)

@@ -3,18 +3,20 @@ import Execution
 import NodeRPC
 import Primitives
 import Storage
+import TestChains
 import TestVectors
 import Testing
 
 @Suite("Traces, as go-ethereum gives them")
 struct TraceTests {
     private static let sender = DevAccounts.address(0)
+    private static let gas: UInt64 = 100_000 + TestFork.slotGas
 
     private static func transaction(
         _ contract: TestContract, nonce: UInt64 = 0, value: UInt256 = .zero, data: [UInt8] = []
     ) -> Transaction {
         LegacyTransaction(
-            nonce: nonce, gasPrice: 2_000_000_000, gasLimit: 100_000, to: contract.address, value: value, data: data
+            nonce: nonce, gasPrice: 2_000_000_000, gasLimit: gas, to: contract.address, value: value, data: data
         ).signed(by: DevAccounts.key(0), chainID: Genesis.devnet(timestamp: 0).config.chainID)
     }
 
@@ -41,8 +43,9 @@ struct TraceTests {
                     "PUSH1", "SLOAD", "PUSH1", "ADD", "DUP1", "PUSH1", "SSTORE", "PUSH1", "MSTORE", "PUSH1", "PUSH1",
                     "RETURN",
                 ])
-            // Beside the first instructions of the counter, what each takes by EIP-2929.
-            #expect(steps.map { $0["gasCost"]?.int } == [3, 2100, 3, 3, 3, 3, 2900, 3, 6, 3, 3, 0])
+            // Beside the first instructions of the counter, what each takes by EIP-2929 and EIP-8038.
+            let store = TestFork.isAmsterdam ? 10_100 : 2_900
+            #expect(steps.map { $0["gasCost"]?.int } == [3, 2100, 3, 3, 3, 3, store, 3, 6, 3, 3, 0])
             let (slot, one, two) = (
                 Hash32().description, UInt256(1).bigEndian.description, UInt256(2).bigEndian.description
             )
@@ -75,8 +78,11 @@ struct TraceTests {
             let whole = try await trace(#"{"withLog":true}"#)
             #expect(whole["from"]?.string == Self.sender.description && whole["to"]?.string == payer)
             #expect(whole["type"]?.string == "CALL" && whole["value"]?.string == "0x7")
-            #expect(whole["gas"]?.uint64 == 100_000 && whole["input"]?.string == "0x")
-            #expect(whole["logs"]?[0]?["address"]?.string == payer && whole["logs"]?[0]?["position"]?.string == "0x0")
+            #expect(whole["gas"]?.uint64 == Self.gas && whole["input"]?.string == "0x")
+            // From Amsterdam on, the log of the transfer comes first.
+            let logs = try #require(whole["logs"]?.array)
+            #expect(logs.count == (TestFork.isAmsterdam ? 2 : 1))
+            #expect(logs.last?["address"]?.string == payer && logs.last?["position"]?.string == "0x0")
             let inner = try #require(whole["calls"]?[0])
             #expect(inner["from"]?.string == payer && inner["to"]?.string == counter)
             #expect(inner["value"]?.string == "0x7" && inner["error"] == nil && inner["calls"] == nil)

@@ -7,6 +7,7 @@ import NodeCore
 import NodeNIO
 import NodeRPC
 import Primitives
+import TestChains
 import TestVectors
 import Testing
 
@@ -19,7 +20,8 @@ struct DevelopmentFixture {
     let client: RPCClient
 
     static func run(
-        store: MemoryStore = MemoryStore(), fork: Fork = .newest, log: (@Sendable (String) -> Void)? = nil,
+        store: MemoryStore = MemoryStore(), fork: Fork = TestFork.selected ?? .newest,
+        log: (@Sendable (String) -> Void)? = nil,
         startsAtHead: Bool = false, osakaTime: UInt64? = nil,
         _ body: (DevelopmentFixture) async throws -> Void
     ) async throws {

@@ -7,6 +7,7 @@ import Networks
 import NodeRPC
 import Primitives
 import Storage
+import TestChains
 import TestVectors
 import Testing
 
@@ -133,7 +134,7 @@ struct MiningTests {
         try await Dev.run(log: { log.yield($0) }) { dev in
             var next = lines.makeAsyncIterator()
             let transfer = try await dev.send()
-            #expect(await next.next() == "block 1: transaction \(transfer), gas used 21000")
+            #expect(await next.next() == "block 1: transaction \(transfer), gas used \(TestFork.callGas)")
             try await dev.call("eth_sendTransaction", "{'from':'\(Dev.alice)','data':'0x00'}")
             let created = Address(ofContractBy: Dev.alice, nonce: 1).checksummed
             #expect(await next.next()?.hasSuffix(", created contract \(created)") == true)

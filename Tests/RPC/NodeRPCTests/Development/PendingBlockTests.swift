@@ -2,6 +2,7 @@ import Chain
 import KeyValue
 import Primitives
 import Storage
+import TestChains
 import TestVectors
 import Testing
 
@@ -92,7 +93,8 @@ struct PendingBlockTests {
             let cheaper = Dev.request("\(fields)'0xffffffff','nonce':'0x1'")
             #expect(
                 try await dev.error("eth_sendTransaction", cheaper).hasPrefix("replacement transaction underpriced"))
-            try await dev.send(",'nonce':'0x0','gas':'0x200000','data':'0x\(String(repeating: "00", count: 140_000))'")
+            let gas = TestFork.isAmsterdam ? "0x900000" : "0x200000"
+            try await dev.send(",'nonce':'0x0','gas':'\(gas)','data':'0x\(String(repeating: "00", count: 140_000))'")
             try await dev.call("evm_mine")
             #expect(try await dev.block()["transactions"]?.array?.count == 71)
         }
@@ -100,7 +102,7 @@ struct PendingBlockTests {
 
     @Test("a clock that starts in the past reaches a scheduled fork in bulk mining, and returns at a reset")
     func pastClock() async throws {
-        try await Dev.run(startsAtHead: true, osakaTime: 1_700_020_000) { dev in
+        try await Dev.run(fork: .osaka, startsAtHead: true, osakaTime: 1_700_020_000) { dev in
             let first = try await dev.call("hardhat_metadata")
             #expect(try await dev.call("anvil_nodeInfo")["hardFork"]?.string == "Prague")
             // More gas than Osaka allows.

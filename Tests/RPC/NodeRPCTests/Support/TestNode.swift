@@ -5,6 +5,7 @@ import EthCrypto
 import EthNode
 import Execution
 import KeyValue
+import Networks
 import NodeCore
 import NodeNIO
 import NodeRPC
@@ -15,6 +16,7 @@ import SansIO
 import Storage
 import Sync
 import Synchronization
+import TestChains
 import Testing
 
 @testable import Gossip
@@ -76,13 +78,14 @@ final class TestNode: NodeAccess {
         return try draft.signed(seq: 1, by: key)
     }
 
-    /// - Parameter change: what differs from the devnet's genesis.
+    /// - Parameter change: what differs from the devnet's genesis. On the EVM, `TestFork.selected` overrides its forks.
     init(
-        store: any KeyValueStore = MemoryStore(), executor: (any BlockExecutor)? = TransferExecutor(),
+        store: any KeyValueStore = MemoryStore(), executor: (any BlockExecutor)? = TestFork.executor,
         _ change: (inout Genesis) -> Void = { _ in }
     ) throws {
         var genesis = Genesis.devnet(timestamp: 1_700_000_000)
         change(&genesis)
+        if let fork = TestFork.selected, executor is EVMExecutor { genesis.begin(with: fork) }
         self.genesis = genesis
         chain = ChainStore(store)
         let first = try GenesisState.commit(genesis, into: chain)
@@ -150,6 +153,14 @@ final class TestNode: NodeAccess {
         try state.pool.check(transaction)
         let sender = try transaction.sender()
         let head = try #require(try chain.head())
+        // As in `AdmissionJob`: from Amsterdam on, the intrinsic gas depends on the sender.
+        do throws(ChainError) {
+            if let fork = TestFork.selected, sealer is EVMExecutor {
+                try transaction.check(at: fork, chainID: genesis.config.chainID, sender: sender)
+            }
+        } catch {
+            throw PoolError.invalid(error)
+        }
         var world = try WorldState(after: head.hash, in: chain)
         let recovered = RecoveredTransaction(transaction, sender: sender)
         do throws(ExecutionError) {
