@@ -9,19 +9,21 @@ A ratio above 1 means that this starling is ahead. The run ends with an error if
 import itertools
 import json
 import operator
+import statistics
 import subprocess
 import sys
 import tempfile
 from collections.abc import Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack
 from dataclasses import dataclass
-from pathlib import Path
 
 import gossiping
+import heavy_blocks
 import importing
 import indexing
 import reading
 import serving
+import validating
 from calling import FILTERS, pending, read, search, submit
 from chains import HOLDER_LOGS, Accounts, BusyBlocks, FullBlocks, History, transfers
 from contenders import Contender, progress
@@ -32,7 +34,7 @@ from nodes import Node, cpu_seconds, settle, wait_for
 RESULTS = ROOT / "Tools/Benchmarks/Results/geth-serving.json"
 OURS, GETH, OLD = "starling", "go-ethereum", "old"
 ROWS = ["headers", "bodies", "receipts", "logs", "accounts", "state", "blocks", "calls", "rpc", "gossip", "import", "cluster"]
-ROWS += ["busy", "growth", "traces"]
+ROWS += ["busy", "growth", "large", "heavy", "traces", "validator"]
 
 
 @dataclass(frozen=True)
@@ -44,10 +46,11 @@ class Sizes:
     turns: int
     imported_blocks: int
     busy_blocks: int
+    heavy: heavy_blocks.HeavyChain
 
 
-FULL = Sizes(History(100_000, 1024), Accounts(200_000), 1, 5, 256, 4_200)
-QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3, 8, 40)
+FULL = Sizes(History(100_000, 1024), Accounts(200_000), 1, 5, 256, 4_200, heavy_blocks.HeavyChain(3_000_000, 128, 96, 2))
+QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3, 8, 40, heavy_blocks.HeavyChain(100_000, 0, 8, 1))
 
 
 class Comparison:
@@ -65,6 +68,7 @@ class Comparison:
         groups = [(ROWS[:4], self.history), (ROWS[4:6], self.state), (ROWS[6:8], self.reads)]
         groups += [(["rpc"], self.rpc), (["gossip"], self.gossip), (["import"], self.imports), (["cluster"], self.cluster)]
         groups += [(["busy"], self.busy), (["growth"], self.growth), (["traces"], self.traces)]
+        groups += [(["large", "heavy"], self.large_state), (["validator"], self.validator)]
         for names, rows in groups:
             if set(names) & set(self.rows):
                 yield from rows()
@@ -263,11 +267,47 @@ class Comparison:
                 progress(f"{cost.name} of {title} by turn, in ms: " + " ".join(f"{1e3 * one:.0f}" for one in turns))
             yield from (cost, elapsed)
 
+    def large_state(self) -> Iterator[Figure]:
+        """A turn imports an eighth of the blocks of random changes, or one block of another kind."""
+        chain = self.sizes.heavy
+        payloads = chain.payloads(self.contenders[OURS])
+        with ExitStack() as stack, open(payloads) as file:
+            nodes = {
+                title: stack.enter_context(one.node(chain.database(one, payloads), *heavy_blocks.CACHE, genesis=chain.genesis()))
+                for title, one in self.contenders.items()
+            }
+            for kind, lines in itertools.groupby(map(json.loads, file), operator.itemgetter(0)):
+                if kind == heavy_blocks.FILL:
+                    continue
+                blocks, is_random = list(lines), kind in (heavy_blocks.WARM_UP, heavy_blocks.RANDOM)
+                if not is_random and "heavy" not in self.rows:
+                    return
+                name = "a block of random changes in a large state" if is_random else f"200 million gas of {kind}"
+                cost = Figure("import", f"{name}, CPU time", least_ratio=2 if is_random else 1 / 1.5)
+                elapsed = Figure("import", f"{name}, elapsed time", least_ratio=1.3)
+                size = len(blocks) // 8 if is_random else 1
+                for number, start in enumerate(range(0, len(blocks), size)):
+                    for title in order(self.titles, number):
+                        seconds, cpu = chain.import_blocks(nodes[title], blocks[start : start + size])
+                        elapsed.add(title, seconds)
+                        cost.add(title, cpu)
+                progress(f"{kind}: " + ", ".join(f"{title} {cost.text(title)} of CPU time" for title in self.titles))
+                if not is_random:
+                    yield cost
+                elif kind == heavy_blocks.RANDOM:
+                    # Compactions fall into only some turns, which a median would hide.
+                    cost.turns = {title: [statistics.mean(turns)] for title, turns in cost.turns.items()}
+                    yield from (cost, elapsed)
+
+    def validator(self) -> Iterator[Figure]:
+        starlings = [one for one in self.contenders.values() if not one.is_geth]
+        yield from validating.figures(starlings, self.sizes.turns, max(6, self.count(20)))
+
     def cluster(self) -> Iterator[Figure]:
         """All that the nodes do while the load lasts counts, blocks and the load's questions too."""
         titles = [title for title in self.titles if title != GETH]
         with ExitStack() as stack:
-            clusters = {title: stack.enter_context(cluster(self.contenders[title])) for title in titles}
+            clusters = {title: stack.enter_context(validating.cluster(self.contenders[title])) for title in titles}
 
             def turn(title: str, _: int) -> Turn:
                 nodes = clusters[title]
@@ -283,22 +323,6 @@ class Comparison:
 
             figure = Figure("transactions", "a transaction at a node of a cluster of 4", most=100e-6)
             yield in_turns(figure, titles, self.rounds[1:], turn)
-
-
-@contextmanager
-def cluster(contender: Contender) -> Iterator[list[dict]]:
-    """The nodes of a running cluster, as its manifest has them."""
-    manifest, log = Path(contender.folder, "cluster.json"), Path(contender.folder, "cluster.log")
-    command = [contender.program, "cluster", "--nodes", "4", "--block-time", "1", "--topology", "full", "--http.port", "0"]
-    command += ["--datadir", Path(contender.folder, "cluster"), "--json", manifest]
-    # Ctrl-C doesn't reach it: after a second signal it wouldn't wait for its nodes.
-    with open(log, "wb") as file, subprocess.Popen(command, stdout=file, stderr=file, start_new_session=True) as process:
-        try:
-            wait_for(lambda: process.poll() is not None or manifest.exists(), "the cluster is up")
-            assert process.poll() is None, f"the cluster of {contender.title} has ended:\n{log.read_text()}"
-            yield json.loads(manifest.read_text())["nodes"]
-        finally:
-            process.terminate()
 
 
 def main() -> None:
