@@ -48,7 +48,7 @@ public struct RPCOptions: Sendable {
     public var responseTimeout = Duration.seconds(10)
     /// Minimum rate in bytes per second at which a client must receive a response.
     public var minResponseRate = 64 * 1024
-    /// Maximum size of what a subscriber hasn't received when there is more to tell, in bytes, besides the notifications of two blocks.
+    /// Maximum size of a subscriber's unread notifications in bytes, besides the notifications of two blocks.
     /// A slower reader loses its connection.
     package var maxBacklogBytes = 4 << 20
     /// Maximum gas of a call of eth_call and its like, which nobody pays for; 0 for no limit.
