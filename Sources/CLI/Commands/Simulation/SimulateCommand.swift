@@ -149,9 +149,6 @@ struct SimulateCommand: ParsableCommand {
             let remedy = output.jsonFile == nil ? "--list shows all" : "put it before the options"
             throw ValidationError("the name of a scenario is missing; \(remedy)")
         }
-        if output.json, list || twice || compare != nil || [TwinsOptions.name, CrawlOptions.name].contains(scenario) {
-            throw ValidationError("--json doesn't apply to --list, --twice, --compare, twins and crawl; remove it")
-        }
         if let consensus { try StarlingProgram.validate(consensus: consensus) }
         if scenario == TwinsOptions.name { try StarlingProgram.requireValidatorMessages(consensus) }
         guard consensusProgram == nil || ![TwinsOptions.name, CrawlOptions.name].contains(scenario) else {
@@ -171,18 +168,35 @@ struct SimulateCommand: ParsableCommand {
             throw ValidationError("--disk-faults must be 0 to 1")
         }
         guard duration.map({ $0 >= 1 }) ?? true else { throw ValidationError("--duration must be at least 1 second") }
-        guard
-            seeds == nil
-                || (output.givenName == nil && html == nil && compare == nil && verdicts.junit == nil && !twice)
-        else {
-            throw ValidationError("--junit, --json, --json-file, --html, --compare and --twice need a single seed")
+        try refuseIgnoredOptions()
+    }
+
+    /// Refuses the options that ask for a run, a comparison or a report which the chosen mode would leave out.
+    private func refuseIgnoredOptions() throws(ValidationError) {
+        let json = [("--json", output.json)]
+        let reports =
+            json + [
+                ("--json-file", output.jsonFile != nil), ("--junit", verdicts.junit != nil), ("--html", html != nil),
+                ("--compare", compare != nil),
+            ]
+        let runs = [("--seeds", seeds != nil), ("--twice", twice), ("--disk-faults", diskFaults != nil)]
+        let modes: [(name: String, isChosen: Bool, ignored: [(String, Bool)])] = [
+            ("--list", list, json),
+            (TwinsOptions.name, scenario == TwinsOptions.name, reports + runs),
+            (CrawlOptions.name, scenario == CrawlOptions.name, reports + runs),
+            ("--seeds", seeds != nil, reports + [("--twice", twice)]),
+            ("--twice", twice, reports),
+            ("--compare", compare != nil, json),
+        ]
+        for mode in modes where mode.isChosen {
+            guard let (option, _) = mode.ignored.first(where: \.1) else { continue }
+            throw ValidationError("\(option) doesn't apply to \(mode.name); remove it")
         }
     }
 
     func run() throws {
         do {
             if list { return try printList() }
-            try refuseIgnoredChecks()
             if !quiet { DebugBuild.warnAboutSpeed() }
             if scenario == TwinsOptions.name, let plugin { return try twins.run(plugin, seed: seed, quiet: quiet) }
             if scenario == CrawlOptions.name { return try crawl.run(nodes: nodes, seed: seed, quiet: quiet) }
@@ -193,21 +207,6 @@ struct SimulateCommand: ParsableCommand {
             if code != 0 { throw ExitCode(code) }
         } catch let error as ScenarioError {
             throw CleanExit.failure("simulate: \(error)")
-        }
-    }
-
-    /// Refuses the options that ask for a run, a comparison or a report which the chosen mode would leave out.
-    private func refuseIgnoredChecks() throws {
-        let special = [TwinsOptions.name, CrawlOptions.name].first { $0 == scenario }
-        guard let mode = special ?? (twice ? "--twice" : nil) else { return }
-        let options = [
-            ("--seeds", seeds != nil), ("--compare", compare != nil), ("--junit", verdicts.junit != nil),
-            ("--html", html != nil),
-            ("--json-file", output.jsonFile != nil), ("--twice", twice && special != nil),
-            ("--disk-faults", diskFaults != nil && special != nil),
-        ]
-        if let (option, _) = options.first(where: \.1) {
-            throw ValidationError("\(option) doesn't apply to \(mode); remove it")
         }
     }
 
