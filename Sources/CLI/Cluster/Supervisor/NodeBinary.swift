@@ -4,7 +4,9 @@ import Foundation
 /// A binary that may run the nodes of a cluster.
 package enum NodeBinary {
     /// Whether it is Starling 0.2.0 or later, whose nodes accept a cluster's faults. Runs `--version`, for at most 60 s.
-    package static func takesFaults(_ path: String) -> Bool {
+    ///
+    /// - Parameter isInterrupted: whether to kill the process and give up.
+    package static func takesFaults(_ path: String, isInterrupted: () -> Bool) -> Bool {
         guard let file = tmpfile() else { return false }
         defer { fclose(file) }
         let output = fileno(file)
@@ -14,7 +16,8 @@ package enum NodeBinary {
         else { return false }
         let deadline = ContinuousClock.now + .seconds(60)
         while child.termination == nil {
-            if ContinuousClock.now > deadline { child.send(SIGKILL) }
+            // The whole process group, because a wrapper script has children.
+            if isInterrupted() || ContinuousClock.now > deadline { kill(-child.pid, SIGKILL) }
             Thread.sleep(forTimeInterval: 0.005)
         }
         lseek(output, 0, SEEK_SET)

@@ -98,7 +98,7 @@ extension ClusterCommand {
     }
 
     private func change(_ target: Target, _ body: (MembershipChange) async throws -> Void) async throws {
-        let signals = SignalTrap(alsoAtHangUp: true)
+        let signals = Self.signals
         // A closed output must not end the change halfway.
         signal(SIGPIPE, SIG_IGN)
         do {
@@ -119,9 +119,18 @@ extension NodeBinary {
     static func checked(_ path: String, option: String) throws -> String {
         let absolute = UserPath(path).absolute
         guard access(absolute, F_OK) == 0 else { throw ValidationError("\(option) \(path) doesn't exist") }
-        guard takesFaults(absolute) else {
+        guard try probe(absolute) else {
             throw ValidationError("\(option) \(path) is not an executable of Starling 0.2.0 or later")
         }
         return absolute
+    }
+
+    /// Calls `takesFaults`, and throws the exit status if the user interrupts it.
+    static func probe(_ path: String) throws(ExitCode) -> Bool {
+        let signals = ClusterCommand.signals
+        let result = takesFaults(path) { signals.wasCaught }
+        guard signals.wasCaught else { return result }
+        throw CleanExit.failure(
+            "cluster: interrupted while waiting for '\(path) --version'. Nothing was changed.", isInterrupted: true)
     }
 }

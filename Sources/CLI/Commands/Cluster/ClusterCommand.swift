@@ -236,6 +236,9 @@ struct ClusterCommand: AsyncParsableCommand {
         }
     }
 
+    /// Catches Ctrl-C from its first use on, which must precede the first child process. A trap per step would lose a signal between steps.
+    static let signals: SignalTrap = SignalTrap(alsoAtHangUp: true)
+
     func clusterOptions() throws -> ClusterOptions {
         var options = ClusterOptions(executable: try program)
         options.nodes = nodes
@@ -266,7 +269,7 @@ struct ClusterCommand: AsyncParsableCommand {
         options.baseHTTPPort = httpPort
         options.verbosity = verbosity.level
         options.command = ProgramPath.typed
-        options.takesFaults = executable.map(NodeBinary.takesFaults) ?? true
+        options.takesFaults = try executable.map(NodeBinary.probe) ?? true
         try laboratory.apply(to: &options)
         options.isDetached = background.detached
         options.describeRun(executable: executable, regions: laboratory.regions)
@@ -279,7 +282,7 @@ struct ClusterCommand: AsyncParsableCommand {
         let stored = datadir.flatMap { StoredCluster(in: $0) }
         try requirePlugin(of: consensus ?? stored?.consensus)
         if executable == nil, let count = nodes ?? stored?.nodes { DebugBuild.warnAboutSpeed(ofClusterWith: count) }
-        let signals = SignalTrap(alsoAtHangUp: true)
+        let signals = Self.signals
         if background.isWanted { throw try background.start(options, signals) }
         var cluster: LocalCluster
         do {

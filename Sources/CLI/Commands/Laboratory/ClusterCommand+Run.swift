@@ -66,7 +66,7 @@ extension ClusterCommand {
             options.upgrade = try upgradeTo.map { try NodeBinary.checked($0, option: "--upgrade-to") }
             let run = try PlaybookRun(scenario, options, tell: view.show)
             view.say("\(scenario.name): \(scenario.about)")
-            let (signals, began) = (SignalTrap(alsoAtHangUp: true), Date())
+            let (signals, began) = (ClusterCommand.signals, Date())
             guard let outcome = try await run.run(stop: { signals.wasCaught }) else {
                 view.say("Interrupted; no checks were evaluated.")
                 throw ExitCode.interrupted
