@@ -19,14 +19,15 @@ struct ClusterHealthTests {
     /// Assesses four validators some seconds after block 8. A node without a height is stopped.
     private func assess(
         _ consensus: ConsensusName = .qbft, after seconds: Double, heights: [UInt64?] = [8, 8, 8, 8],
-        peers: [Int] = [3, 3, 3, 3], links: Reachability = Reachability(), quorum: ValidatorQuorum? = nil
+        peers: [Int] = [3, 3, 3, 3], links: Reachability = Reachability(), quorum: ValidatorQuorum? = nil,
+        absence: StatusTable.Row.Level = .away
     ) -> ClusterHealth.Assessment {
         var health = ClusterHealth(consensus: consensus, blockTime: 2, addresses: Self.addresses)
         health.progress.observe([head(8, timestamp: 16)], at: Self.start)
         let rows = heights.indices.map { index in
             var row = StatusTable.Row(name: Roster.name(index), level: .up, state: "up", port: 1)
             (row.height, row.peers) = (heights[index], peers[index])
-            if row.height == nil { (row.level, row.state) = (.away, "stopped") }
+            if row.height == nil { (row.level, row.state) = (absence, absence == .away ? "stopped" : "starting") }
             return row
         }
         return health.assess(rows, quorum: quorum, links, Roster(nodes: 4, signers: 4), at: Self.start + seconds)
@@ -83,6 +84,20 @@ struct ClusterHealthTests {
                 == ["up", "up", "behind", "no peers"])
         let isolated = Reachability(faults: [Disruption("alone", .isolate, [[0]], isOneWay: true)])
         #expect(assess(after: 1, links: isolated).rows.map(\.label) == ["cut off", "up", "up", "up"])
+    }
+
+    @Test func aNodeThatIsStillConnectingCutsNobodyOff() {
+        let onlyFirst = ValidatorQuorum(.qbft, validators: ["0xa"])
+        #expect(
+            assess(after: 1, heights: [8, 9, 9, 9], peers: [0, 1, 2, 2], quorum: onlyFirst).rows.map(\.label)
+                == ["no peers", "up", "up", "up"])
+        let line = Reachability(topology: [[1], [0, 2], [1, 3], [2]])
+        #expect(
+            assess(after: 1, peers: [1, 0, 2, 1], links: line).rows.map(\.label) == ["up", "no peers", "up", "up"])
+        for (absence, label) in [(StatusTable.Row.Level.starting, "up"), (.away, "cut off")] {
+            let found = assess(after: 1, heights: [8, nil, 8, 8], peers: [1, 0, 2, 1], links: line, absence: absence)
+            #expect(found.rows[0].label == label)
+        }
     }
 
     @Test func stoppedNodesSplitARing() {

@@ -47,6 +47,7 @@ struct ClusterHealth {
         let validators: Set<Int> = Set(addresses.indices.filter { addresses[$0].map(members.contains) ?? false })
         var result: Assessment = Assessment(rows: rows, components: components(rows, validators, links))
         let main: Set<Int> = result.components.first ?? []
+        let reachable: Set<Int> = reachable(from: main, rows, links)
         let top: UInt64? = main.compactMap { rows[$0].height }.max()
         let seconds: Double = progress.secondsWithoutBlock(at: now)
         if seconds >= stallThreshold {
@@ -59,17 +60,24 @@ struct ClusterHealth {
             guard let height = row.height else { continue }
             if row.peers == 0, rows.count(where: { $0.state != "removed" }) > 1 {
                 result.rows[index].condition = .noPeers
-            } else if !main.contains(index) {
+            } else if !reachable.contains(index) {
                 result.rows[index].condition = .cutOff
             } else if row.state == "syncing" {
                 continue
-            } else if (top ?? height) - height > toleratedLag {
+            } else if max(top ?? 0, height) - height > toleratedLag {
                 result.rows[index].condition = .behind
             } else if result.stall != nil {
                 result.rows[index].condition = .stalled
             }
         }
         return result
+    }
+
+    /// The nodes that neither a fault nor a node that is down separates from `main`. Peer counts don't matter here: while nodes
+    /// start, they are 0 for a moment, and their polls differ in age.
+    private func reachable(from main: Set<Int>, _ rows: [StatusTable.Row], _ links: Reachability) -> Set<Int> {
+        let present: [Int] = rows.indices.filter { rows[$0].height != nil || rows[$0].level == .starting }
+        return links.components(of: present).first { !$0.isDisjoint(with: main) } ?? []
     }
 
     private func components(_ rows: [StatusTable.Row], _ validators: Set<Int>, _ links: Reachability) -> [Set<Int>] {
