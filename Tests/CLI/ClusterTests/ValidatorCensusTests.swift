@@ -30,6 +30,39 @@ struct ValidatorCensusTests {
         }
     }
 
+    @Test func theSummaryFollowsVotesRatherThanKeys() {
+        let nodes = ["up", "stopped", "up", "removed"].enumerated().map {
+            ControlReply.Node(name: "node\($0 + 1)", state: $1, rpc: "", validator: "\($0)")
+        }
+        var census = ValidatorCensus(status: ControlReply(folder: "", nodes: nodes, consensus: "qbft"))
+        #expect(census.validatorIndices == nil && census.summary.contains("unknown"))
+        census.quorum = ValidatorQuorum(.qbft, validators: ["0", "1", "3"])
+        #expect(census.summary == "Validators: node1-2, and 1 without a node here (QBFT needs 2 of 3)")
+        census = ValidatorCensus(status: ControlReply(folder: "", nodes: nodes, consensus: "pos"))
+        #expect(census.summary == "Validators: node1-3")
+    }
+
+    @Test func aResumedClusterRefusesAnExecutableThatNoNodeWouldRun() throws {
+        var options = ClusterOptions(executable: "/bin/true")
+        options.nodes = 2
+        options.describeRun(executable: "/bin/true", regions: nil)
+        var record = try ClusterRecord(options)
+        record.runOptions = [:]
+        record[node: 0].executable = "/bin/sh"
+        try record.check(options, folder: "kept")
+
+        record[node: 1].executable = "/bin/sh"
+        let error = #expect(throws: ClusterError.self) { try record.check(options, folder: "kept") }
+        #expect(error?.description.hasPrefix("--executable: each node in kept has a binary of its own") == true)
+
+        // It replaces a binary that has been deleted, and the command line of the last run stays valid.
+        var repeated = record
+        repeated.runOptions = options.runOptions
+        try repeated.check(options, folder: "kept")
+        record[node: 1].executable = "/nowhere/starling"
+        try record.check(options, folder: "kept")
+    }
+
     @Test func proofOfStakeKeepsTwoThirdsOnline() {
         let nodes = [UInt64(9), 9, nil].enumerated().map {
             ControlReply.Node(name: "node\($0 + 1)", state: "up", rpc: "", height: $1, validator: "\($0)")

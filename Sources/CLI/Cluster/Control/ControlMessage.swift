@@ -48,6 +48,8 @@ package struct ControlReply: Codable, Sendable {
         var hash: String?
         /// The address of its validator key.
         var validator: String?
+        /// Whether that key is in the current validator set. Only `addValidatorSet` sets it.
+        var isValidator: Bool?
         /// The path of its IPC socket.
         var ipc: String?
         var executable: String?
@@ -102,6 +104,15 @@ package struct ControlReply: Codable, Sendable {
         guard let reply else { throw .control("the cluster is not responding; it may be suspended or shutting down") }
         if let refusal = reply.refusal { throw .control(refusal) }
         return reply
+    }
+
+    /// Requests the validator set from a node, sets each node's `isValidator`, and returns the set as a line for the user.
+    package mutating func addValidatorSet() async -> String {
+        let census = (try? await ValidatorCensus.take(self)) ?? ValidatorCensus(status: self)
+        if let validators = census.validatorIndices {
+            for index in nodes.indices { nodes[index].isValidator = validators.contains(index) }
+        }
+        return census.summary
     }
 
     mutating func setHeads(_ heights: [UInt64?]) {

@@ -45,6 +45,28 @@ struct ValidatorCensus {
         node.validator.map { quorum?.validators.contains($0.lowercased()) ?? true } ?? false
     }
 
+    /// The indices of the nodes that validate; nil if votes decide that, and no node has reported their outcome.
+    var validatorIndices: Set<Int>? {
+        guard quorum != nil || ![.clique, .qbft].contains(consensus) else { return nil }
+        // Under proof of stake, go-ethereum proposes blocks without a key.
+        let hasGuestProposer = status.consensus == NewGenesis.proofOfStake
+        return Set(
+            status.nodes.indices.filter {
+                $0 < status.names.ownCount
+                    ? !status.nodes[$0].isRemoved && isValidator(status.nodes[$0]) : hasGuestProposer
+            })
+    }
+
+    /// The validator set and its quorum, in one line.
+    var summary: String {
+        guard let indices = validatorIndices else { return "Validators: unknown, because no node reports them" }
+        let line = "Validators: " + (indices.isEmpty ? "none of these nodes" : status.names.text(indices))
+        guard let quorum, let needed = quorum.needed else { return line }
+        let absent = quorum.validators.count - indices.count
+        return line + (absent > 0 ? ", and \(absent) without a node here" : "")
+            + " (\(consensus) needs \(needed) of \(quorum.validators.count))"
+    }
+
     func isOnline(_ node: Node) -> Bool { online.contains { $0.name == node.name } }
 
     /// Whether a node follows the chain, and so can sign. One that is behind may have a full disk, or be on another branch.

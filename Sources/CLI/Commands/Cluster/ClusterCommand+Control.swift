@@ -109,7 +109,7 @@ extension ClusterCommand {
         }
 
         static let configuration = CommandConfiguration(
-            abstract: "Show the nodes of a running cluster, and any stall or fork.",
+            abstract: "Show a running cluster's nodes, validators, and any stall or fork.",
             discussion: "--json-file FILE writes the status to a file as JSON.")
 
         @OptionGroup var target: Target
@@ -117,7 +117,8 @@ extension ClusterCommand {
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
-            let reply = try target.ask(ControlRequest(.status), parent)
+            var reply = try target.ask(ControlRequest(.status), parent)
+            let validators = await reply.addValidatorSet()
             let nodes = reply.nodes.filter { !$0.isRemoved }
             if output.path != nil {
                 let encoder = JSONEncoder()
@@ -132,6 +133,7 @@ extension ClusterCommand {
             if let fork = reply.fork { print("\(fork)") }
             print(reply.folder)
             for node in nodes { print(Self.line(node)) }
+            print(validators)
         }
 
         private static func line(_ node: ControlReply.Node) -> String {
