@@ -2,6 +2,7 @@
 """Seeded sequences of changes to a cluster. After each step the chain advances, and a command that failed has said what it left.
 
 membership.py PROGRAM FIRST-SEED LAST-SEED [JOBS]
+membership.py PROGRAM rollbacks      Rollbacks that the sequences don't reach.
 """
 
 import json
@@ -152,7 +153,39 @@ def run(seed):
         network.ok(f"seed {seed}")
 
 
-if __name__ == "__main__":
+def rollbacks(network):
+    """node2 looks healthy but signs no block, and its binary refuses a database that the next release has opened."""
+    marker = f"{network.folder}/migrated"
+    old = release(network, "old", f'case "$*" in *node2*) [ -e {marker} ] && exit 3; {RELEASES["idle"]};; esac')
+    new = release(network, "new", f"touch {marker}; {RELEASES['idle']}")
+    cluster = Cluster(network, "--nodes", "3", "--executable", old)
+    cluster.soon("up == 3 && blocks >= 1")
+
+    def nodes():
+        return json.loads(cluster.run("status", "--json"))["nodes"]
+
+    said = cluster.run("remove", "node1", "--force", "--timeout", "5", status=1)
+    assert "waiting for blocks without node1" in said and "Nothing was changed" in said, said
+    assert nodes()[0]["name"] == "node1" and nodes()[0]["state"] != "stopped"
+    cluster.soon("up == 3 && blocks >= 3")
+    network.ok("a forced removal that halts the chain is rolled back")
+
+    said = cluster.run("restart", "node2", "--executable", new, "--timeout", "5", status=1)
+    assert "node2 runs with the new settings, because the previous ones fail" in said, said
+    assert [(node["executable"], node["state"]) for node in nodes()] == [(old, "up"), (new, "up"), (old, "up")]
+    assert new in (cluster.folder / "cluster.json").read_text().replace("\\/", "/"), "a resumed cluster must run the new binary too"
+    network.ok("a node keeps a failed upgrade that has migrated its database")
+
+
+def main():
+    if sys.argv[2:] == ["rollbacks"]:
+        with temporary_network(sys.argv[1]) as network:
+            rollbacks(network)
+        return
     first, last, jobs = map(int, [*sys.argv[2:], 1][:3])
     with ProcessPoolExecutor(jobs) as pool:
         assert list(pool.map(run, range(first, last + 1))), "no seed has run"
+
+
+if __name__ == "__main__":
+    main()

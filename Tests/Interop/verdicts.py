@@ -5,6 +5,8 @@ verdicts.py PROGRAM [playbooks]      With `playbooks`, every shipped playbook ru
 """
 
 import json
+import os
+import select
 import signal
 import subprocess
 import sys
@@ -14,15 +16,21 @@ from pathlib import Path
 
 from laboratory import Cluster, temporary_network
 from membership import RELEASES, release
+from nodes import wait_for
 
 LOAD = """{ nodes: 1, seconds: 8, start_within: 1, blocks: { signers: 1, period: 1 },
             transactions: { per_second: 4, mix: "uniform", from: 1, until: 3 } }"""
+# Its only node starts after the end.
+NO_EVENTS = "{ nodes: 1, seconds: 1, start_within: 1, blocks: { signers: 1, period: 1 } }"
+IDLE_PLUGIN = "from starling_consensus import *; serve(Consensus)"
+ROOT = Path(__file__).resolve().parents[2]
 # No load offers this tip.
 REFUSE_ALL = ["--", "--txpool.pricelimit", str(10**18)]
 
 
-def expect(words, text, *statuses):
-    done = subprocess.run([sys.argv[1], *words], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
+def expect(words, text, *statuses, directory=None):
+    command = [os.path.abspath(sys.argv[1]), *words]
+    done = subprocess.run(command, cwd=directory, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=False)
     assert done.returncode in statuses and text in done.stdout, f"{words}: exit {done.returncode}\n{done.stdout}"
 
 
@@ -64,11 +72,47 @@ def background(network):
     network.ok("a background cluster with a dead node fails")
 
 
+def two_clusters(first):
+    with temporary_network(sys.argv[1]) as network:
+        second = Cluster(network, "--nodes", "2", "--validators", "1")
+        expect(["cluster", "down"], "clusters are running; choose one with --cluster", 1)
+        assert "Validators: node1-2\n" in first.run("status")
+        assert [node["isValidator"] for node in json.loads(second.run("status", "--json"))["nodes"]] == [True, False]
+        network.ok("a bare down stops neither of two clusters")
+
+
+def interrupted_probe(network, cluster):
+    """Ctrl-C ends a binary that hangs in --version, including its children."""
+    hanging, pid = Path(network.write("hanging", '#!/bin/sh\nsleep 100 &\necho $! > "$0.pid"\nwait\n')), Path(network.folder, "hanging.pid")
+    hanging.chmod(0o755)
+    for words in [["add", "--cluster", cluster.folder, "--executable"], ["--executable"], ["run", "split-validators", "--upgrade-to"]]:
+        pid.write_text("")
+        with subprocess.Popen([network.starling, "cluster", *words, hanging], stderr=subprocess.PIPE, text=True) as process:
+            with os.fdopen(os.pidfd_open(int(wait_for(pid.read_text, "the binary is running")))) as child:
+                process.send_signal(signal.SIGINT)
+                assert select.select([child], [], [], 20)[0], f"{words}: the binary was left running"
+            assert "Nothing was changed" in process.stderr.read() and process.wait() == 130
+    network.ok("an interrupted command leaves no process of a hanging binary")
+
+
+def failing_seed(network):
+    """The validators' consensus plugin never proposes a block."""
+    socket = Path(network.folder, "idle.sock")
+    network.programs.append(subprocess.Popen([sys.executable, "-c", IDLE_PLUGIN, socket], cwd=ROOT / "Examples/consensus-program"))
+    wait_for(socket.exists, "the plugin listens")
+    command = ["chaos", "--seeds", "1", "--nodes", "4", "--no-shrink", "--consensus-program", socket]
+    expect(command, "0 of 1 playbooks pass", 1, directory=network.folder)
+    assert Path(network.folder, "chaos-1.json5").exists()
+    network.ok("chaos fails with a failing seed, and saves its playbook")
+
+
 def halted(network):
     cluster = Cluster(network, "--nodes", "2", "--block-time", "86400s", "--consensus", "pos", "--", "--record", "steps", *REFUSE_ALL[1:])
     assert "only the genesis block" in cluster.run("assert", "agree", status=1)
     expect(["load", "--cluster", cluster.folder, "--tps", "2", "--duration", "1s", "--wait", "1s"], "acknowledged  0", 1)
     supervisor = network.programs[-1]
+    two_clusters(cluster)
+    interrupted_probe(network, cluster)
     supervisor.send_signal(signal.SIGSTOP)
     try:
         assert f"process {supervisor.pid}, which doesn't respond" in cluster.run("down", status=1)
@@ -86,7 +130,7 @@ def halted(network):
 
 def main():
     if sys.argv[2:] == ["playbooks"]:
-        names = sorted(path.stem for path in (Path(__file__).parents[2] / "Testnet/playbooks").glob("*.json5"))
+        names = sorted(path.stem for path in (ROOT / "Testnet/playbooks").glob("*.json5"))
         with ProcessPoolExecutor(4) as pool, temporary_network(sys.argv[1]) as network:
             assert list(pool.map(playbook, names))
             idle = ["--executable", release(network, "idle", RELEASES["idle"])]
@@ -98,9 +142,13 @@ def main():
         resumed(network)
         background(network)
         halted(network)
+        failing_seed(network)
+        expect(["simulate", network.write("empty.json5", NO_EVENTS), "--twice"], "all 0 events", 5)
     expect(["fuzz", "--consensus", "qbft", "--schedules", "0", "--validators", "4"], "0 schedules", 5)
     expect(["simulate", "steady", "--nodes", "3", "--duration", "1"], "inconclusive", 5)
     expect(["simulate", "twins", "--consensus", "qbft", "--seeds", "1..9"], "--seeds doesn't apply", 64)
+    for option, mode in [(["--twice"], ["--seeds", "1..2"]), (["--compare", "a"], ["--twice"]), (["--json"], ["--compare", "a"])]:
+        expect(["simulate", "steady", *option, *mode], f"{option[0]} doesn't apply to {mode[0]}", 64)
 
 
 if __name__ == "__main__":
