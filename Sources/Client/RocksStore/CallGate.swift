@@ -20,6 +20,8 @@ final class CallGate: Sendable {
         return true
     }
 
+    var isClosed: Bool { state.load(ordering: .relaxed) & Self.closed != 0 }
+
     func leave() {
         if state.subtract(1, ordering: .releasing).newValue == Self.closed { drained.signal() }
     }

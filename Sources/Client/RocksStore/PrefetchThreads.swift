@@ -23,10 +23,13 @@ enum PrefetchThreads {
 }
 
 extension RocksStore: PrefetchingStore {
-    package func prefetch(_ columns: [Column], count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch? {
-        guard gate.enter() else { return nil }
+    package func exceedsCache(_ columns: [Column]) -> Bool {
+        guard gate.enter() else { return false }
         defer { gate.leave() }
-        let bytes: UInt64 = columns.reduce(0) { $0 + table($1).fileBytes }
-        return bytes > table(columns[0]).cacheBytes ? PrefetchThreads.start(count: count, read) : nil
+        return columns.reduce(0) { $0 + table($1).fileBytes } > options.cacheBytes
+    }
+
+    package func prefetch(count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch {
+        PrefetchThreads.start(count: count, read)
     }
 }

@@ -1,6 +1,6 @@
 /// The resources that a database may use.
 public struct RocksOptions: Hashable, Sendable {
-    /// The maximum bytes of blocks, indices and filters kept in memory, for all tables together.
+    /// The maximum bytes of rows, contract code, blocks, indices and filters kept in memory, for all tables together.
     public var cacheBytes: Int
     /// The maximum bytes of writes kept in memory before they are flushed to sorted files, for all tables together.
     public var writeBufferBytes: Int
@@ -18,4 +18,7 @@ public struct RocksOptions: Hashable, Sendable {
         self.maxOpenFiles = maxOpenFiles
         self.backgroundThreads = backgroundThreads
     }
+
+    /// The parts of `cacheBytes`: for RocksDB's blocks, for single rows, and for decoded values.
+    var cacheShares: (blocks: Int, rows: Int, objects: Int) { (cacheBytes / 2, cacheBytes / 8 * 3, cacheBytes / 8) }
 }

@@ -39,7 +39,7 @@ extension RocksStore {
         try noting { () throws(StorageError) in
             try Self.checked { error in
                 Self.withCStrings([file]) { files in
-                    rows.invalidating {
+                    rows.invalidating(column) {
                         rocksdb_ingest_external_file_cf(database, handle(column), files, 1, options, error)
                     }
                 }

@@ -6,14 +6,14 @@ extension RocksStore {
     public func snapshot() throws(StorageError) -> any KeyValueReader {
         try enter()
         defer { gate.leave() }
-        let before: RowCache.Version? = rows.version
+        let before = rows.versions
         guard let snapshot = rocksdb_create_snapshot(database) else {
             throw .failed(reason: "RocksDB returned no snapshot")
         }
         let address = UInt(bitPattern: snapshot)
         snapshots.withLock { _ = $0.insert(address) }
-        let version: RowCache.Version? = rows.version == before ? before : nil
-        return Snapshot(store: self, address: address, options: ReadOptions(snapshot: snapshot), version: version)
+        let versions = zip(before, rows.versions).map { $0 == $1 ? $0 : nil }
+        return Snapshot(store: self, address: address, options: ReadOptions(snapshot: snapshot), versions: versions)
     }
 
     /// Releases a snapshot, unless `close` has done it.
@@ -30,21 +30,23 @@ extension RocksStore {
     }
 
     /// Reads after `close` throw `closed`.
-    private final class Snapshot: KeyValueReader {
+    private final class Snapshot: ObjectCachingReader {
         private let store: RocksStore
         private let address: UInt
         private let options: ReadOptions
-        /// Nil if the snapshot was taken during a write.
-        private let version: RowCache.Version?
+        /// Nil for a table that was being written when the snapshot was taken.
+        private let versions: [RowCache.Version?]
 
-        init(store: RocksStore, address: UInt, options: ReadOptions, version: RowCache.Version?) {
-            (self.store, self.address, self.options, self.version) = (store, address, options, version)
+        init(store: RocksStore, address: UInt, options: ReadOptions, versions: [RowCache.Version?]) {
+            (self.store, self.address, self.options, self.versions) = (store, address, options, versions)
         }
+
+        var objects: HashCache<any AnyObject & Sendable> { store.objects }
 
         deinit { store.release(snapshot: address) }
 
         func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
-            try store.get(key, in: column, options, at: version)
+            try store.get(key, in: column, options, at: versions)
         }
 
         func scan(

@@ -20,7 +20,7 @@ import Synchronization
 ///
 /// `@unchecked Sendable`: the handles are set once, in the initializer, and destroyed in `close`, which waits for calls
 /// in progress and refuses later ones. RocksDB allows every call made in between from any thread.
-public final class RocksStore: KeyValueStore, ReadFailureSource, @unchecked Sendable {
+public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReader, @unchecked Sendable {
     let database: OpaquePointer
     /// The folder of the database.
     let path: String
@@ -32,7 +32,9 @@ public final class RocksStore: KeyValueStore, ReadFailureSource, @unchecked Send
     private let writing: OpaquePointer
     private let writingDurably: OpaquePointer
     let gate = CallGate()
-    let rows: RowCache = RowCache()
+    let options: RocksOptions
+    let rows: RowCache
+    package let objects: HashCache<any AnyObject & Sendable>
     /// The snapshots that exist, as addresses. RocksDB requires that they are released before it is closed.
     let snapshots = Mutex<Set<UInt>>([])
     /// The number of the newest file with entries to load.
@@ -47,6 +49,7 @@ public final class RocksStore: KeyValueStore, ReadFailureSource, @unchecked Send
     /// The number of batches that weren't durable, and were missing when the store was opened.
     package private(set) var lostBatches: UInt64 = 0
     package let readFailures: ReadFailures = .init()
+    package let writeStalls: WriteStalls = .init()
     private let obstacle = Mutex<StorageError?>(nil)
     /// See `limitRoom`.
     private let room = Mutex<Int?>(nil)
@@ -54,6 +57,7 @@ public final class RocksStore: KeyValueStore, ReadFailureSource, @unchecked Send
     let hasFailed = Atomic(false)
     private let onChange: @Sendable (StorageError?) -> Void
 
+    package var stalledTime: Duration { writeStalls.total }
     public var failure: StorageError? { obstacle.withLock { $0 } }
 
     /// Opens the database in the folder `path`, and creates both if they are absent.
@@ -92,7 +96,7 @@ public final class RocksStore: KeyValueStore, ReadFailureSource, @unchecked Send
     /// Records a change of the manifest without waiting for the next batch.
     func updateMarker() { turn.withLock { _ in _ = commits?.record(0, isDurable: false) } }
 
-    private var allTables: [RocksTable] { columns.keys.map(table) + [ownTable] }
+    var allTables: [RocksTable] { columns.keys.map(table) + [ownTable] }
 
     /// Opens a database that is only read. No file is created or changed, so it may be on a read-only file system, and another process
     /// may write to it: its later writes aren't seen.
@@ -125,13 +129,13 @@ public final class RocksStore: KeyValueStore, ReadFailureSource, @unchecked Send
         }
         guard let database, let own = handles[0] else { throw .failed(reason: "RocksDB returned no database") }
         return RocksStore(
-            RocksTable(database: database, handle: own), path, Array(zip(columns, handles)), isReadOnly: isReadOnly,
-            onChange)
+            RocksTable(database: database, handle: own), path, Array(zip(columns, handles)), tuning.options,
+            isReadOnly: isReadOnly, onChange)
     }
 
     private init(
-        _ ownTable: RocksTable, _ path: String, _ handles: [(Column?, OpaquePointer?)], isReadOnly: Bool,
-        _ onChange: @escaping @Sendable (StorageError?) -> Void
+        _ ownTable: RocksTable, _ path: String, _ handles: [(Column?, OpaquePointer?)], _ options: RocksOptions,
+        isReadOnly: Bool, _ onChange: @escaping @Sendable (StorageError?) -> Void
     ) {
         database = ownTable.database
         self.path = path
@@ -141,6 +145,9 @@ public final class RocksStore: KeyValueStore, ReadFailureSource, @unchecked Send
         for case (let column?, let handle?) in handles { columns[column] = handle }
         self.columns = columns
         self.ownTable = ownTable
+        self.options = options
+        rows = RowCache(bytes: options.cacheShares.rows, columns: Array(columns.keys))
+        objects = HashCache(maxBytes: options.cacheShares.objects)
         reading = ReadOptions(snapshot: nil)
         writing = rocksdb_writeoptions_create()
         writingDurably = rocksdb_writeoptions_create()
@@ -189,25 +196,30 @@ public final class RocksStore: KeyValueStore, ReadFailureSource, @unchecked Send
     }
 
     public func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
-        try get(key, in: column, reading, at: rows.version)
+        try get(key, in: column, reading, at: nil)
     }
 
+    /// - Parameter versions: those of a snapshot; nil for the current ones.
     func get(
-        _ key: [UInt8], in column: Column, _ options: ReadOptions, at version: RowCache.Version?
+        _ key: [UInt8], in column: Column, _ options: ReadOptions, at versions: [RowCache.Version?]?
     ) throws(StorageError) -> [UInt8]? {
         try enter()
         defer { gate.leave() }
-        guard has(column) else { return nil }
-        let table: RocksTable = table(column)
-        return try rows.value(of: key, in: UInt(bitPattern: table.handle), at: version) { () throws(StorageError) in
-            try readFailures.counting { () throws(StorageError) in try table.get(key, options) }
+        func read() throws(StorageError) -> [UInt8]? {
+            guard has(column) else { return nil }
+            return try readFailures.counting { () throws(StorageError) in try table(column).get(key, options) }
         }
+        guard let table = rows[column], let version = versions.map({ $0[table.number] }) ?? table.version else {
+            return try read()
+        }
+        return try rows.value(of: key, in: table, at: version, read: read)
     }
 
     public func write(_ batch: WriteBatch, durable: Bool) throws(StorageError) {
         guard !isReadOnly else { throw .notWritable(path: path, reason: "it was opened read-only") }
         try enter()
         defer { gate.leave() }
+        WriteStalls.yieldToCompactions(of: self)
         let (before, after) = turn.withLock { _ in
             let before = failure
             if let before, !before.isTemporary { return (before as StorageError?, before as StorageError?) }
@@ -236,8 +248,12 @@ public final class RocksStore: KeyValueStore, ReadFailureSource, @unchecked Send
         defer { rocksdb_writebatch_destroy(changes) }
         try BatchEncoder(store: self).encode(batch, into: changes)
         ownTable.put(batchNumber: batchNumber + 1, into: changes)
-        try Self.checked(path) { error in
-            rows.invalidating { rocksdb_write(database, durable ? writingDurably : writing, changes, error) }
+        try rows.applying(batch) { () throws(StorageError) in
+            try Self.checked(path) { error in
+                writeStalls.timing(isThrottled: ownTable.isThrottled) {
+                    rocksdb_write(database, durable ? writingDurably : writing, changes, error)
+                }
+            }
         }
         batchNumber += 1
         commits?.record(durable ? batchNumber : batchNumber - 1, isDurable: durable)

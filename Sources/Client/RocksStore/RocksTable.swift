@@ -9,8 +9,10 @@ struct RocksTable {
     var fileBytes: UInt64 { property("live-sst-files-size") }
     /// The size of the writes that are only in memory and in the write-ahead log.
     var memoryBytes: UInt64 { property("cur-size-all-mem-tables") }
-    /// The capacity of the block cache, which all tables share.
-    var cacheBytes: UInt64 { property("block-cache-capacity") }
+    /// Whether the database slows down or stops the writes of all tables.
+    var isThrottled: Bool { property("is-write-stopped") > 0 || property("actual-delayed-write-rate") > 0 }
+    /// The number of files in level 0.
+    var uncompactedFiles: Int { text("num-files-at-level0").flatMap { Int($0) } ?? 0 }
 
     /// The estimated number of entries.
     var entries: UInt64 {
@@ -51,13 +53,16 @@ struct RocksTable {
         return rocksdb_property_int_cf(database, handle, "rocksdb." + name, &value) == 0 ? value : 0
     }
 
+    private func text(_ name: String) -> String? {
+        guard let text = rocksdb_property_value_cf(database, handle, "rocksdb." + name) else { return nil }
+        defer { rocksdb_free(text) }
+        return String(cString: text)
+    }
+
     /// RocksDB's own estimate of the number of keys leaves out the files that weren't read since the database was opened.
     private var entriesInFiles: UInt64 {
-        guard let text = rocksdb_property_value_cf(database, handle, "rocksdb.aggregated-table-properties") else {
-            return 0
-        }
-        defer { rocksdb_free(text) }
-        let fields: [Substring] = String(cString: text).split(separator: ";").map { $0.drop { $0 == " " } }
+        guard let text = text("aggregated-table-properties") else { return 0 }
+        let fields: [Substring] = text.split(separator: ";").map { $0.drop { $0 == " " } }
         func number(_ name: String) -> UInt64 {
             fields.first { $0.hasPrefix(name + "=") }.flatMap { UInt64($0.dropFirst(name.count + 1)) } ?? 0
         }

@@ -13,6 +13,7 @@ struct RocksTuning: ~Copyable {
         case ignoringTableFiles
     }
 
+    let options: RocksOptions
     let database: OpaquePointer
     /// The options of each table, in the order of `columns`.
     let tables: [OpaquePointer?]
@@ -34,7 +35,8 @@ struct RocksTuning: ~Copyable {
     ///   - columns: nil stands for RocksDB's own `default`.
     ///   - creates: whether to create the database and the tables that are absent.
     init(_ options: RocksOptions, columns: [Column?], creates: Bool = true, recovery: Recovery = .pointInTime) {
-        cache = rocksdb_cache_create_lru(options.cacheBytes)
+        self.options = options
+        cache = rocksdb_cache_create_lru(options.cacheShares.blocks)
         let base = rocksdb_options_create()
         rocksdb_options_set_create_if_missing(base, creates ? 1 : 0)
         rocksdb_options_set_create_missing_column_families(base, creates ? 1 : 0)

@@ -1,86 +1,149 @@
 package import KeyValue
 import Synchronization
 
-/// Caches small point reads between two writes. RocksDB's block cache saves the disk access, but not the search of the memtables and
-/// of each level.
+/// Caches the point reads of the columns that ask for it, absent keys included. RocksDB's block cache saves the disk access, but not the
+/// search of the memtables and of each level, and it spends 4 KiB on each row.
 ///
-/// Every entry carries the version of the database that it was read from, so a write invalidates all entries by advancing the version.
-/// The cache is direct-mapped: a collision evicts the older entry. It holds at most 2 MiB.
+/// A write updates the cached rows, so each has its current value, and the first version of its table with that value. A snapshot uses
+/// the rows that are no newer than itself.
 final class RowCache: Sendable {
-    /// Identifies the database's contents between two writes.
+    /// Identifies a table's contents between two writes.
     typealias Version = UInt64
 
-    private struct Entry {
-        let version: Version
-        let table: UInt
-        let key: [UInt8]
-        /// Nil if the key is absent.
-        let value: [UInt8]?
+    /// What the cache knows about one column.
+    final class Table: Sendable {
+        /// The position among the cached tables.
+        let number: Int
+        /// The lower bits count the writes in progress, and the upper bits count the finished ones.
+        private let writes: Atomic<UInt64> = Atomic(0)
+        private let bulkChanges: Atomic<UInt32> = Atomic(0)
+        private static let finishedWrite: UInt64 = 1 << 16
+
+        fileprivate init(number: Int) { self.number = number }
+
+        /// The current version; nil during a write.
+        var version: Version? {
+            let writes = writes.load(ordering: .sequentiallyConsistent)
+            return writes.isMultiple(of: Self.finishedWrite) ? writes / Self.finishedWrite : nil
+        }
+
+        /// During a write, a version above all earlier ones, and not above the first one that includes the write.
+        fileprivate var nextVersion: Version { writes.load(ordering: .sequentiallyConsistent) / Self.finishedWrite + 1 }
+
+        fileprivate func beginWrite() { writes.wrappingAdd(1, ordering: .sequentiallyConsistent) }
+        fileprivate func endWrite() { writes.wrappingAdd(Self.finishedWrite - 1, ordering: .sequentiallyConsistent) }
+
+        /// Makes all cached rows unreachable.
+        fileprivate func invalidate() { bulkChanges.wrappingAdd(1, ordering: .sequentiallyConsistent) }
+
+        fileprivate func key(_ bytes: [UInt8]) -> RowRing.Key {
+            RowRing.Key(bytes, generation: bulkChanges.load(ordering: .sequentiallyConsistent) << 8 | UInt32(number))
+        }
     }
 
-    static let maxKeyBytes: Int = 96
-    static let maxValueBytes: Int = 256
-    private static let slotBits: Int = 12
-    /// The lower bits of `state` count the writes in progress, and the upper bits count the finished ones.
-    private static let finishedWrite: UInt64 = 1 << 16
+    private final class Shard: Sendable {
+        let ring: Mutex<RowRing>
 
-    private let state: Atomic<UInt64> = Atomic(0)
-    private let slots: Mutex<[Entry?]> = Mutex([Entry?](repeating: nil, count: 1 << slotBits))
-
-    /// The current version; nil during a write.
-    var version: Version? {
-        let state: UInt64 = state.load(ordering: .sequentiallyConsistent)
-        return state % Self.finishedWrite == 0 ? state : nil
+        init(bytes: Int) { ring = Mutex(RowRing(bytes: bytes)) }
     }
 
-    /// Runs `write`, which changes the database. Reads bypass the cache until it returns.
-    func invalidating(_ write: () -> Void) {
-        state.wrappingAdd(1, ordering: .sequentiallyConsistent)
-        defer { state.wrappingAdd(Self.finishedWrite - 1, ordering: .sequentiallyConsistent) }
-        write()
+    private static let shardCount: Int = 16
+
+    private let shards: [Shard]
+    private let tables: [Table]
+    private let tablesByColumn: [Column: Table]
+
+    init(bytes: Int, columns: [Column]) {
+        let cached = columns.filter(\.isCached)
+        shards = (0..<Self.shardCount).map { _ in Shard(bytes: bytes / Self.shardCount) }
+        tables = cached.indices.map(Table.init)
+        tablesByColumn = Dictionary(zip(cached, tables)) { first, _ in first }
     }
 
-    /// Returns the cached value of a key, or else the result of `read`. It never waits for another reader.
+    /// Nil if the column isn't cached.
+    subscript(column: Column) -> Table? { tablesByColumn[column] }
+
+    /// The current version of each table, by its number.
+    var versions: [Version?] { tables.map(\.version) }
+
+    /// Returns the cached value of a key, or else the result of `read`.
     ///
     /// - Parameters:
     ///   - key: the key to look up.
-    ///   - table: identifies the column family.
-    ///   - version: the version that the caller sees; nil bypasses the cache.
+    ///   - table: its table.
+    ///   - version: the version that `read` sees, or one that was current just before.
     ///   - read: reads the key from the database.
     func value<Failure: Error>(
-        of key: [UInt8], in table: UInt, at version: Version?, read: () throws(Failure) -> [UInt8]?
+        of key: [UInt8], in table: Table, at version: Version, read: () throws(Failure) -> [UInt8]?
     ) throws(Failure) -> [UInt8]? {
-        guard let version, key.count <= Self.maxKeyBytes else { return try read() }
-        let slot: Int = Self.slot(of: key, in: table)
-        if let entry = entry(slot, key, table, version) { return entry.value }
-        let value: [UInt8]? = try read()
-        // If a write has started since, the value may belong to a later version.
-        if self.version == version, value?.count ?? 0 <= Self.maxValueBytes {
-            slots.withLockIfAvailable { $0[slot] = Entry(version: version, table: table, key: key, value: value) }
-        }
+        let key = table.key(key)
+        let shard = shard(key)
+        if let value = shard.ring.withLock({ $0.value(of: key, at: version) }) { return value }
+        let value = try read()
+        // A write that starts after this check finds the row, and updates it.
+        shard.ring.withLock { if table.version == version { $0.insert(value, for: key, since: version) } }
         return value
     }
 
-    /// Returns the current value of a key; nil if it isn't cached, or absent.
-    func currentValue(of key: [UInt8], in table: UInt) -> [UInt8]? {
-        version.flatMap { entry(Self.slot(of: key, in: table), key, table, $0)?.value }
+    /// Returns the current value of a key; nil if it isn't cached, or absent. It never waits for another thread.
+    func currentValue(of key: [UInt8], in table: Table) -> [UInt8]? {
+        guard let version = table.version else { return nil }
+        let key = table.key(key)
+        return shard(key).ring.withLockIfAvailable { $0.value(of: key, at: version) ?? nil } ?? nil
     }
 
-    private func entry(_ slot: Int, _ key: [UInt8], _ table: UInt, _ version: Version) -> Entry? {
-        guard let entry = slots.withLockIfAvailable({ $0[slot] }) ?? nil else { return nil }
-        return entry.version == version && entry.table == table && entry.key == key ? entry : nil
+    /// Runs `write`, which applies the batch to the database, and updates the cache. Such calls must not overlap.
+    func applying<Failure: Error>(_ batch: WriteBatch, _ write: () throws(Failure) -> Void) throws(Failure) {
+        var changed: [Table] = []
+        forEachChange(of: batch) { table, _ in if !changed.contains(where: { $0 === table }) { changed.append(table) } }
+        for table in changed { table.beginWrite() }
+        defer { for table in changed { table.endWrite() } }
+        do throws(Failure) { try write() } catch {
+            for table in changed { table.invalidate() }
+            throw error
+        }
+        forEachChange(of: batch) { table, change in
+            switch change {
+            case .put(_, let key, let value): update(value, for: key, in: table)
+            case .delete(_, let key): update(nil, for: key, in: table)
+            case .deleteRange: table.invalidate()
+            }
+        }
     }
 
-    /// A multiplicative hash. It needs no secret seed, because a collision only costs a cache miss.
-    private static func slot(of key: [UInt8], in table: UInt) -> Int {
-        var hash: UInt64 = UInt64(table)
-        for byte in key { hash = (hash ^ UInt64(byte)) &* 0x9e37_79b9_7f4a_7c15 }
-        return Int(hash >> (UInt64.bitWidth - slotBits))
+    /// Runs `change`, which may change any row of the column.
+    func invalidating(_ column: Column, _ change: () -> Void) {
+        let table = self[column]
+        table?.beginWrite()
+        change()
+        table?.invalidate()
+        table?.endWrite()
     }
+
+    private func update(_ value: [UInt8]?, for key: [UInt8], in table: Table) {
+        let key = table.key(key)
+        shard(key).ring.withLock { $0.update(value, for: key, since: table.nextVersion) }
+    }
+
+    /// Calls `body` with the changes of cached tables.
+    private func forEachChange(of batch: WriteBatch, _ body: (Table, WriteBatch.Change) -> Void) {
+        // Most changes go to the same table as the previous one, and looking a table up hashes its name.
+        var last: (column: Column, table: Table?)?
+        for change in batch.changes {
+            switch change {
+            case .put(let column, _, _), .delete(let column, _), .deleteRange(let column, _, _):
+                if last?.column != column { last = (column, self[column]) }
+            }
+            if let table = last?.table { body(table, change) }
+        }
+    }
+
+    /// A ring uses the highest and the lowest bits of the hash.
+    private func shard(_ key: RowRing.Key) -> Shard { shards[Int(key.hash >> 16) % Self.shardCount] }
 }
 
 extension RocksStore: CachingStore {
     package func cachedValue(of key: [UInt8], in column: Column) -> [UInt8]? {
-        columns[column].flatMap { rows.currentValue(of: key, in: UInt(bitPattern: $0)) }
+        rows[column].flatMap { rows.currentValue(of: key, in: $0) }
     }
 }

@@ -37,8 +37,8 @@ public struct ChainImporter: Sendable {
     package var stateRecovery: StateRecovery = .download
     /// Whether the chain may move to a branch that leaves the finalized block, because a consensus client chooses it. A rewind never does.
     package var mayLeaveFinalized: Bool = false
-    /// The maximum number of trie nodes, accounts and slots that stay cached from block to block: about 100 MB. A side
-    /// branch that exceeds it can't evict any, so its next block replays all changes since the fork.
+    /// The maximum number of trie nodes, accounts and slots that a side branch keeps in memory: about 100 MB. Beyond it, the
+    /// branch's next block replays all changes since the fork.
     var maxCachedState: Int = 500_000
 
     /// Creates an importer.
@@ -226,8 +226,8 @@ public struct ChainImporter: Sendable {
             let transactions: SenderRecovery = SenderRecovery(block.transactions, at: fork, known: known.senders)
             defer { transactions.cancel() }
             let withdrawals: [Withdrawal] = block.body.withdrawals ?? []
-            let prefetch: Prefetch? = StatePrefetch(state, executor, context, config)
-                .start(transactions, withdrawals, in: chain.store)
+            let prefetch: Prefetch? = StatePrefetch(state, in: chain.store, executor, context, config)?
+                .start(transactions, withdrawals, accessList: known.accessLists[block.hash])
             defer { prefetch?.cancel() }
             let outcome = try executor.execute(
                 count: transactions.count, withdrawals: withdrawals, on: &state, in: context, config: config,

@@ -88,6 +88,8 @@ package struct ChainUpdater: Sendable {
 
     private func insert(_ handed: HandedBlock) -> ChainUpdate {
         let block: Block = handed.block
+        var known = known
+        known.accessLists[block.hash] = handed.accessList
         var update: ChainUpdate = ChainUpdate(importer.insert(block, known: known, now: now), in: store)
         let error: ImportError? = update.outcome.failure?.error
         if error == nil, let accessList = handed.accessList {

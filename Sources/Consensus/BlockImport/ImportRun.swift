@@ -16,8 +16,9 @@ struct ImportRun {
     var outcome = ImportOutcome()
     /// The canonical head after the last batch; nil until it has been read.
     private var head: ChainHead?
-    /// The last imported block and the state after it. The next block usually builds on it.
+    /// The last imported block. The next block usually builds on it.
     private var last: ChainHead?
+    /// The state after `last`, unless the tables hold it.
     private var state: WorldState?
     /// The state from an earlier run, until this run executes or stores a block.
     private var kept: KeptState?
@@ -34,6 +35,9 @@ struct ImportRun {
         // What can't be read here is read again, with its error, where it is needed.
         if let kept = known.state, (try? kept.isRight(in: importer.chain)) ?? false {
             (last, self.kept) = (kept.block, kept)
+        } else {
+            // Frees its memory here, and not on the node's home loop.
+            _ = known.state?.take()
         }
     }
 
@@ -210,7 +214,7 @@ struct ImportRun {
             return done
         }
         let tables: Hash32? = try reading { () throws(StorageError) in try chain.stateHead()?.block.hash }
-        cached = cached.take()?.trimmed(to: importer.maxCachedState, isInTables: tables == parent.hash)
+        if tables == parent.hash || cached?.cachedCount ?? 0 > importer.maxCachedState { cached = nil }
         if cached == nil { cached = try self.state(after: parent, isInTables: tables == parent.hash) }
         guard var next = cached.take() else { return nil }
         let execution = try importer.execute(block, by: executor, on: &next, in: context, known)
@@ -218,16 +222,15 @@ struct ImportRun {
         return execution
     }
 
-    /// The state after a block, read from the store itself: nobody else writes to it meanwhile. So the value remains right
-    /// when the tables move to the block that was executed on it.
+    /// The state after a block, read from the store itself: nobody else writes to it meanwhile.
     ///
     /// - Returns: nil if the state may still reach the block (`ChainImporter.advanceState`).
     /// - Throws: `stateNotKept` if the block is too old.
     private mutating func state(after block: ChainHead, isInTables: Bool) throws(ImportError.Reason) -> WorldState? {
         // A consensus client may extend a side branch for a long time, block by block.
         isPinned = importer.mayLeaveState && !movesHead && !isInTables
-        if isPinned, let side = known.sideState, side.block.hash == block.hash,
-            let state = side.take()?.trimmed(to: importer.maxCachedState, isInTables: false)
+        if isPinned, let side = known.sideState, side.block.hash == block.hash, let state = side.take(),
+            state.cachedCount <= importer.maxCachedState
         {
             return state
         }
@@ -295,11 +298,8 @@ struct ImportRun {
             if !movesHead { pending.writeNodeHistory(to: chain.store) }
             outcome.pendingDiff = pending
         }
-        // A block that the store already had wasn't executed, so the state after it isn't cached. After a reorganization, the
-        // cached one would read from tables of another state.
-        if diff == nil || move.map({ !$0.dropped.isEmpty || $0.added.count > 1 }) ?? false { state = nil }
-        // So would one that reads through the history, because the tables were ahead of the old head.
-        if move != nil, state?.isReadFromTables == false { state = nil }
+        // A block that the store already had wasn't executed, and the state after a new head is in the tables.
+        if diff == nil || move != nil { state = nil }
         (last, kept) = (candidate, nil)
         outcome.imported.append(candidate)
     }

@@ -21,8 +21,6 @@ struct StateRun {
     private var advance = StateAdvance()
     /// The block that the state goes to next.
     private var next = BlockID(number: 0, hash: .zero)
-    /// The state after the last block, with what was read of it.
-    private var cached: WorldState?
     private var work = 0
 
     init(importer: ChainImporter, now: Instant) { (self.importer, self.now) = (importer, now) }
@@ -86,7 +84,6 @@ struct StateRun {
     }
 
     private mutating func move(to block: BlockID) throws(StateAdvance.End) {
-        cached = nil
         var batch = WriteBatch()
         do throws(StateError) {
             try chain.moveState(to: block, in: &batch)
@@ -109,8 +106,7 @@ struct StateRun {
         // The chain has returned to a branch that it had left.
         if isKept { return try move(to: next) }
         guard let header else { throw .waiting }
-        var state = if let cached { cached } else { try self.state(after: parent) }
-        cached = nil
+        var state = try self.state(after: parent)
         var batch = WriteBatch()
         let diff =
             if let executor = importer.executor {
@@ -125,7 +121,6 @@ struct StateRun {
         }
         try reading { () throws(StorageError) in try chain.store.write(batch, durable: false) }
         work += diff.count
-        cached = state.trimmed(to: importer.maxCachedState, isInTables: true)
     }
 
     /// The state that the tables have, read from the store itself, as in `ImportRun`.

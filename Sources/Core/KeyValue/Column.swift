@@ -10,6 +10,8 @@ public struct Column: Sendable {
     public let isOnlyScanned: Bool
     /// Zero, or the length of a key prefix within which batches write mostly ascending keys.
     package private(set) var sortedPrefixLength: UInt8 = 0
+    /// Whether the same keys are read again and again, so that the store should cache their values.
+    package private(set) var isCached: Bool = false
 
     /// Creates a column. Columns with the same name refer to the same table.
     public init(_ name: String, isCompressible: Bool = false, isOnlyScanned: Bool = false) {
@@ -23,6 +25,13 @@ public struct Column: Sendable {
     package func sorted(withinPrefixOf length: UInt8) -> Column {
         var column: Column = self
         column.sortedPrefixLength = length
+        return column
+    }
+
+    /// Returns the column with `isCached` set.
+    package func cached() -> Column {
+        var column = self
+        column.isCached = true
         return column
     }
 }

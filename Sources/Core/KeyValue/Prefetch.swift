@@ -1,9 +1,10 @@
-/// A store that can warm its cache on background threads.
+/// A store that can fill its cache on background threads.
 package protocol PrefetchingStore: KeyValueStore {
+    /// Whether the columns are too large for the cache, so that their reads may have to wait for the disk.
+    func exceedsCache(_ columns: [Column]) -> Bool
+
     /// Calls `read` with each index below `count`, on several threads, and returns at once.
-    ///
-    /// - Returns: nil, without calling `read`, if the columns fit into the cache.
-    func prefetch(_ columns: [Column], count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch?
+    func prefetch(count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch
 }
 
 /// A running prefetch.

@@ -39,7 +39,9 @@ package final class ReadFailures: Sendable {
     }
 }
 
-/// A store that counts its failed reads.
-package protocol ReadFailureSource {
+/// A store that counts its failed reads and its stalled writes.
+package protocol MonitoredStore: Sendable {
     var readFailures: ReadFailures { get }
+    /// The total time that writes have waited for the disk to catch up.
+    var stalledTime: Duration { get }
 }

@@ -59,6 +59,8 @@ extension BuiltPayload {
         var builder = BlockBuilder(chain: chain.store, config: chain.config, executor: executor)
         if let targetGasLimit { builder.targetGasLimit = targetGasLimit }
         builder.takesBlobs = isExact
+        // No slot is waiting for this block, and the call's own time limit still applies.
+        if isExact { builder.transactionTime = .seconds(60) }
         builder.isCancelled = isCancelled
         let fork = chain.config.fork(number: parent.number + 1, time: draft.timestamp)
         let built: BuiltBlock

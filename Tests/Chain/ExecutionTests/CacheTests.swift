@@ -7,29 +7,23 @@ import Testing
 @testable import Execution
 
 struct CacheTests {
-    @Test func aHashCacheKeepsUsedEntriesWithinItsLimit() {
-        let cache = HashCache<UInt64>(maxBytes: 20_000)
-        for number in 0..<100 as Range<UInt64> {
-            cache.insert(number, bytes: 1_000, for: UInt256(number).bigEndian)
-            #expect(cache[.zero] == 0)
+    private struct Reader: ObjectCachingReader {
+        let store: MemoryStore
+        let objects = HashCache<any AnyObject & Sendable>(maxBytes: 1 << 20)
+
+        func get(_ key: [UInt8], in column: Column) -> [UInt8]? { store.get(key, in: column) }
+
+        func scan(_ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int, _ body: ([UInt8], [UInt8]) -> Bool)
+        {
+            store.scan(column, from: start, reverse: reverse, limit: limit, body)
         }
-        #expect((1..<80 as Range<UInt64>).allSatisfy { cache[UInt256($0).bigEndian] == nil })
-        #expect(cache[UInt256(99).bigEndian] == 99)
     }
 
-    @Test func replacingAnEntryEvictsNoOthers() {
-        let cache = HashCache<Int>(maxBytes: 20_000)
-        cache.insert(0, bytes: 1_000, for: .zero)
-        for number in 1...100 { cache.insert(number, bytes: 1_000, for: .emptyTrieRoot) }
-        #expect(cache[.zero] == 0 && cache[.emptyTrieRoot] == 100)
-    }
-
-    @Test func codeIsAnalysedOnce() throws {
+    @Test func allStatesOfAStoreShareTheAnalysisOfACode() throws {
         let (store, hashes) = Self.chain()
-        let reader = try ChainStore(store).state(after: hashes[0][0])
-        let cache = CodeCache()
-        let first = try #require(try reader.analysedCode(.zero, cache))
-        #expect(try reader.analysedCode(.zero, cache) === first)
+        let reader = try #require(try StateReader(after: hashes[0][0], in: Reader(store: store)))
+        var (first, second) = (WorldState(reader), WorldState(reader))
+        #expect(try first.contractCode(.zero, of: .zero) === second.contractCode(.zero, of: .zero))
     }
 
     @Test func ancestorHashesFollowTheBranchOfEachBlock() throws {

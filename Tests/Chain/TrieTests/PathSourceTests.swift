@@ -58,41 +58,6 @@ struct PathSourceTests {
         }
     }
 
-    @Test("eviction keeps the upper levels, and changes no result", arguments: [20, 60, 150])
-    func eviction(limit: Int) throws {
-        final class Source: TrieNodeSource {
-            let table: Mutex<Table> = Mutex(Table())
-
-            func node(_ hash: Hash32, at path: TriePath) -> [UInt8]? {
-                #expect(path.count > 0, "the root was evicted")
-                return table.withLock { $0.node(hash, at: path) }
-            }
-        }
-        var random = NodeRandom(seed: 2)
-        // Short keys and values give extensions and embedded nodes.
-        let keys = (0..<300).map { _ in [UInt8.random(in: 0..<40, using: &random), 5] + random.bytes(1) }
-        let source = Source()
-        var trie = MerkleTrie(root: MerkleTrie().rootHashOfCopy, paths: source)
-        var whole = trie
-        for _ in 0..<20 {
-            var entries = source.table.withLock { $0.entries }
-            for key in keys.shuffled(using: &random).prefix(40) {
-                let value = random.bytes([0, 1, 40, 40][Int.random(in: 0..<4, using: &random)])
-                try trie.set(key, to: value)
-                try whole.set(key, to: value)
-                entries[key] = value.isEmpty ? nil : value
-            }
-            let changes = trie.changes()
-            #expect(changes == whole.changes())
-            source.table.withLock { table in
-                table.entries = entries
-                for change in changes { table.nodes[change.path] = change.new }
-            }
-            trie.evict(to: limit)
-        }
-        #expect(whole.nodeCount > 200 && (limit - 16...limit + 16).contains(trie.nodeCount))
-    }
-
     @Test("large levels are hashed in parallel, at any depth", arguments: [0, 7, 8, 20])
     func parallelHashing(sharedBytes: Int) throws {
         var random = NodeRandom(seed: 1)

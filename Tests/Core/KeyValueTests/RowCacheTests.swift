@@ -1,70 +1,158 @@
+import Dispatch
 import KeyValue
+import SansIO
+import Synchronization
 import Testing
 
 @testable import RocksStore
 
 struct RowCacheTests {
-    private let cache = RowCache()
+    private let cache = RowCache(bytes: 1 << 20, columns: Column.all)
 
-    private func read(_ key: [UInt8], table: UInt = 1, stored: [UInt8]?) -> [UInt8]? {
-        cache.value(of: key, in: table, at: cache.version) { stored }
+    /// Returns `stored` unless the cache has the row.
+    private func read(_ key: [UInt8], at version: RowCache.Version? = nil, stored: [UInt8]?) -> [UInt8]? {
+        guard let table = cache[.texts], let version = version ?? table.version else { return stored }
+        return cache.value(of: key, in: table, at: version) { stored }
     }
 
-    @Test func cachesValuesAndAbsentKeysUntilTheNextWrite() {
-        #expect(read([1], stored: [1]) == [1] && read([2], stored: nil) == nil)
-        #expect(read([1], stored: [9]) == [1] && read([2], stored: [9]) == nil)
-        cache.invalidating {}
-        #expect(read([1], stored: [9]) == [9] && read([2], stored: [9]) == [9])
+    private func write(_ change: (inout WriteBatch) -> Void, meanwhile: () -> Void = {}) {
+        var batch = WriteBatch()
+        change(&batch)
+        cache.applying(batch, meanwhile)
     }
 
-    @Test func isBypassedWhileAnyWriteIsInProgress() {
+    @Test func aWriteUpdatesItsRowsAndKeepsTheOthers() {
+        for key: UInt8 in 1...4 { _ = read([key], stored: key == 4 ? nil : [key]) }
+        write { batch in
+            batch.put(.texts, [1], [7])
+            batch.delete(.texts, [2])
+            batch.put(.texts, [4], [7, 7])
+            batch.put(.hashes, [3], [7])
+        }
+        #expect((1...4).map { read([$0], stored: [9]) } == [[7], nil, [3], [7, 7]])
+    }
+
+    @Test func aSnapshotUsesOnlyRowsThatItHas() {
+        _ = [read([1], stored: [1]), read([2], stored: [2])]
+        let old = cache[.texts]?.version
+        write { $0.put(.texts, [1], [7]) }
+        #expect(read([1], at: old, stored: [1]) == [1] && read([2], at: old, stored: [9]) == [2])
+        #expect(read([1], stored: [9]) == [7])
+    }
+
+    @Test func onlyTheTablesOfAWriteAreBypassedDuringIt() {
         _ = read([1], stored: [1])
-        cache.invalidating {
-            #expect(read([1], stored: [2]) == [2])
-            cache.invalidating {}
-            #expect(read([1], stored: [3]) == [3] && read([1], stored: [4]) == [4])
+        write({ $0.put(.texts, [2], []) }, meanwhile: { #expect(read([1], stored: [9]) == [9]) })
+        write({ $0.put(.hashes, [2], []) }, meanwhile: { #expect(read([1], stored: [9]) == [1]) })
+    }
+
+    @Test func aReadThatOverlapsAWriteIsNotCached() throws {
+        let table = try #require(cache[.texts])
+        _ = cache.value(of: [1], in: table, at: try #require(table.version)) {
+            write { $0.put(.texts, [1], [2]) }
+            return [1]
+        }
+        #expect(read([1], stored: [2]) == [2])
+    }
+
+    @Test func aFailedWriteLeavesNoRowOfItsTables() {
+        _ = read([1], stored: [1])
+        var batch = WriteBatch()
+        batch.put(.texts, [1], [2])
+        #expect(throws: StorageError.closed) { try cache.applying(batch) { throw StorageError.closed } }
+        #expect(read([1], stored: [9]) == [9])
+    }
+
+    @Test func aRowThatOutgrowsTheLimitIsRemoved() {
+        _ = read([1], stored: [1])
+        write { $0.put(.texts, [1], [UInt8](repeating: 1, count: RowRing.maxRowBytes)) }
+        #expect(read([1], stored: [9]) == [9])
+    }
+
+    @Test func usedRowsSurviveAScanOfMoreThanTheCapacity() {
+        _ = read([], stored: [1])
+        let keys = (0..<20_000).map { [UInt8($0 >> 8), UInt8($0 & 255)] }
+        let isRight = keys.allSatisfy { key in
+            let value = key + [UInt8](repeating: 0, count: 200)
+            return read(key, stored: value) == value && read([], stored: [9]) == [1]
+        }
+        #expect(isRight)
+        #expect(keys.prefix(100).allSatisfy { read($0, stored: nil) == nil })
+    }
+
+    @Test(
+        "a store with a tiny cache and its snapshots read what a store in memory does",
+        arguments: 1...3 as ClosedRange<UInt64>)
+    func equalsModel(seed: UInt64) throws {
+        let folder = try TemporaryFolder()
+        let (store, model) = (
+            try RocksStore.open(path: folder.path, options: RocksOptions(cacheBytes: 1)), MemoryStore()
+        )
+        var random = NodeRandom(seed: seed)
+        func draw(_ count: Int) -> Int { Int.random(in: 0..<count, using: &random) }
+        func key() -> [UInt8] { [UInt8(draw(60))] + [UInt8](repeating: 1, count: 9 * draw(3)) }
+        var readers: [(any KeyValueReader, any KeyValueReader)] = [(store, model)]
+        for round in 0..<600 {
+            var batch = WriteBatch()
+            for _ in 0..<8 {
+                let column = Column.all[draw(3)]
+                switch draw(200) {
+                case 0: batch.delete(column, from: key(), to: nil)
+                case 1..<30: batch.delete(column, key())
+                default: batch.put(column, key(), random.bytes([0, 40, 40, 900, 1_100][draw(5)]))
+                }
+            }
+            try store.write(batch, durable: false)
+            model.write(batch, durable: false)
+            if round.isMultiple(of: 20) {
+                readers = [readers[0], (try store.snapshot(), model.snapshot())] + readers.dropFirst().prefix(2)
+            }
+            for _ in 0..<60 {
+                let (pair, key, column) = (readers[draw(2) * draw(readers.count)], key(), Column.all[draw(3)])
+                try #require(try pair.0.get(key, in: column) == pair.1.get(key, in: column))
+            }
         }
     }
 
-    @Test func aReadThatOverlapsAWriteIsNotCachedForOlderSnapshots() {
-        let old = cache.version
-        _ = cache.value(of: [1], in: 1, at: old) {
-            cache.invalidating {}
-            return [2]
-        }
-        #expect(cache.value(of: [1], in: 1, at: old) { [1] } == [1])
-    }
-
-    @Test func collidingKeysAndTablesKeepTheirOwnValues() {
-        let numbers = (0..<5_000).map { (number: UInt($0), bytes: [UInt8($0 >> 8), UInt8($0 & 255)]) }
-        #expect(numbers.allSatisfy { read($0.bytes, stored: $0.bytes) == $0.bytes })
-        #expect(numbers.allSatisfy { read([1], table: $0.number, stored: $0.bytes) == $0.bytes })
-    }
-
-    @Test func largeKeysAndValuesAreNotCached() {
-        let key = [UInt8](repeating: 1, count: RowCache.maxKeyBytes + 1)
-        _ = read(key, stored: [1])
-        _ = read([1], stored: [UInt8](repeating: 1, count: RowCache.maxValueBytes + 1))
-        #expect(read(key, stored: [2]) == [2] && read([1], stored: [2]) == [2])
-    }
-
-    @Test func theStoreAndItsSnapshotsReadTheirOwnVersions() throws {
+    @Test func readersOnOtherThreadsSeeWholeBatchesInOrder() throws {
         let folder = try TemporaryFolder()
         let store = try RocksStore.open(path: folder.path)
-        var snapshots: [any KeyValueReader] = []
-        for round in 0..<4 as Range<UInt8> {
-            if round % 2 == 0 {
-                try store.put([([1], [round])])
-            } else {
-                let loader = try store.loader(for: .texts)
-                try loader.add([1], [round])
-                try loader.finish()
+        let (isDone, faults) = (Atomic(false), Atomic(0))
+        DispatchQueue.concurrentPerform(iterations: 3) { thread in
+            func value(_ reader: (any KeyValueReader)?, _ column: Column) -> [UInt8] {
+                (try? reader?.get([1], in: column)) ?? []
             }
-            #expect(store.cachedValue(of: [1], in: .texts) == nil)
-            #expect(try store.get([1], in: .texts) == store.cachedValue(of: [1], in: .texts))
-            snapshots.append(try store.snapshot())
-            #expect(try store.get([1], in: .texts) == [round] && store.get([1], in: .hashes) == nil)
-            #expect(try snapshots.map { try $0.get([1], in: .texts) } == (0...round).map { [$0] })
+            for round in 0..<20_000 where !isDone.load(ordering: .relaxed) {
+                var isRight = true
+                if thread == 0 {
+                    var batch = WriteBatch()
+                    let bytes = [UInt8(round >> 8), UInt8(round & 255)]
+                    for column in Column.all { batch.put(column, [1], bytes) }
+                    isRight = (try? store.write(batch, durable: false)) != nil && value(store, .texts) == bytes
+                } else {
+                    let snapshot = try? store.snapshot()
+                    let (first, second) = (value(store, .numbers), value(store, .texts))
+                    isRight =
+                        !second.lexicographicallyPrecedes(first)
+                        && Set(Column.all.map { value(snapshot, $0) }).count == 1
+                }
+                if !isRight { faults.add(1, ordering: .relaxed) }
+            }
+            if thread == 0 { isDone.store(true, ordering: .relaxed) }
         }
+        let count = faults.load(ordering: .relaxed)
+        #expect(count == 0)
+    }
+
+    @Test func loadedFilesReplaceCachedRows() throws {
+        let folder = try TemporaryFolder()
+        let store = try RocksStore.open(path: folder.path)
+        try store.put([([1], [1])])
+        #expect(try store.get([1], in: .texts) == store.cachedValue(of: [1], in: .texts))
+        let snapshot = try store.snapshot()
+        let loader = try store.loader(for: .texts)
+        try loader.add([1], [2])
+        try loader.finish()
+        #expect(try store.get([1], in: .texts) == [2] && snapshot.get([1], in: .texts) == [1])
     }
 }

@@ -4,8 +4,8 @@ import RocksStore
 import Testing
 
 extension Column {
-    static let texts = Column("texts", isCompressible: true)
-    static let hashes = Column("hashes")
+    static let texts = Column("texts", isCompressible: true).cached()
+    static let hashes = Column("hashes").cached()
     static let numbers = Column("numbers")
     static let all: [Column] = [.texts, .hashes, .numbers]
 }

@@ -26,6 +26,9 @@ struct CacheOptions: ParsableArguments {
         let standard: Int = isPublic ? max(options.cacheBytes, min(2_048 << 20, share)) : options.cacheBytes
         options.cacheBytes = cache.map { $0 << 20 } ?? standard
         options.writeBufferBytes = max(options.writeBufferBytes, min(256 << 20, options.cacheBytes / 8))
+        if !isClusterMember {
+            options.backgroundThreads = Int32(min(8, max(2, ProcessInfo.processInfo.activeProcessorCount / 2)))
+        }
         // Most descriptors are left to connections.
         let files: Int32 = max(16, Int32(clamping: FileDescriptors.limit / 4))
         options.maxOpenFiles = min(files, isClusterMember ? options.maxOpenFiles : 16_384)

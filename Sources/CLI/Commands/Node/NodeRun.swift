@@ -175,6 +175,11 @@ struct NodeRun {
             if let error, !error.isTemporary { signals.requestShutdown() }
         }
         store?.readFailures.observe { [log] in log.logger.error("\(counted($1, "read")) failed: \($0.withRepairHint)") }
+        store?.writeStalls.observe { [log] lost in
+            log.logger.warning(
+                "database writes have stalled for \(lost.components.seconds) s, because the disk is behind; if this persists, use a faster disk or a larger --cache"
+            )
+        }
         return store
     }
 

@@ -14,6 +14,8 @@ struct AccessListDecoder {
     private var itemsLeft: UInt64
     /// The rule that has ended the decoding; nil if the encoding itself is wrong.
     private(set) var brokenRule: AccessListRule?
+    /// Unless it is nil, collects all accounts and slots, whether they were read or written.
+    var accessed: [(address: Address, slots: [Hash32])]?
 
     init(gasLimit: UInt64, transactionCount: Int?) {
         itemsLeft = gasLimit / Self.gasPerItem
@@ -33,6 +35,7 @@ struct AccessListDecoder {
             last = change.address
             try countItem()
             let written = try readWrites(fields.readList(), into: &change)
+            accessed?.append((change.address, written.map(\.bigEndian)))
             try checkReads(fields.readList(), written: written)
             change.balance = try lastValue(fields.readList()) { (item) throws(RLPError) in try item.read() }
             change.nonce = try lastValue(fields.readList()) { (item) throws(RLPError) in try item.read() }
@@ -78,6 +81,7 @@ struct AccessListDecoder {
             try countItem()
             written = written.drop { $0 < slot }
             try check(written.first != slot, .readSlots)
+            if let count = accessed?.count { accessed?[count - 1].slots.append(slot.bigEndian) }
         }
     }
 

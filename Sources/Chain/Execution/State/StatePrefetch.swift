@@ -4,43 +4,87 @@ package import KeyValue
 import Primitives
 import Storage
 
-/// Reads the state that a block will need in parallel, so that its sequential execution finds that state in the cache.
+/// Reads the state that a block will need on several threads, so that its sequential execution finds that state in the store's cache.
 ///
-/// Each transaction is executed speculatively on the parent's state, and the result is discarded. So a prefetch affects only
-/// the speed of an import.
+/// The block's access list names that state. Without one, each transaction is executed speculatively on the parent's state, and the
+/// result is discarded. Either way, a prefetch affects only the speed of an import.
 package struct StatePrefetch: Sendable {
+    /// Slots of one account, or the account itself.
+    private struct Part: Sendable {
+        let address: Address
+        /// Empty for the account itself.
+        var slots: ArraySlice<Hash32> = []
+        /// Whether to read the trie nodes above the records, instead of their values.
+        var readsPaths: Bool = false
+    }
+
     /// With fewer transactions and withdrawals there is little to overlap.
     private static let minItems: Int = 4
     /// The number of cancellation polls after which a speculative run is abandoned: about 10 million gas.
     private static let maxPolls: Int = 100
+    private static let slotsPerPart: Int = 32
 
     private let reader: StateReader
+    private let store: any PrefetchingStore
     /// Nil for other executors, which may have side effects.
     private let executor: EVMExecutor?
     private let context: BlockContext
     private let config: ChainConfig
 
-    package init(_ state: WorldState, _ executor: any BlockExecutor, _ context: BlockContext, _ config: ChainConfig) {
-        (reader, self.executor, self.context, self.config) = (state.reader, executor as? EVMExecutor, context, config)
+    /// Returns nil if the store has no use for a prefetch.
+    package init?(
+        _ state: WorldState, in store: any KeyValueStore, _ executor: any BlockExecutor, _ context: BlockContext,
+        _ config: ChainConfig
+    ) {
+        guard let store = store as? any PrefetchingStore, store.exceedsCache([.accounts, .slots, .trieNodes]) else {
+            return nil
+        }
+        reader = state.reader
+        self.store = store
+        self.executor = executor as? EVMExecutor
+        self.context = context
+        self.config = config
     }
 
-    /// Returns nil if the block is small, or the store has no use for a prefetch.
-    package func start(
-        _ transactions: SenderRecovery, _ withdrawals: [Withdrawal], in store: any KeyValueStore
-    ) -> Prefetch? {
-        let count: Int = transactions.count + withdrawals.count
-        guard count >= Self.minItems, let store = store as? any PrefetchingStore else { return nil }
-        return store.prefetch([.accounts, .slots, .trieNodes], count: count) { index in
-            // The import reports any error that matters.
+    /// Returns nil if the block is small.
+    ///
+    /// - Parameters:
+    ///   - transactions: those of the block.
+    ///   - withdrawals: those of the block.
+    ///   - accessList: the list that came with the block (EIP-7928). It needn't be right.
+    package func start(_ transactions: SenderRecovery, _ withdrawals: [Withdrawal], accessList: [UInt8]?) -> Prefetch? {
+        // In all of these reads, the import reports any error that matters.
+        if let parts = accessList.flatMap(parts) {
+            return store.prefetch(count: parts.count) { try? read(parts[$0]) }
+        }
+        let count = transactions.count + withdrawals.count
+        guard count >= Self.minItems else { return nil }
+        return store.prefetch(count: count) { index in
             if index < transactions.count {
-                try? read(transactions.transaction(at: index))
+                try? execute(transactions.transaction(at: index))
             } else {
-                try? read(withdrawals[index - transactions.count].address, slots: [])
+                let address = withdrawals[index - transactions.count].address
+                for readsPaths in [false, true] { try? read(Part(address: address, readsPaths: readsPaths)) }
             }
         }
     }
 
-    private func read(_ recovered: RecoveredTransaction) throws(ExecutionError) {
+    /// Lists the values before the trie nodes, which are needed only after the last transaction. Returns nil if the list is invalid.
+    private func parts(_ accessList: [UInt8]) -> [Part]? {
+        var decoder = AccessListDecoder(gasLimit: context.gasLimit, transactionCount: nil)
+        decoder.accessed = []
+        guard let changes = try? decoder.changes(accessList), let accessed = decoder.accessed else { return nil }
+        func parts(_ address: Address, _ slots: [Hash32], readsPaths: Bool) -> [Part] {
+            [Part(address: address, readsPaths: readsPaths)]
+                + stride(from: 0, to: slots.count, by: Self.slotsPerPart).map {
+                    Part(address: address, slots: slots[$0...].prefix(Self.slotsPerPart), readsPaths: readsPaths)
+                }
+        }
+        return accessed.flatMap { parts($0.address, $0.slots, readsPaths: false) }
+            + changes.flatMap { parts($0.address, Array($0.slots.keys), readsPaths: true) }
+    }
+
+    private func execute(_ recovered: RecoveredTransaction) throws(ExecutionError) {
         var state: WorldState = WorldState(reader)
         // Earlier transactions of the block may raise the sender's nonce and balance.
         var sender: Account = try state.account(recovered.sender) ?? Account()
@@ -58,19 +102,19 @@ package struct StatePrefetch: Sendable {
         }
         _ = try? executor?.apply(recovered, on: &state, in: context, gasUsed: 0, config: config, options: options)
         for address in state.changedAccounts.keys where address != context.author {
-            try read(address, slots: state.changedSlots[address].map { Array($0.keys) } ?? [])
+            try? read(Part(address: address, readsPaths: true))
+            guard let slots = state.changedSlots[address] else { continue }
+            try? read(Part(address: address, slots: ArraySlice(slots.keys), readsPaths: true))
         }
     }
 
-    /// Reads the trie nodes that change with an account and its slots.
-    private func read(_ address: Address, slots: [Hash32]) throws(ExecutionError) {
-        let account: Hash32 = Keccak256.hash(address)
-        do throws(StorageError) {
-            _ = try reader.account(account)
-            try reader.readPath(to: account, in: .zero)
-            for slot in slots { try reader.readPath(to: Keccak256.hash(slot), in: account) }
-        } catch {
-            throw .storage(error)
+    private func read(_ part: Part) throws(StorageError) {
+        let account = Keccak256.hash(part.address)
+        switch (part.slots.isEmpty, part.readsPaths) {
+        case (true, false): _ = try reader.account(account)
+        case (true, true): try reader.readPath(to: account, in: .zero)
+        case (false, false): for slot in part.slots { _ = try reader.slot(Keccak256.hash(slot), of: account) }
+        case (false, true): for slot in part.slots { try reader.readPath(to: Keccak256.hash(slot), in: account) }
         }
     }
 }

@@ -40,7 +40,6 @@ extension WorldState {
         _ = try root()
         guard var diff = tries?.commit() else { preconditionFailure("`root` has made the tries") }
         diff.codes = newCodes.sorted().compactMap { hash in codes[hash].map { (hash, $0.bytes) } }
-        committedAccounts = updatedAccounts
         (newCodes, updatedAccounts) = ([], [])
         return diff
     }

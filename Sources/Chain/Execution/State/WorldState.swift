@@ -8,8 +8,8 @@ public import Storage
 /// All accounts after a block, with the changes made since.
 ///
 /// Accounts and slots are read once, with one look-up each, and cached. Changes stay in memory until `commit`. Within a
-/// transaction, they can be rolled back. The value may be kept from block to block as a cache. Its memory grows with the
-/// accounts and slots used (`cachedCount`), so it must be replaced by a new one from time to time.
+/// transaction, they can be rolled back. The value's memory grows with the accounts and slots used (`cachedCount`), so
+/// make a new one for each block. The store caches what several blocks read.
 public struct WorldState: Sendable {
     let reader: StateReader
     /// The tries with all changes up to the last call of `root`; nil before the first one.
@@ -26,15 +26,11 @@ public struct WorldState: Sendable {
     var newCodes: Set<Hash32> = []
     /// The size of those that were read.
     private var readCodeBytes = 0
-    /// Consulted before the store, for codes that aren't in `codes`.
-    package var codeCache: CodeCache?
     var ancestors: AncestorHashes = .init()
     /// The accounts that may differ from the tries, with what these have.
     var changedAccounts: [Address: Account?] = [:]
     /// The accounts that `root` has put into the tries since the last commit.
     var updatedAccounts: Set<Address> = []
-    /// The accounts that the last commit changed.
-    var committedAccounts: Set<Address> = []
     /// The slots that may differ from the tries, with what these have.
     var changedSlots: [Address: [Hash32: UInt256]] = [:]
     /// What the present block has read and changed; nil before Amsterdam.
@@ -61,24 +57,11 @@ public struct WorldState: Sendable {
     /// From Amsterdam on, the gas that counts for the current block: the larger of execution gas and state gas (EIP-8037).
     package var separateBlockGas: UInt64? { record?.gasUsed }
 
-    /// Whether what isn't in memory is read from the tables as they are, without the history.
-    package var isReadFromTables: Bool { reader.isAtHead }
-
     /// The number of trie nodes, accounts and slots in memory.
     ///
     /// - Complexity: O(accounts with cached slots).
     public var cachedCount: Int {
         (tries?.nodeCount ?? 0) + accounts.count + slots.values.reduce(0) { $0 + $1.count }
-    }
-
-    /// Brings a committed state's `cachedCount` down to `limit`; nil if that is impossible.
-    ///
-    /// - Parameter isInTables: whether the store's tables hold this state. Otherwise its changes exist only in the cache.
-    package consuming func trimmed(to limit: Int, isInTables: Bool) -> WorldState? {
-        guard cachedCount > limit else { return self }
-        if isInTables, isReadFromTables { CacheEviction(limit: limit).apply(to: &self) }
-        guard cachedCount <= limit else { return nil }
-        return self
     }
 
     /// The account at an address; nil if there is none.
@@ -125,12 +108,12 @@ public struct WorldState: Sendable {
     }
 
     /// The maximum size of the codes that are kept because they were read. A block can read far more.
-    private static let maxReadCodeBytes = 32 << 20
+    private static let maxReadCodeBytes = 256 << 20
 
     /// The code with a hash, which an account has.
     mutating func contractCode(_ hash: Hash32, of address: Address) throws(ExecutionError) -> ContractCode {
         if let code = codes[hash] { return code }
-        let code = try reading { () throws(StorageError) in try reader.analysedCode(hash, codeCache) }
+        let code = try reading { () throws(StorageError) in try reader.code(hash) { ContractCode($0, hash: hash) } }
         guard let code else { throw .malformedState(address) }
         readCodeBytes += code.count
         if readCodeBytes > Self.maxReadCodeBytes {
@@ -139,13 +122,6 @@ public struct WorldState: Sendable {
         }
         codes[hash] = code
         return code
-    }
-
-    /// Evicts all stored codes if they exceed their limit, counting also those that were deployed and never read.
-    mutating func evictCodes() {
-        guard codes.values.reduce(0, { $0 + $1.count }) > Self.maxReadCodeBytes else { return }
-        codes = codes.filter { newCodes.contains($0.key) }
-        readCodeBytes = 0
     }
 
     /// Keeps a code that an account has from now on.

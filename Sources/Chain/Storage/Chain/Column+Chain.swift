@@ -5,13 +5,13 @@ public import RLP
 /// store creates the columns that it lacks.
 extension Column {
     /// The identity of the chain, its head, and the newest safe and finalized blocks.
-    public static let metadata = Column("metadata")
+    public static let metadata = Column("metadata").cached()
     /// Headers by number and hash.
     public static let headers = Column("headers", isCompressible: true)
     /// Block numbers by hash.
-    public static let numbers = Column("numbers")
+    public static let numbers = Column("numbers").cached()
     /// Hashes of the canonical blocks by number.
-    public static let canonical = Column("canonical")
+    public static let canonical = Column("canonical").cached()
     /// Bodies by number and hash.
     public static let bodies = Column("bodies", isCompressible: true)
     /// Receipts by number and hash.
@@ -21,17 +21,17 @@ extension Column {
     /// Access lists of blocks (EIP-7928) by number and hash.
     public static let accessLists = Column("access_lists", isCompressible: true)
     /// Total difficulties by number and hash.
-    public static let difficulties = Column("difficulties")
+    public static let difficulties = Column("difficulties").cached()
     /// Locations of the transactions of the canonical chain by hash.
     public static let transactions = Column("transactions")
     /// Accounts by the hashes of their addresses.
-    public static let accounts = Column("accounts")
+    public static let accounts = Column("accounts").cached()
     /// Storage slots by the hashes of account and slot.
-    public static let slots = Column("slots")
+    public static let slots = Column("slots").cached()
     /// Nodes of the account trie and of the storage tries by their paths.
-    public static let trieNodes = Column("trie_nodes").sorted(withinPrefixOf: 1)
+    public static let trieNodes = Column("trie_nodes").cached().sorted(withinPrefixOf: 1)
     /// The blocks whose states are kept.
-    public static let states = Column("states")
+    public static let states = Column("states").cached()
     /// What blocks have changed in the state. Its range deletions start with nine bytes: a table and a window.
     public static let stateHistory = Column("state_history", isCompressible: true, isOnlyScanned: true)
         .sorted(withinPrefixOf: 10)

@@ -77,9 +77,6 @@ public struct StateReader: Sendable {
         return StateReader(MemoryStore(), StateHead(from: block), StatePath(at: block), block)
     }()
 
-    /// Whether this was the state that the tables hold when the reader was made.
-    package var isAtHead: Bool { path.isEmpty }
-
     /// The number of blocks that the tables would cross to reach this state; nil if it is archived.
     package var distance: Int? { isArchived ? nil : path.canonical?.blocks.count ?? path.blocks.count }
 
@@ -124,6 +121,20 @@ public struct StateReader: Sendable {
     /// A contract's code; nil if it is unknown. Codes are kept longer than the accounts that have them.
     public func code(_ hash: Hash32) throws(StorageError) -> [UInt8]? {
         hash == .emptyCodeHash ? [] : try store.get(hash.bytes, in: .code)
+    }
+
+    /// A code in decoded form, which the store caches; nil if the code is unknown.
+    ///
+    /// - Parameter decode: makes the object, which may take an eighth more memory than the code.
+    package func code<Object: AnyObject & Sendable>(
+        _ hash: Hash32, decode: ([UInt8]) -> Object
+    ) throws(StorageError) -> Object? {
+        let cache = (store as? any ObjectCachingReader)?.objects
+        if let object = cache?[hash] as? Object { return object }
+        guard let bytes = try code(hash) else { return nil }
+        let object = decode(bytes)
+        cache?.insert(object, bytes: bytes.count + bytes.count / 8, for: hash)
+        return object
     }
 
     /// Reads the branches above a key, so that the store caches them.

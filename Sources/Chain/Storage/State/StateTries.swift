@@ -16,9 +16,6 @@ public struct StateTries: Sendable {
     private var storages: [Hash32: MerkleTrie] = [:]
     /// The storage tries that were changed since the last `commit`.
     private var changed: Set<Hash32> = []
-    private var commitCount: Int = 0
-    /// For each storage trie, `commitCount` when it was last changed.
-    private var lastChanges: [Hash32: Int] = [:]
     /// The accounts and slots that were changed since the last `commit`, as they were before and are now.
     private var rows: [RowKey: (old: [UInt8]?, new: [UInt8]?)] = [:]
     /// Whether the nodes are read from the state that the tables hold, so that their changes are those of the tables.
@@ -52,25 +49,6 @@ public struct StateTries: Sendable {
 
     /// The number of nodes in memory.
     public var nodeCount: Int { storages.values.reduce(accounts.nodeCount) { $0 + $1.nodeCount } }
-
-    /// Reduces `nodeCount` to about `limit`, by evicting the least recently changed storage tries and the deepest nodes.
-    ///
-    /// The tables must hold all changes.
-    package mutating func evict(to limit: Int) {
-        let count = nodeCount
-        guard count > limit else { return }
-        accounts.evict(to: max(limit / 2, limit - (count - accounts.nodeCount)))
-        var capacity = limit - accounts.nodeCount
-        // Small tries first, so that a large one doesn't displace all others of its age.
-        let ranking = storages.map { (commitCount - (lastChanges[$0.key] ?? 0), $0.value.nodeCount, $0.key) }
-        for (_, _, account) in ranking.sorted(by: { $0 < $1 }) {
-            if capacity > 0 { storages[account]?.evict(to: capacity) }
-            capacity -= max(1, storages[account]?.nodeCount ?? 0)
-            guard capacity < 0 else { continue }
-            storages[account] = nil
-            lastChanges[account] = nil
-        }
-    }
 
     // MARK: Reading
 
@@ -142,9 +120,7 @@ public struct StateTries: Sendable {
             }
         }
         add(accounts.changes(), of: .zero)
-        commitCount += 1
         for account in changed.sorted() {
-            lastChanges[account] = commitCount
             guard let changes = storages[account]?.changes() else { continue }
             add(changes, of: account)
         }

@@ -5,6 +5,7 @@ import DevP2P
 import EthWire
 import Execution
 import Gossip
+import KeyValue
 import NodeCore
 import NodeRecord
 import Primitives
@@ -275,8 +276,12 @@ struct ChainContext: Sendable {
     }
 
     /// Runs work on a worker thread.
-    mutating func run(_ name: StaticString, _ work: @escaping @Sendable () -> EthJobResult) {
-        forward(.run(jobs.add(name, work)), of: nil)
+    mutating func run(
+        _ name: StaticString, priority: WritePriority = .normal, _ work: @escaping @Sendable () -> EthJobResult
+    ) {
+        var job = jobs.add(name) { priority.run(work) }
+        job.isBackground = priority == .background
+        forward(.run(job), of: nil)
     }
 
     /// Runs a job that builds a response for a peer, once the upload limit allows it.

@@ -38,7 +38,9 @@ struct BackgroundIndexing: Sendable {
         isRunning = true
         height = node.head.number
         let indexer = ChainIndexer(node.store)
-        node.run("index logs and state history") { .indexed(Result { () throws(StorageError) in try indexer.step() }) }
+        node.run("index logs and state history", priority: .background) {
+            .indexed(Result { () throws(StorageError) in try indexer.step() })
+        }
     }
 
     mutating func stepCompleted(_ result: Result<IndexProgress, StorageError>, _ node: inout ChainContext) {

@@ -1,6 +1,7 @@
 package import Chain
 package import DevP2P
 package import EthWire
+package import KeyValue
 package import Storage
 
 /// An action of any downloader, for the owner of `Downloads` to perform.
@@ -52,6 +53,7 @@ package struct DownloadJob: Sendable {
     }
 
     package let name: StaticString
+    package var priority: WritePriority = .normal
     /// The work itself.
     package let run: @Sendable (ChainStore) -> Result
 }

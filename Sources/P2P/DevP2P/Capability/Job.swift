@@ -11,6 +11,8 @@ public struct Job: Sendable {
     public let ticket: UInt64
     /// The work itself. It stores its result in the owner's `JobTable`.
     public let work: @Sendable () -> Void
+    /// Whether nothing urgent waits for the job. Such jobs have their own threads, so they never delay the others.
+    package var isBackground: Bool = false
 
     /// Creates a job with a caller-assigned ticket. `JobTable.add` assigns the ticket and stores the result for you.
     public init(
@@ -24,6 +26,8 @@ public struct Job: Sendable {
 
     /// The same job under another ticket, for an owner of several tables.
     public func renamed(_ ticket: UInt64) -> Job {
-        Job(name: name, ticket: ticket, outlivesStop: outlivesStop, work: work)
+        var job = Job(name: name, ticket: ticket, outlivesStop: outlivesStop, work: work)
+        job.isBackground = isBackground
+        return job
     }
 }

@@ -24,6 +24,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     let setup: ConnectionSetup
     let events: EventFeed
     let jobs: NIOThreadPool
+    private let backgroundJobs: NIOThreadPool = .init(numberOfThreads: System.coreCount < 4 ? 1 : 2)
     let inbox = ConnectionInbox()
     let recentGossip: RecentGossip
     private let recorder: (any NodeRecorder)?
@@ -114,6 +115,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         self.socket = socket
         self.multicast = multicast
         jobs.start()
+        backgroundJobs.start()
         socket?.open { [weak self] datagrams in
             guard let self else { return }
             for datagram in datagrams { self.handle(.datagram(datagram.bytes, from: datagram.from)) }
@@ -258,7 +260,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     private func run(_ id: JobID, _ job: Job) {
         runningJobs += 1
-        jobs.submit { state in
+        (job.isBackground ? backgroundJobs : jobs).submit { state in
             // Jobs that were still waiting when the node stopped are cancelled.
             let shouldRun = state == .active || job.outlivesStop
             if shouldRun { ParallelLoop.onAllCores { self.recorder?.run(job, id) ?? job.work() } }
@@ -287,7 +289,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         for state in connections.values { outgoing.disconnect(state.handler, .quitting) }
         outgoing.flush()
         // Running jobs complete, waiting ones are cancelled.
-        jobs.shutdownGracefully { _ in }
+        for pool in [jobs, backgroundJobs] { pool.shutdownGracefully { _ in } }
         let timeoutTask = home.scheduleTask(in: timeout) {
             for state in self.connections.values { state.handler.eventLoop.execute { state.handler.abort() } }
             self.becomeIdle()

@@ -44,7 +44,7 @@ public struct RunningNode: Sendable {
             period: configuration.rules.period)
         profile.databaseFolder = databaseFolder
         profile.servesBlobs = configuration.pool.retainsBlobs
-        profile.readFailures = (service.store as? any ReadFailureSource)?.readFailures
+        profile.database = service.store as? any MonitoredStore
         profile.hasUnknownFate = { journal?.outcome(of: $0) == .replaced(by: nil) }
         profile.accounts = KnownAccounts(in: configuration.genesis)
         (profile.producer, profile.history) = (configuration.producer, configuration.history)
@@ -116,9 +116,13 @@ extension RunningNode: NodeAccess {
     }
 
     private static func error(_ error: SubmissionError) -> RPCError {
-        guard case .rejected(let cause) = error, cause == .senderNotAllowed else { return .failed("\(error)") }
+        switch error {
         // Besu's code.
-        return RPCError(code: -32007, message: "\(error)")
+        case .rejected(let cause) where cause == .senderNotAllowed: RPCError(code: -32007, message: "\(error)")
+        case .rejected(.notExecutable(.unsupportedType(.blob))):
+            .failed("\(error); on a test network, start every node with --miner.blobs")
+        case .rejected, .service: .failed("\(error)")
+        }
     }
 
     private func addToPool(

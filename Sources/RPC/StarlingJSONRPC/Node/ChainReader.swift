@@ -19,7 +19,6 @@ package struct ChainReader: Sendable {
     package var applications: ApplicationExecutor?
     /// Copies of the reader share it, so there is one for each server.
     let recentBlocks: BlockCache = BlockCache()
-    let codeCache: CodeCache = .init()
     /// The head's state, if `latest` is fixed at it.
     var pinnedHead: StateReader?
 
@@ -160,9 +159,7 @@ package struct ChainReader: Sendable {
     /// - Throws: which blocks have a state if this one's isn't kept.
     package func state(after header: Header) throws(RPCError) -> WorldState {
         do throws(ExecutionError) {
-            var state = try WorldState(after: header.hash, in: store)
-            state.codeCache = codeCache
-            return state
+            return try WorldState(after: header.hash, in: store)
         } catch .stateNotKept {
             throw try stateNotKept(header)
         } catch {

@@ -38,7 +38,7 @@ package struct NodeProfile: Sendable {
     /// The folder of the database; nil if the chain is in memory.
     package var databaseFolder: String?
     /// Nil if the chain is in memory.
-    package var readFailures: ReadFailures?
+    package var database: (any MonitoredStore)?
     /// Whether a block that the node hasn't seen has used the nonce of this local transaction.
     package var hasUnknownFate: @Sendable (Hash32) -> Bool = { _ in false }
 

@@ -107,7 +107,11 @@ extension NodeMetrics {
         if let disk {
             text.add(
                 .counter, "starling_database_read_failures_total", "Reads of the database that have failed.",
-                [.init(profile.readFailures?.count ?? 0)])
+                [.init(profile.database?.readFailures.count ?? 0)])
+            text.add(
+                .counter, "starling_database_write_stall_seconds_total",
+                "Time that writes have waited for the database's flushes and compactions.",
+                [.init((profile.database?.stalledTime ?? .zero) / .seconds(1))])
             text.add(.gauge, "starling_database_size_bytes", "Size of the database on disk.", [.init(disk.bytes)])
             text.add(
                 .gauge, "starling_database_free_bytes", "Free space on the file system of the database.",

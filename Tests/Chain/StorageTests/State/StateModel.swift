@@ -51,12 +51,6 @@ struct StateModel {
     mutating func grow(on parent: Hash32, isHead: Bool, changes: Int = 6) throws -> Hash32 {
         let reader = try #require(try StateReader(after: parent, in: store))
         var tries = try StateTries(reader, rebuilding: true)
-        return try grow(on: parent, isHead: isHead, changes: changes, with: &tries)
-    }
-
-    /// The same with given tries, which must be those of the parent.
-    @discardableResult
-    mutating func grow(on parent: Hash32, isHead: Bool, changes: Int, with tries: inout StateTries) throws -> Hash32 {
         let node = try #require(blocks[parent])
         var state = node.state
         for _ in 0..<changes { try change(&state, &tries) }

@@ -137,20 +137,6 @@ struct StateTests {
         try model.check(hashes[60])
     }
 
-    @Test("tries that evict nodes between blocks write a consistent state", arguments: [40, 80])
-    func evictingTries(limit: Int) throws {
-        var model = try StateModel(seed: 8, accounts: 40)
-        var tries = try StateTries(try #require(try StateReader(after: model.head, in: model.store)))
-        for _ in 0..<30 {
-            try model.grow(on: model.head, isHead: true, changes: 12, with: &tries)
-            tries.evict(to: limit)
-            #expect(tries.nodeCount <= limit)
-        }
-        #expect(tries.nodeCount > limit / 2)
-        #expect(try model.chain.verifyState() != nil)
-        try model.check(model.head)
-    }
-
     @Test("a snapshot stays as it is while blocks are imported")
     func snapshots() throws {
         var model = try StateModel(seed: 3)

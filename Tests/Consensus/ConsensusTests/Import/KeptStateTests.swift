@@ -60,19 +60,10 @@ struct KeptStateTests {
         #expect(usedCount > 20)
     }
 
-    @Test("an oversized state keeps its tries, and only if the tables have its changes")
-    func trimming() throws {
-        let node = try CliqueFixture(signers: "AB")
+    @Test("no state is kept that the tables hold")
+    func headState() throws {
         let block = try branch(of: "X", vanity: [])[0]
-        let state = try #require(try node.add(block).state?.take())
-        let count = state.cachedCount
-        #expect(state.trimmed(to: count, isInTables: false)?.cachedCount == count)
-        #expect(state.trimmed(to: count - 1, isInTables: false) == nil)
-        #expect(state.trimmed(to: 1, isInTables: true) == nil)
-        var trimmed = try #require(state.trimmed(to: count - 1, isInTables: true))
-        #expect((2..<count).contains(trimmed.cachedCount))
-        #expect(try trimmed.account(CliqueFixture.address("X"))?.nonce == 1)
-        #expect(try trimmed.root() == block.header.stateRoot)
+        #expect(try CliqueFixture(signers: "AB").add(block).state == nil)
     }
 
     @Test("an import moves the kept state instead of copying it")

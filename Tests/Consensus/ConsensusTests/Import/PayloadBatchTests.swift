@@ -84,14 +84,6 @@ struct PayloadBatchTests {
         #expect(try records(of: follower.node) == records(of: plain))
     }
 
-    @Test func aFullCacheKeepsItsUpperTrie() throws {
-        let blocks = try branch(of: "X", count: 32)
-        let state = try #require(try CliqueFixture(signers: "AB").add(blocks).state?.take())
-        var trimmed = try #require(state.trimmed(to: 32, isInTables: true))
-        #expect((12...24).contains(trimmed.cachedCount))
-        #expect(try trimmed.root() == blocks[31].header.stateRoot)
-    }
-
     @Test func aBatchThatForksBelowTheHeadIsFollowedToo() throws {
         let (own, rival) = (try branch(of: "X", count: 2), try branch(of: "Y", count: 8))
         var follower = try Follower()

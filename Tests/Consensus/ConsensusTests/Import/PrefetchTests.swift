@@ -4,6 +4,7 @@ import EthCrypto
 import Execution
 import KeyValue
 import Primitives
+import RLP
 import Storage
 import Synchronization
 import Testing
@@ -16,7 +17,9 @@ struct PrefetchTests {
         private let memory = MemoryStore()
         let reads = Mutex<(isPrefetching: Bool, warm: Set<[UInt8]>, cold: [Column])>((false, [], []))
 
-        func prefetch(_ columns: [Column], count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch? {
+        func exceedsCache(_ columns: [Column]) -> Bool { true }
+
+        func prefetch(count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch {
             reads.withLock { $0 = (true, [], []) }
             for index in 0..<count { read(index) }
             reads.withLock { $0.isPrefetching = false }
@@ -85,10 +88,46 @@ struct PrefetchTests {
             .signed(by: CliqueFixture.key("X"), chainID: 7)
         let state = WorldState(try #require(try StateReader(after: head.hash, in: store)))
         let context = BlockContext(number: 1, timestamp: 1, gasLimit: 1 << 50, baseFee: nil, author: .zero)
-        _ = StatePrefetch(state, EVMExecutor(), context, genesis.config)
-            .start(SenderRecovery([call] + (1...3).map(Self.call), at: .istanbul), [], in: store)
+        _ = StatePrefetch(state, in: store, EVMExecutor(), context, genesis.config)?
+            .start(SenderRecovery([call] + (1...3).map(Self.call), at: .istanbul), [], accessList: nil)
         let reads = store.reads.withLock { $0.warm.count }
         #expect((1_000..<10_000).contains(reads))
+    }
+
+    @Test("an access list replaces speculative execution, and its read slots count too", arguments: [true, false])
+    func accessList(isValid: Bool) throws {
+        let address = CliqueFixture.address("Q")
+        var contract = GenesisAccount(balance: 1)
+        for slot in 0..<1_000 as Range<UInt64> { contract.storage[UInt256(slot).bigEndian] = UInt256(1).bigEndian }
+        var genesis = try CliqueFixture(signers: "A").genesis
+        genesis.setAlloc([GenesisAllocation(address: address, account: contract)])
+        let store = Store()
+        let head = try GenesisState.commit(genesis, into: ChainStore(store))
+        var writer = RLPWriter()
+        writer.list { accounts in
+            accounts.list { fields in
+                fields.write(address)
+                fields.list { writes in
+                    writes.list { write in
+                        write.write(UInt256(500))
+                        write.list { $0.list { change in for number in [1, 2] as [UInt64] { change.write(number) } } }
+                    }
+                }
+                fields.list { reads in for slot in 0..<100 as Range<UInt64> { reads.write(slot) } }
+                for _ in 0..<(isValid ? 3 : 2) { fields.list { _ in } }
+            }
+        }
+        var state = WorldState(try #require(try StateReader(after: head.hash, in: store)))
+        let context = BlockContext(number: 1, timestamp: 1, gasLimit: 1 << 30, baseFee: nil, author: .zero)
+        store.reads.withLock { $0 = (false, [], []) }
+        _ = StatePrefetch(state, in: store, EVMExecutor(), context, genesis.config)?
+            .start(SenderRecovery([], at: .amsterdam), [], accessList: writer.bytes)
+        for slot in 0..<100 as Range<UInt64> { #expect(try state.slot(UInt256(slot).bigEndian, of: address) == 1) }
+        try state.setSlot(UInt256(500).bigEndian, of: address, to: 2)
+        _ = try state.root()
+        let cold = store.reads.withLock { $0.cold }
+        #expect(cold.count { $0 == .slots } == (isValid ? 0 : 101))
+        #expect((cold.count { $0 == .trieNodes } <= 1) == isValid)
     }
 
     private static func call(nonce: UInt64) -> Transaction {
