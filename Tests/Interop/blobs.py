@@ -9,6 +9,8 @@ import subprocess
 import sys
 from urllib.request import Request, urlopen
 
+from eth_account import Account
+
 from laboratory import Cluster, http, temporary_network
 from nodes import wait_for
 
@@ -73,7 +75,19 @@ def proof_of_stake(network):
     network.ok("a cluster serves a final blob, and a later node reports that it lacks it")
 
 
+def refusal(network):
+    info = Cluster(network, "--consensus", "qbft", "--nodes", "1").info
+    fields = {"type": 3, "chainId": info["chainId"], "nonce": 0, "gas": 21_000, "to": info["accounts"][1]["address"]}
+    fields |= dict.fromkeys(["maxFeePerGas", "maxPriorityFeePerGas", "maxFeePerBlobGas"], 10**10)
+    signed = Account.sign_transaction(fields | {"blobVersionedHashes": ["0x01" + "00" * 31]}, info["accounts"][0]["privateKey"])
+    message = call(info["nodes"][0]["rpc"], "eth_sendRawTransaction", signed.raw_transaction.to_0x_hex())
+    assert message.startswith("transaction type not supported") and "--miner.blobs" in message, message
+    network.ok("QBFT refuses a blob, and names the option that allows it")
+
+
 if __name__ == "__main__":
     with temporary_network(sys.argv[1]) as running:
         development(running)
         proof_of_stake(running)
+    with temporary_network(sys.argv[1]) as running:
+        refusal(running)
