@@ -31,6 +31,10 @@ def header(number: int, branch: str = "a") -> Object:
     return {**fields, "parentHash": parent, "transactions": []}
 
 
+def sample(age: float, received: int) -> Object:
+    return {"timeMs": 1000 * (time.time() - age), "transactions": 0, "received": received, "sent": 0}
+
+
 def result(method: str, parameters: list[str]) -> object:
     if method == "eth_getBlockByNumber":
         return header(HEAD if parameters[0] == "finalized" else int(parameters[0], 16))
@@ -39,7 +43,7 @@ def result(method: str, parameters: list[str]) -> object:
     return {
         "eth_chainId": hex(2**53 + 1),
         "starling_status": {"number": hex(HEAD), "hash": block_hash(HEAD), "pending": "0x63", "queued": "0x0", "uptime": 1},
-        "starling_history": [{"timeMs": 1000 * (time.time() - age), "transactions": 0} for age in (20, 10, 0)],
+        "starling_history": [sample(age, 10_000 * (20 - age)) for age in (20, 10, 0)],
     }.get(method)
 
 
@@ -59,6 +63,9 @@ def serve(snapshot: Object) -> Iterator[str]:
                 self.respond((FILES / "index.html").read_text().replace('serves="node"', 'serves="cluster"'), "text/html")
             elif self.path == "/cluster":
                 self.respond(json.dumps(snapshot))
+            elif self.path == "/samples/node5":
+                # From before a restart.
+                self.respond(json.dumps([sample(200, 0), sample(190, 900_000)]))
             else:
                 super().do_GET()
 
@@ -125,6 +132,14 @@ def check_fault_marks(browser: Browser, snapshot: Object) -> None:
     widths = browser.evaluate("[...document.querySelectorAll('.marks div')].map((mark) => Math.round(parseFloat(mark.style.width)))")
     assert widths == [600 / seconds] * 2, widths
 
+    now = time.time()
+    close = [{"text": f"close{age}", "start": now - age, "end": now - age + 0.1} for age in (25, 24.5, 24, 12, 0.6, 0.3)]
+    earlier = snapshot["faultHistory"]
+    snapshot.update(faultHistory=close)
+    browser.see("6 close0.3")
+    assert browser.evaluate("[...document.querySelector('.marks').querySelectorAll('b')].map((label) => label.textContent)") == ["1–3", "4", "5–6"]
+    snapshot.update(faultHistory=earlier)
+
 
 def check_all(browser: Browser) -> None:
     snapshot: Object = {"nodes": [node(1, 31), node(2), node(3), node(4)], "blocks": propagation(0, 1, 2, 3)}
@@ -143,4 +158,5 @@ def check_all(browser: Browser) -> None:
         browser.see("4 nodes agree", "node5 up – 30 1 40 ms", "Median 40 ms 95th percentile –")
         assert "node2" not in browser.evaluate("document.body.innerText")
         browser.look(f"{url}#/node/node5", "Chain ID 9007199254740993", "lasted 6 s")
+        browser.see("Download 10 kB/s 10 s average", "4 min ago")
         browser.ask("Page.navigate", url="about:blank")

@@ -36,12 +36,14 @@ final class ClusterPage: Sendable {
 
     private let state = Mutex(State())
     private let control: ControlServer?
+    private let samples: SampleArchive
     private let disruptoor: DisruptoorRoutes?
     /// Who stops nodes must know it: every user of the machine can reach the port, but only this one sees the terminal.
     private let key = (0..<2).map { _ in String(UInt64.random(in: .min ... .max), radix: 36) }.joined()
 
-    init(_ control: ControlServer?) {
+    init(_ control: ControlServer?, samples: SampleArchive) {
         self.control = control
+        self.samples = samples
         disruptoor = control.map(DisruptoorRoutes.init)
     }
 
@@ -95,6 +97,8 @@ final class ClusterPage: Sendable {
         switch (request.path, request.body) {
         case ("/cluster", nil): return await look()
         case ("/cluster", let body?): return await carryOut(body)
+        case (let path, nil) where path.hasPrefix("/samples/"):
+            return .json(samples.json(of: String(path.dropFirst("/samples/".count))))
         case (let path, let body?):
             let name = String(path.dropFirst("/node/".count))
             guard path.hasPrefix("/node/"), let node = state.withLock({ $0.nodes[name] }) else { return .unknown }

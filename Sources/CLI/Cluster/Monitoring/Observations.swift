@@ -1,3 +1,4 @@
+import Faults
 import Foundation
 
 /// Polls the status of all nodes, each in a separate task, so that a silent node doesn't delay the others.
@@ -22,6 +23,7 @@ actor Observations {
     /// Whether the dashboard is open.
     private var pollsPeers: Bool = false
     nonisolated let forks: ForkTracker = ForkTracker()
+    nonisolated let samples: SampleArchive = SampleArchive()
     /// The consensus whose validator set is requested; nil while blocks arrive on time.
     private var overdueConsensus: ConsensusName?
 
@@ -84,6 +86,7 @@ actor Observations {
     }
 
     private func ask(_ index: Int, startedAt: Date) async {
+        var samplesDue = ContinuousClock.now
         while true {
             let pause = pause(age: -startedAt.timeIntervalSinceNow, peers: latest[index]?.snapshot.peers)
             guard (try? await Task.sleep(for: .seconds(pause))) != nil else { return }
@@ -100,6 +103,9 @@ actor Observations {
                 guard !Task.isCancelled else { return }
                 latest[index] = Observation(
                     snapshot: snapshot, taken: Date(), neighbourhood: neighbourhood, quorum: quorum)
+                guard ContinuousClock.now >= samplesDue else { continue }
+                samplesDue = .now + SampleArchive.interval
+                await samples.collect(from: client, as: Roster.name(index))
             }
         }
     }

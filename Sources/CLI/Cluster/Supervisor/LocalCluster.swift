@@ -61,7 +61,7 @@ public struct LocalCluster {
         signal(SIGPIPE, SIG_IGN)
         // The cluster needs a few descriptors per node.
         FileDescriptors.raiseLimit(to: 65_536)
-        let page = ClusterPage(control)
+        let page = ClusterPage(control, samples: observations.samples)
         let server = await page.open(isStandard: layout.record.ports?.isStandard == true)
         pageURL = server?.url
         await observations.start(awaitingPeers: options.untilPeered ?? 0)

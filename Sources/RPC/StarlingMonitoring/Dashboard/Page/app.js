@@ -30,9 +30,9 @@ const connections = new Map();
 
 /** JSON-RPC of the node whose chain is shown: the page's own, or one of the cluster. */
 function connection(name) {
-  const path = cluster ? `/node/${encodeURIComponent(name ?? cluster.speaker)}` : "/";
-  if (!connections.has(path)) connections.set(path, new Connection(path));
-  return connections.get(path);
+  const key = cluster ? encodeURIComponent(name ?? cluster.speaker) : "";
+  if (!connections.has(key)) connections.set(key, cluster ? new Connection(`/node/${key}`, `/samples/${key}`) : new Connection());
+  return connections.get(key);
 }
 
 let shown = { refresh: null };

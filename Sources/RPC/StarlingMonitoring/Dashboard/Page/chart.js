@@ -45,22 +45,34 @@ export function faultKey() {
   return element;
 }
 
-/** Shades the time span of each fault. Labels that would overlap are stacked. */
+/** The pixels that the widest label, such as "1–8", needs. */
+const labelWidth = 30;
+
+/** Shades the time span of each fault, and numbers it above the plot. Faults whose labels would overlap share one. */
 function markFaults(element, faults, seconds) {
+  const [bands, numbers] = element.children;
   const percent = (time) => 100 * Math.min(1, Math.max(0, 1 - (Date.now() / 1000 - time) / seconds));
   const marks = recentFaults(faults, seconds).map((fault) => ({ ...fault, left: percent(fault.start), right: percent(fault.end ?? Infinity) }));
-  const lines = [];
-  for (const mark of marks.filter(({ label }) => label)) {
-    mark.line = [...lines, -Infinity].findIndex((left) => mark.left - left > 5);
-    lines[mark.line] = mark.left;
-  }
-  keep(element, marks, ({ key }) => key, ({ text }) => {
+  keep(bands, marks, ({ key }) => key, ({ text }) => {
     const band = make("div", { title: text });
-    band.update = ({ label, left, right, line = 0 }) => {
-      say(band, label);
-      Object.assign(band.style, { left: `${left}%`, width: `${right - left}%`, paddingTop: `${line}lh` });
-    };
+    band.update = ({ left, right }) => Object.assign(band.style, { left: `${left}%`, width: `${right - left}%` });
     return band;
+  });
+  // A chart that isn't in the document yet has no width.
+  const spacing = (100 * labelWidth) / (element.clientWidth || 200);
+  const groups = [];
+  for (const mark of marks.filter(({ label }) => label)) {
+    const left = Math.min(mark.left, 100 - spacing);
+    if (left - groups.at(-1)?.left < spacing) groups.at(-1).last = mark.label;
+    else groups.push({ key: mark.key, left, start: mark.left, first: mark.label });
+  }
+  keep(numbers, groups, ({ key }) => key, () => {
+    const label = make("b");
+    label.update = ({ start, first, last }) => {
+      say(label, last ? `${first}–${last}` : first);
+      label.style.left = `min(${start}%, 100% - ${last ? 3 : 1}ch)`;
+    };
+    return label;
   });
 }
 
@@ -74,7 +86,7 @@ export function chart(title, names, format = rough) {
   const plot = draw("svg", { viewBox: `0 0 ${width} ${height}`, preserveAspectRatio: "none", role: "img" }, grid, lines.toReversed());
   const [values, times] = ["y", "x"].map((axis) => make("div", { class: `axis ${axis}` }, make("span"), make("span"), make("span")));
   const legend = make("ul", { class: "legend" }, names.map((name, index) => make("li", { class: `series${index}` }, name)));
-  const marks = make("div", { class: "marks", "aria-hidden": "true" });
+  const marks = make("div", { class: "marks", "aria-hidden": "true" }, make("span"), make("span"));
   const element = make("figure", { class: "chart" }, make("figcaption", {}, make("h2", {}, title), legend), values, plot, marks, times);
   element.update = (series, seconds, faults) => {
     markFaults(marks, faults, seconds);

@@ -10,12 +10,19 @@ import { stages } from "./stages.js";
 import { traffic } from "./traffic.js";
 import { activity, vitals } from "./vitals.js";
 
+/** Reads the figure at which a line of the bandwidth chart ends. */
+const latestRate = (name) => ({ history }) => {
+  if (history.length === 0) return null;
+  const [, value] = rate(history.slice(-2), name).at(-1);
+  return [value === null ? "–" : `${bytes(value)}/s`, "10 s average"];
+};
+
 /** Peers, bandwidth and disk usage: the current values, and their charts. */
 function resources() {
   const current = figures([
     ["Peers", ({ peerCount }) => [number(peerCount), "connected"]],
-    ["Download", ({ traffic }) => traffic && [`${bytes(traffic.received)}/s`, ""]],
-    ["Upload", ({ traffic }) => traffic && [`${bytes(traffic.sent)}/s`, ""]],
+    ["Download", latestRate("received")],
+    ["Upload", latestRate("sent")],
     ["Database", ({ history }) => history.at(-1)?.disk && [bytes(history.at(-1).disk), `${bytes(history.at(-1).free)} free`]],
   ]);
   const [count, bandwidth, disk] = [chart("Peer count", ["peers"]), chart("Bandwidth per second", ["download", "upload"], bytes), chart("Disk usage", ["database"], bytes)];

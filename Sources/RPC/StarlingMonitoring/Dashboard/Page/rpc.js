@@ -13,14 +13,19 @@ export const isLocked = () => document.body.dataset.serves === "locked";
 
 export class Connection {
   #path;
+  #samplesPath;
   #socket = null;
   #lastID = 0;
   /** Those who wait for the answer to a batch, by the id of its first call. */
   #waiting = new Map();
 
-  /** @param {string} path where JSON-RPC is; only at `/` there can be a WebSocket. */
-  constructor(path = "/") {
+  /**
+   * @param {string} path where JSON-RPC is; only at `/` there can be a WebSocket.
+   * @param {?string} samplesPath where a cluster keeps the node's `starling_history` across restarts.
+   */
+  constructor(path = "/", samplesPath = null) {
     this.#path = path;
+    this.#samplesPath = samplesPath;
     if (path === "/" && !isLocked()) this.#open();
   }
 
@@ -43,6 +48,12 @@ export class Connection {
     const [result] = await this.batch([[method, ...parameters]]);
     if (result instanceof Refusal) throw result;
     return result;
+  }
+
+  /** The samples that a cluster has kept of this node; null outside a cluster. */
+  async keptSamples() {
+    const response = this.#samplesPath && (await fetch(this.#samplesPath, { signal: AbortSignal.timeout(patience) }));
+    return response?.ok ? response.json() : null;
   }
 
   async #post(requests) {

@@ -16,7 +16,6 @@ export class Watch {
   #events = [];
   #forks;
   #contested = null;
-  #traffic = [];
   #askedAt = 0;
 
   /** @param {boolean} withPeers whether to poll peers and bandwidth as well. */
@@ -44,7 +43,8 @@ export class Watch {
       ...(this.#withPeers && { peerCount: ["net_peerCount"], bandwidth: ["starling_bandwidth"], peers: ["admin_peers"] }),
       ...(this.#withPeers && isTurn && { events: ["starling_peerEvents", "0x80"] }),
     });
-    const answers = await this.#connection.batch(calls.map(([, call]) => call));
+    const [answers, kept] = await Promise.all([this.#connection.batch(calls.map(([, call]) => call)), isGap && this.#connection.keptSamples()]);
+    if (kept) this.#history = kept;
     const found = Object.fromEntries(calls.map(([name], index) => [name, given(answers[index])]));
     const { status, bandwidth, peers } = found;
     if (isTurn) [this.#askedAt, this.#events] = [now, found.events ?? []];
@@ -62,7 +62,7 @@ export class Watch {
       period: status?.emptyBlockPeriod ? 0 : quantity(status?.period),
       height, final: found.final ? Math.min(height, Number(found.final.number)) : null, peerCount: peers?.length ?? quantity(found.peerCount), pending, queued,
       sync: found.sync || null, status, peers, events: this.#events, contested, forks, blocks: this.#blocks.list, pace: this.#blocks.pace,
-      history, poolHistory: [...history.filter(({ time }) => time < this.#pool[0].time), ...this.#pool], bandwidth, traffic: this.#rates(bandwidth, now),
+      history, poolHistory: [...history.filter(({ time }) => time < this.#pool[0].time), ...this.#pool], bandwidth,
     };
     return this.state;
   }
@@ -73,16 +73,5 @@ export class Watch {
     const lag = now - (this.#history.at(-1)?.timeMs ?? 0) / 1000;
     const shift = lag < -2 || lag > 15 ? lag : 0;
     return this.#history.map((sample) => ({ ...sample, time: sample.timeMs / 1000 + shift }));
-  }
-
-  /** Bytes per second in both directions, over the last few seconds; null until there are two samples. */
-  #rates(bandwidth, now) {
-    if (!bandwidth) return null;
-    this.#traffic.push({ now, sent: Number(bandwidth.bytesSent), received: Number(bandwidth.bytesReceived) });
-    if (this.#traffic.length > 6) this.#traffic.shift();
-    const [first, last] = [this.#traffic[0], this.#traffic.at(-1)];
-    const seconds = last.now - first.now;
-    if (seconds <= 0 || last.sent < first.sent) return null;
-    return { sent: (last.sent - first.sent) / seconds, received: (last.received - first.received) / seconds };
   }
 }
