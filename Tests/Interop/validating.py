@@ -23,7 +23,7 @@ from figures import Figure, order, rounded
 from nodes import cpu_seconds, wait_for
 
 GAS_LIMIT = 100_000_000
-TRANSFER_GAS = 51_000
+TRANSFER_GAS = 50_000
 POOL = ["--txpool.globalslots=200000", "--txpool.globalqueue=50000", "--txpool.accountqueue=10000"]
 OPTIONS = ["--consensus", "qbft", "--gas-limit", str(GAS_LIMIT), "--", *POOL]
 
