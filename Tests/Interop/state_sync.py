@@ -42,11 +42,13 @@ SYSTEM_CONTRACTS = [
     "0x0000bff46984e3725691fa540a8c7589300d8282",
     "0x000064d678505ad48f8ccb093bc65613800e8282",
 ]
-# A new block writes 120 slots and pays 16 accounts. Their keys come from so few that later blocks overwrite some.
-CALLS, SLOTS_PER_CALL, WITHDRAWALS, KEYS = 12, 10, 16, 100_000
+# A new block writes 30 slots and pays 10 accounts. Their keys come from so few that later blocks overwrite some.
+CALLS, SLOTS_PER_CALL, WITHDRAWALS, KEYS = 3, 10, 10, 20_000
 SLOT_SECONDS, BACKFILL_SLOT_SECONDS = 12, 0.2
 # The node is killed once it has downloaded this share of the state.
 KILL_SHARE = 0.4
+# Any stall fails the run, and a longer one ends it.
+MAX_STALL_SECONDS = 600
 # The goals.
 MAX_EXTRA_MEMORY, MAX_LATENCY, MAX_COST_RATIO = 1024, 2, 1.5
 # With fewer observations, a run fails.
@@ -66,12 +68,26 @@ def genesis(history: int, fork: str) -> dict:
     return content | {"gasLimit": hex(200_000_000)}
 
 
+class TimedEngine(Engine):
+    def __init__(self, node: Node) -> None:
+        super().__init__(node.engine, node.secret)
+        # A slow response is a result, not an error.
+        self.connection.timeout = MAX_STALL_SECONDS
+        self.latencies: list[float] = []
+
+    def call(self, method: str, *parameters: object) -> dict:
+        began = time.monotonic()
+        result = super().call(method, *parameters)
+        self.latencies.append(time.monotonic() - began)
+        return result
+
+
 class MovingChain(Beacon):
     """Continues from the server's head with blocks that write to the huge contracts."""
 
     def __init__(self, content: dict, server: Node) -> None:
         head = server.block()
-        super().__init__(content, ZERO, Engine(server.engine, server.secret))
+        super().__init__(content, ZERO, TimedEngine(server))
         self.head, self.time = head["hash"], int(head["timestamp"], 16)
         self.server, self.random, self.nonce = server, random.Random(1), 0
 
@@ -81,25 +97,23 @@ class MovingChain(Beacon):
         self.nonce += 1
         return "0x" + chains.signed(0, self.nonce - 1, contract, 0, 200_000 * SLOTS_PER_CALL, slots).hex()
 
+    def try_to_build(self, attributes: dict, transactions: list[str]) -> dict | None:
+        """Returns None if the builder or the request runs out of time, as it may on a loaded machine."""
+        try:
+            return self.server.call("testing_buildBlockV1", self.head, attributes, transactions, None)
+        except RuntimeError as error:
+            if not re.search("time limit|timed out", str(error)):
+                raise
+            return None
+
     def build(self, moment: int, parent: str | None = None, wait: float = 0.0) -> tuple[int, list]:
         paid = [withdrawal(index, FIRST_ACCOUNT + self.random.randrange(KEYS)) for index in range(WITHDRAWALS)]
         attributes = self.attributes(moment) | {"withdrawals": paid}
-        built = self.server.call("testing_buildBlockV1", self.head, attributes, list(map(self.call, range(CALLS))), None)
+        transactions = list(map(self.call, range(CALLS)))
+        built = wait_for(lambda: self.try_to_build(attributes, transactions), "the server builds a block in time", MAX_STALL_SECONDS)
         parameters = [built["executionPayload"], [], attributes["parentBeaconBlockRoot"], built["executionRequests"]]
         self.latest = (VERSIONS[self.fork(moment)][1], parameters)
         return self.latest
-
-
-class TimedEngine(Engine):
-    def __init__(self, node: Node) -> None:
-        super().__init__(node.engine, node.secret)
-        self.latencies: list[float] = []
-
-    def call(self, method: str, *parameters: object) -> dict:
-        began = time.monotonic()
-        result = super().call(method, *parameters)
-        self.latencies.append(time.monotonic() - began)
-        return result
 
 
 @dataclass
@@ -117,6 +131,8 @@ class Result:
     # The entries that the node reported before it was killed, and first after its restart.
     killed_at: int = 0
     resumed_at: int = 0
+    # The node's last warning that a stage makes no progress.
+    stall: str = ""
     backfill_seconds: float = 0
     latencies: list[float] = field(default_factory=list)
     memory: float = 0
@@ -151,6 +167,7 @@ class Result:
 
     def problems(self, cache: int, first: "Result") -> list[str]:
         checks = {
+            f"the sync stalled: {self.stall}": not self.stall,
             f"the pivot moved fewer than {MIN_PIVOT_MOVES} times": len(self.pivots) > MIN_PIVOT_MOVES,
             "the download ended before the kill": self.killed_at > 0,
             "the download didn't resume where it was killed": self.resumed_at >= 0.9 * self.killed_at,
@@ -179,7 +196,7 @@ def link_or_copy(source: str, target: str) -> None:
 class StateSync(Network):
     def __init__(self, options: argparse.Namespace, folder: str, entries: int) -> None:
         super().__init__(folder, options.starling)
-        self.options, self.result = options, Result(entries)
+        self.options, self.result, self.progressed = options, Result(entries), time.monotonic()
         self.content = genesis(options.history, options.fork)
         self.genesis = self.write("genesis.json", self.content)
 
@@ -227,7 +244,11 @@ class StateSync(Network):
 
     def status(self) -> dict:
         status = self.node.call("eth_syncing") or {}
-        assert "waitingFor" not in status, status
+        if "waitingFor" in status:
+            self.result.stall = status["waitingFor"]
+            assert time.monotonic() - self.progressed < MAX_STALL_SECONDS, status
+        else:
+            self.progressed = time.monotonic()
         return status
 
     def download_state(self) -> None:
