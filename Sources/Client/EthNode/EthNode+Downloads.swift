@@ -50,7 +50,7 @@ extension EthNode {
         case .ask(let message, let peer): node.withSnap { $1.send(message, to: peer) }
         case .run(let job):
             let store = node.store
-            node.run(job.name, priority: job.priority) { .download(job.run(store)) }
+            node.run(job.name, isBackground: job.isBackground) { .download(job.run(store)) }
         case .report(let offence, let peer): node.report(offence, by: peer)
         case .credit(let merit, let peer, let bytes, let latency):
             node.credit(merit, to: peer, bytes: bytes, latency: latency)

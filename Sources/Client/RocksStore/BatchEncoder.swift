@@ -10,7 +10,7 @@ struct BatchEncoder {
 
     /// Adds the changes to a batch of RocksDB. No other write may happen before that batch is written.
     func encode(_ batch: WriteBatch, into changes: OpaquePointer?) throws(StorageError) {
-        // Most changes go to the same table as the previous one, and looking a table up hashes its name.
+        // Most changes go to the same table as the previous one.
         var last: (column: Column, handle: OpaquePointer)?
         for (index, change) in batch.changes.enumerated() {
             switch change {

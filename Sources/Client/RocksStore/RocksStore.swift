@@ -185,10 +185,6 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
         return handle
     }
 
-    /// Short scans read blocks for peers, who ask for the same ones again. A longer scan reads each block once, so caching
-    /// these blocks would only evict others.
-    private static let maxCachedScan = 1 << 17
-
     func enter() throws(StorageError) {
         guard gate.enter() else { throw .closed }
         // RocksDB's per-thread performance counters, which nobody reads, cost up to a tenth of a scan or write.
@@ -219,7 +215,6 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
         guard !isReadOnly else { throw .notWritable(path: path, reason: "it was opened read-only") }
         try enter()
         defer { gate.leave() }
-        WriteStalls.yieldToCompactions(of: self)
         let (before, after) = turn.withLock { _ in
             let before = failure
             if let before, !before.isTemporary { return (before as StorageError?, before as StorageError?) }
@@ -287,28 +282,8 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
         try enter()
         defer { gate.leave() }
         guard has(column) else { return }
-        let chosen = limit <= Self.maxCachedScan ? options.short : options.long
-        let iterator = rocksdb_create_iterator_cf(database, chosen, handle(column))
-        // The iterator refers to the options' upper bound.
-        defer { withExtendedLifetime(options) { rocksdb_iter_destroy(iterator) } }
-        switch (start, reverse) {
-        case (let start?, false): start.withChars { rocksdb_iter_seek(iterator, $0, start.count) }
-        case (let start?, true): start.withChars { rocksdb_iter_seek_for_prev(iterator, $0, start.count) }
-        case (nil, false): rocksdb_iter_seek_to_first(iterator)
-        case (nil, true): rocksdb_iter_seek_to_last(iterator)
-        }
-        var left = limit
-        while left > 0, rocksdb_iter_valid(iterator) != 0 {
-            var count = 0
-            let key = rocksdb_iter_key(iterator, &count)
-            let keyBytes = UnsafeRawBufferPointer(start: key, count: count)
-            let value = rocksdb_iter_value(iterator, &count)
-            left -= 1
-            guard body(keyBytes, UnsafeRawBufferPointer(start: value, count: count)), left > 0 else { return }
-            if reverse { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
-        }
-        // An iterator becomes invalid at an error as well as at its end.
-        try readFailures.counting { () throws(StorageError) in try Self.checked { rocksdb_iter_get_error(iterator, $0) }
+        try readFailures.counting { () throws(StorageError) in
+            try table(column).scan(from: start, reverse: reverse, limit: limit, options, body)
         }
     }
 }

@@ -31,6 +31,38 @@ struct RocksTable {
         return [UInt8](UnsafeRawBufferPointer(start: bytes, count: count))
     }
 
+    /// Short scans read blocks for peers, who ask for the same ones again. A longer scan reads each block once, so caching
+    /// these blocks would only evict others.
+    private static let maxCachedScan: Int = 1 << 17
+
+    func scan(
+        from start: [UInt8]?, reverse: Bool, limit: Int, _ options: ReadOptions,
+        _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError) {
+        let chosen = limit <= Self.maxCachedScan ? options.short : options.long
+        let iterator = rocksdb_create_iterator_cf(database, chosen, handle)
+        // The iterator refers to the options' upper bound.
+        defer { withExtendedLifetime(options) { rocksdb_iter_destroy(iterator) } }
+        switch (start, reverse) {
+        case (let start?, false): start.withChars { rocksdb_iter_seek(iterator, $0, start.count) }
+        case (let start?, true): start.withChars { rocksdb_iter_seek_for_prev(iterator, $0, start.count) }
+        case (nil, false): rocksdb_iter_seek_to_first(iterator)
+        case (nil, true): rocksdb_iter_seek_to_last(iterator)
+        }
+        var left = limit
+        while left > 0, rocksdb_iter_valid(iterator) != 0 {
+            var count = 0
+            let key = rocksdb_iter_key(iterator, &count)
+            let keyBytes = UnsafeRawBufferPointer(start: key, count: count)
+            let value = rocksdb_iter_value(iterator, &count)
+            left -= 1
+            guard body(keyBytes, UnsafeRawBufferPointer(start: value, count: count)), left > 0 else { return }
+            if reverse { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
+        }
+        // An iterator becomes invalid at an error as well as at its end.
+        try RocksStore.checked { rocksdb_iter_get_error(iterator, $0) }
+    }
+
     /// Reads all entries, including those under range tombstones, which compactions still read.
     func verify(progress: (Double) -> Bool) throws(StorageError) {
         let options = ReadOptions(snapshot: nil)

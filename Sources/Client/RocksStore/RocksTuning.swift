@@ -20,8 +20,8 @@ struct RocksTuning: ~Copyable {
     private let cache: OpaquePointer
 
     /// RocksDB keeps the log from the oldest write that is only in memory, so a rarely written table would keep all of
-    /// it. At this size such a table is flushed.
-    private static let maxLogBytes: UInt64 = 64 << 20
+    /// it. At this size, or that of the write buffers if they are larger, such a table is flushed.
+    private static let maxLogBytes: Int = 64 << 20
 
     /// Disables RocksDB's info log: a level above all of its levels (`NUM_INFO_LOG_LEVELS`). RocksDB logs failed writes
     /// there, and on a full disk the second such line is a failed assertion in its file writer (7.8,
@@ -45,7 +45,7 @@ struct RocksTuning: ~Copyable {
         // By default each opening starts 15 threads for this, even without files.
         rocksdb_options_set_max_file_opening_threads(base, 1)
         rocksdb_options_set_db_write_buffer_size(base, options.writeBufferBytes)
-        rocksdb_options_set_max_total_wal_size(base, Self.maxLogBytes)
+        rocksdb_options_set_max_total_wal_size(base, UInt64(max(Self.maxLogBytes, options.writeBufferBytes)))
         rocksdb_options_set_skip_stats_update_on_db_open(base, 1)
         rocksdb_options_set_info_log_level(base, Self.silence)
         rocksdb_options_set_keep_log_file_num(base, 2)
@@ -91,6 +91,8 @@ struct RocksTuning: ~Copyable {
         rocksdb_options_set_level_compaction_dynamic_level_bytes(table, 1)
         // Twice RocksDB's number: each compaction of new files rewrites the level below them too.
         rocksdb_options_set_level0_file_num_compaction_trigger(table, 8)
+        // For the same reason, that level is about as large as the new files.
+        rocksdb_options_set_max_bytes_for_level_base(table, UInt64(max(options.writeBufferBytes, 16 << 20)))
         let blocks = rocksdb_block_based_options_create()
         rocksdb_block_based_options_set_block_cache(blocks, cache)
         if !isOnlyScanned {
@@ -112,8 +114,19 @@ struct RocksTuning: ~Copyable {
         rocksdb_block_based_options_set_block_size(blocks, isText || isOnlyScanned ? 16 << 10 : 4 << 10)
         rocksdb_options_set_block_based_table_factory(table, blocks)
         rocksdb_block_based_options_destroy(blocks)
-        guard let length = column?.sortedPrefixLength, length > 0 else { return table }
+        return adding(memtableOptions(column), to: table)
+    }
+
+    private static func memtableOptions(_ column: Column?) -> String {
+        var text = ""
+        // Most reads that miss the row cache miss the memtable too.
+        if column?.isCached == true {
+            text += "memtable_whole_key_filtering=true;memtable_prefix_bloom_size_ratio=0.02;"
+        }
         // An insertion starts where the last key with the same prefix went, instead of at the top of the skip list.
-        return adding("memtable_insert_with_hint_prefix_extractor=fixed:\(length)", to: table)
+        if let length = column?.sortedPrefixLength, length > 0 {
+            text += "memtable_insert_with_hint_prefix_extractor=fixed:\(length);"
+        }
+        return text
     }
 }

@@ -50,18 +50,18 @@ final class RowCache: Sendable {
     private static let shardCount: Int = 16
 
     private let shards: [Shard]
+    /// So few that a search is faster than a dictionary.
+    private let columns: [Column]
     private let tables: [Table]
-    private let tablesByColumn: [Column: Table]
 
     init(bytes: Int, columns: [Column]) {
-        let cached = columns.filter(\.isCached)
+        self.columns = columns.filter(\.isCached)
         shards = (0..<Self.shardCount).map { _ in Shard(bytes: bytes / Self.shardCount) }
-        tables = cached.indices.map(Table.init)
-        tablesByColumn = Dictionary(zip(cached, tables)) { first, _ in first }
+        tables = self.columns.indices.map(Table.init)
     }
 
     /// Nil if the column isn't cached.
-    subscript(column: Column) -> Table? { tablesByColumn[column] }
+    subscript(column: Column) -> Table? { columns.firstIndex(of: column).map { tables[$0] } }
 
     /// The current version of each table, by its number.
     var versions: [Version?] { tables.map(\.version) }
@@ -127,7 +127,7 @@ final class RowCache: Sendable {
 
     /// Calls `body` with the changes of cached tables.
     private func forEachChange(of batch: WriteBatch, _ body: (Table, WriteBatch.Change) -> Void) {
-        // Most changes go to the same table as the previous one, and looking a table up hashes its name.
+        // Most changes go to the same table as the previous one.
         var last: (column: Column, table: Table?)?
         for change in batch.changes {
             switch change {

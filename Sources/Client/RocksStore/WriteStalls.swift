@@ -13,10 +13,6 @@ package final class WriteStalls: Sendable {
 
     /// A write that takes longer has stalled, whatever the reason.
     private static let maxWriteTime: Duration = .seconds(2)
-    /// Background work goes on after this time, so that it can't starve.
-    private static let maxBackgroundWait: Duration = .seconds(5)
-    /// A table with this many uncompacted files is close to the 20 at which RocksDB slows down.
-    private static let crowdedFileCount: Int = 14
 
     private let state: Mutex<State> = Mutex(State())
 
@@ -25,17 +21,6 @@ package final class WriteStalls: Sendable {
     /// Calls `observer` with the time lost since its last call, once that reaches a second, and at most once a minute.
     package func observe(_ observer: @escaping @Sendable (Duration) -> Void) {
         state.withLock { $0.observer = observer }
-    }
-
-    /// Lets a background write wait while it would bring on or prolong a stall.
-    static func yieldToCompactions(of store: RocksStore) {
-        guard WritePriority.current == .background else { return }
-        let (tables, deadline) = (store.allTables, ContinuousClock.now + maxBackgroundWait)
-        while !store.gate.isClosed, store.failure == nil, ContinuousClock.now < deadline,
-            store.ownTable.isThrottled || tables.contains(where: { $0.uncompactedFiles >= crowdedFileCount })
-        {
-            _ = DispatchSemaphore(value: 0).wait(timeout: .now() + .milliseconds(20))
-        }
     }
 
     /// Runs a write, and records its duration if it has stalled.
@@ -54,4 +39,20 @@ package final class WriteStalls: Sendable {
         }
         report?()
     }
+}
+
+extension RocksStore: CompactingStore {
+    package func yieldToCompactions() {
+        guard gate.enter() else { return }
+        defer { gate.leave() }
+        let deadline = ContinuousClock.now + .seconds(2)
+        while !gate.isClosed, failure == nil, ContinuousClock.now < deadline, allTables.areBehind {
+            _ = DispatchSemaphore(value: 0).wait(timeout: .now() + .milliseconds(20))
+        }
+    }
+}
+
+extension [RocksTable] {
+    /// RocksDB slows down when a table has 20 uncompacted files.
+    fileprivate var areBehind: Bool { first?.isThrottled == true || contains { $0.uncompactedFiles >= 14 } }
 }

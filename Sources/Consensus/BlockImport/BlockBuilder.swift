@@ -80,6 +80,7 @@ public struct BlockBuilder: Sendable {
         } catch {
             throw .execution(error)
         }
+        state.raiseCodeLimit()
         let context = BlockContext(header, author: draft.author)
         let executor = budget.executor
         do throws(ExecutionError) {

@@ -221,6 +221,7 @@ public struct ChainImporter: Sendable {
         _ known: ImportKnowledge
     ) throws(ImportError.Reason) -> BlockExecution {
         let execution: BlockExecution
+        state.raiseCodeLimit()
         do throws(ExecutionError) {
             let fork: Fork = config.fork(number: block.number, time: block.header.timestamp)
             let transactions: SenderRecovery = SenderRecovery(block.transactions, at: fork, known: known.senders)

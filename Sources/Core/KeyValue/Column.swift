@@ -12,10 +12,13 @@ public struct Column: Sendable {
     package private(set) var sortedPrefixLength: UInt8 = 0
     /// Whether the same keys are read again and again, so that the store should cache their values.
     package private(set) var isCached: Bool = false
+    /// A hash of `name`, which tells most columns apart without reading their names.
+    private let fingerprint: UInt32
 
     /// Creates a column. Columns with the same name refer to the same table.
     public init(_ name: String, isCompressible: Bool = false, isOnlyScanned: Bool = false) {
         self.name = name
+        fingerprint = name.utf8.reduce(0) { $0 &* 31 &+ UInt32($1) }
         self.isCompressible = isCompressible
         self.isOnlyScanned = isOnlyScanned
     }
@@ -37,7 +40,9 @@ public struct Column: Sendable {
 }
 
 extension Column: Hashable {
-    public static func == (left: Column, right: Column) -> Bool { left.name == right.name }
+    public static func == (left: Column, right: Column) -> Bool {
+        left.fingerprint == right.fingerprint && left.name == right.name
+    }
 
-    public func hash(into hasher: inout Hasher) { hasher.combine(name) }
+    public func hash(into hasher: inout Hasher) { hasher.combine(fingerprint) }
 }

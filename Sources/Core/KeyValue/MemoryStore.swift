@@ -1,8 +1,9 @@
 import Synchronization
 
 /// An in-memory store, for tests, the simulator, and nodes that persist nothing.
-public final class MemoryStore: KeyValueStore {
+public final class MemoryStore: KeyValueStore, ObjectCachingReader {
     private let tables = Mutex<[Column: SortedTable]>([:])
+    package let objects: HashCache<any AnyObject & Sendable> = HashCache(maxBytes: 32 << 20)
 
     /// Creates an empty store.
     public init() {}
@@ -48,7 +49,7 @@ public final class MemoryStore: KeyValueStore {
         table.scan(from: start, reverse: reverse, limit: limit, body)
     }
 
-    public func snapshot() -> any KeyValueReader { Snapshot(tables: tables.withLock { $0 }) }
+    public func snapshot() -> any KeyValueReader { Snapshot(tables: tables.withLock { $0 }, objects: objects) }
 
     /// Replaces tables by those of a snapshot. Returns false if it is another store's.
     func adopt(_ columns: [Column], of snapshot: any KeyValueReader) -> Bool {
@@ -58,8 +59,9 @@ public final class MemoryStore: KeyValueStore {
     }
 
     /// A copy of references: a write copies the part of a table that it changes.
-    private struct Snapshot: KeyValueReader {
+    private struct Snapshot: ObjectCachingReader {
         let tables: [Column: SortedTable]
+        let objects: HashCache<any AnyObject & Sendable>
 
         func get(_ key: [UInt8], in column: Column) -> [UInt8]? { tables[column]?[key] }
 

@@ -7,23 +7,18 @@ import Testing
 @testable import Execution
 
 struct CacheTests {
-    private struct Reader: ObjectCachingReader {
-        let store: MemoryStore
-        let objects = HashCache<any AnyObject & Sendable>(maxBytes: 1 << 20)
-
-        func get(_ key: [UInt8], in column: Column) -> [UInt8]? { store.get(key, in: column) }
-
-        func scan(_ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int, _ body: ([UInt8], [UInt8]) -> Bool)
-        {
-            store.scan(column, from: start, reverse: reverse, limit: limit, body)
-        }
-    }
-
     @Test func allStatesOfAStoreShareTheAnalysisOfACode() throws {
         let (store, hashes) = Self.chain()
-        let reader = try #require(try StateReader(after: hashes[0][0], in: Reader(store: store)))
-        var (first, second) = (WorldState(reader), WorldState(reader))
+        var first = try WorldState(after: hashes[0][0], in: ChainStore(store))
+        var second = try WorldState(after: hashes[0][0], in: ChainStore(store))
         #expect(try first.contractCode(.zero, of: .zero) === second.contractCode(.zero, of: .zero))
+    }
+
+    @Test func aDeployedCodeOutlivesLaterCommits() throws {
+        var state = WorldState()
+        try state.setCode([0x5b], of: .zero)
+        for _ in 0..<2 { _ = try state.commit() }
+        #expect(try state.code(of: .zero) == [0x5b])
     }
 
     @Test func ancestorHashesFollowTheBranchOfEachBlock() throws {

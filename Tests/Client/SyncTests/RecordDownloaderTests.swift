@@ -232,6 +232,32 @@ struct RecordDownloaderTests {
         }
     }
 
+    @Test("peers that answer and leave can't queue more checks than there may be requests")
+    func departedPeers() throws {
+        let records = try Records((1...1_000).map { [receipt($0)] })
+        var downloader = RecordDownloader(.receipts)
+        downloader.peerJoined(peer(1), now: now)
+        downloader.wantedChanged(to: WantedBlocks(last: 1_000), now: now)
+        var checks = 0
+        for _ in 0..<2 {
+            for case .run(let task) in downloader.takeActions() {
+                downloader.taskCompleted(task.run(on: records.bare), now: now)
+            }
+            downloader.peerLeft(peer(1), now: now)
+        }
+        for number: UInt64 in 2...40 {
+            downloader.peerJoined(peer(number), now: now)
+            for case .send(let message, let asked) in downloader.takeActions() {
+                guard case .receipts(let id, let list)? = ChainServer(records.full).answer(to: message, version: .eth71)
+                else { continue }
+                downloader.received(.receipts(list), requestID: id, from: asked, now: now)
+                checks += 1
+            }
+            downloader.peerLeft(peer(number), now: now)
+        }
+        #expect(checks == 16)
+    }
+
     @Test("resumes after the disk was full", arguments: ["look-up", "receipts"])
     func fullDisk(task: String) throws {
         let records = try Records((1...60).map { [receipt($0)] })

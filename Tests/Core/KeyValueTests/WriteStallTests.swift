@@ -14,28 +14,20 @@ struct WriteStallTests {
         #expect(stalls.total == .seconds(3))
     }
 
-    @Test func whileCompactionsAreBehindOnlyBackgroundWritesWait() async throws {
+    @Test func whileCompactionsAreBehindBackgroundWorkWaits() throws {
         let folder = try TemporaryFolder()
         let store = try RocksStore.open(path: folder.path)
-        func setCompacting(_ isOn: Bool) throws {
-            try RocksStore.checked { error in
-                RocksStore.withCStrings(["disable_auto_compactions"]) { names in
-                    RocksStore.withCStrings(["\(!isOn)"]) {
-                        rocksdb_set_options_cf(store.database, store.handle(.texts), 1, names, $0, error)
-                    }
+        try RocksStore.checked { error in
+            RocksStore.withCStrings(["disable_auto_compactions"]) { names in
+                RocksStore.withCStrings(["true"]) {
+                    rocksdb_set_options_cf(store.database, store.handle(.texts), 1, names, $0, error)
                 }
             }
         }
-        try setCompacting(false)
         for round: UInt8 in 0..<16 {
             try store.put([([0], [round])])
             try RocksStore.checked("", store.table(.texts).flush)
         }
-        let writer = Task.detached { WritePriority.background.run { (try? store.put([([1], [1])])) != nil } }
-        try await Task.sleep(for: .milliseconds(200))
-        try store.put([([2], [2])])
-        #expect(try store.get([1], in: .texts) == nil)
-        try setCompacting(true)
-        #expect(await writer.value)
+        #expect(ContinuousClock().measure(store.yieldToCompactions) >= .seconds(2))
     }
 }

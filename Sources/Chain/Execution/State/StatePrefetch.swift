@@ -11,8 +11,9 @@ import Storage
 package struct StatePrefetch: Sendable {
     /// Slots of one account, or the account itself.
     private struct Part: Sendable {
-        let address: Address
-        /// Empty for the account itself.
+        /// The hash of the account's address.
+        let account: Hash32
+        /// The hashes of the slots; empty for the account itself.
         var slots: ArraySlice<Hash32> = []
         /// Whether to read the trie nodes above the records, instead of their values.
         var readsPaths: Bool = false
@@ -63,8 +64,8 @@ package struct StatePrefetch: Sendable {
             if index < transactions.count {
                 try? execute(transactions.transaction(at: index))
             } else {
-                let address = withdrawals[index - transactions.count].address
-                for readsPaths in [false, true] { try? read(Part(address: address, readsPaths: readsPaths)) }
+                let account = Keccak256.hash(withdrawals[index - transactions.count].address)
+                for readsPaths in [false, true] { try? read(Part(account: account, readsPaths: readsPaths)) }
             }
         }
     }
@@ -74,14 +75,17 @@ package struct StatePrefetch: Sendable {
         var decoder = AccessListDecoder(gasLimit: context.gasLimit, transactionCount: nil)
         decoder.accessed = []
         guard let changes = try? decoder.changes(accessList), let accessed = decoder.accessed else { return nil }
-        func parts(_ address: Address, _ slots: [Hash32], readsPaths: Bool) -> [Part] {
-            [Part(address: address, readsPaths: readsPaths)]
-                + stride(from: 0, to: slots.count, by: Self.slotsPerPart).map {
-                    Part(address: address, slots: slots[$0...].prefix(Self.slotsPerPart), readsPaths: readsPaths)
-                }
-        }
-        return accessed.flatMap { parts($0.address, $0.slots, readsPaths: false) }
-            + changes.flatMap { parts($0.address, Array($0.slots.keys), readsPaths: true) }
+        return accessed.flatMap { Self.parts($0.address, $0.slots, readsPaths: false) }
+            + changes.flatMap { Self.parts($0.address, Array($0.slots.keys), readsPaths: true) }
+    }
+
+    /// Lists the slots in the order of their table, so that neighbours share its filters and indexes.
+    private static func parts(_ address: Address, _ slots: [Hash32], readsPaths: Bool) -> [Part] {
+        let (account, hashes) = (Keccak256.hash(address), Keccak256.hashes(of: slots).sorted())
+        return [Part(account: account, readsPaths: readsPaths)]
+            + stride(from: 0, to: hashes.count, by: slotsPerPart).map {
+                Part(account: account, slots: hashes[$0...].prefix(slotsPerPart), readsPaths: readsPaths)
+            }
     }
 
     private func execute(_ recovered: RecoveredTransaction) throws(ExecutionError) {
@@ -102,19 +106,17 @@ package struct StatePrefetch: Sendable {
         }
         _ = try? executor?.apply(recovered, on: &state, in: context, gasUsed: 0, config: config, options: options)
         for address in state.changedAccounts.keys where address != context.author {
-            try? read(Part(address: address, readsPaths: true))
-            guard let slots = state.changedSlots[address] else { continue }
-            try? read(Part(address: address, slots: ArraySlice(slots.keys), readsPaths: true))
+            let slots = state.changedSlots[address].map { Array($0.keys) } ?? []
+            for part in Self.parts(address, slots, readsPaths: true) { try? read(part) }
         }
     }
 
     private func read(_ part: Part) throws(StorageError) {
-        let account = Keccak256.hash(part.address)
         switch (part.slots.isEmpty, part.readsPaths) {
-        case (true, false): _ = try reader.account(account)
-        case (true, true): try reader.readPath(to: account, in: .zero)
-        case (false, false): for slot in part.slots { _ = try reader.slot(Keccak256.hash(slot), of: account) }
-        case (false, true): for slot in part.slots { try reader.readPath(to: Keccak256.hash(slot), in: account) }
+        case (true, false): _ = try reader.account(part.account)
+        case (true, true): try reader.readPath(to: part.account, in: .zero)
+        case (false, false): for slot in part.slots { _ = try reader.slot(slot, of: part.account) }
+        case (false, true): for slot in part.slots { try reader.readPath(to: slot, in: part.account) }
         }
     }
 }

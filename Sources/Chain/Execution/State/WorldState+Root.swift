@@ -40,6 +40,7 @@ extension WorldState {
         _ = try root()
         guard var diff = tries?.commit() else { preconditionFailure("`root` has made the tries") }
         diff.codes = newCodes.sorted().compactMap { hash in codes[hash].map { (hash, $0.bytes) } }
+        releaseReadCodes()
         (newCodes, updatedAccounts) = ([], [])
         return diff
     }
@@ -55,9 +56,9 @@ extension WorldState {
         if account?.storageRoot ?? .emptyTrieRoot == .emptyTrieRoot { emptied.insert(address) }
         var slots: [SlotChange] = []
         if let changed = changedSlots.removeValue(forKey: address), account != nil {
-            slots = changed.map { slot, old in
-                let new = self.slots[address]?[slot] ?? old
-                return SlotChange(Keccak256.hash(slot), from: Self.encoded(old), to: Self.encoded(new))
+            let values = self.slots[address] ?? [:]
+            slots = zip(Keccak256.hashes(of: Array(changed.keys)), changed).map { hash, change in
+                SlotChange(hash, from: Self.encoded(change.value), to: Self.encoded(values[change.key] ?? change.value))
             }
             // In the trie's order, neighboring insertions share their paths.
             slots.sort { $0.hash < $1.hash }

@@ -16,9 +16,9 @@ extension WorldState {
         else {
             return .zero
         }
-        let bytes = try reading { () throws(StorageError) in
-            try reader.slot(Keccak256.hash(key), of: Keccak256.hash(address))
-        }
+        let owner = if let lastOwner, lastOwner.address == address { lastOwner.hash } else { Keccak256.hash(address) }
+        lastOwner = (address, owner)
+        let bytes = try reading { () throws(StorageError) in try reader.slot(Keccak256.hash(key), of: owner) }
         var value = UInt256.zero
         if let bytes {
             var reader = RLPReader(bytes)

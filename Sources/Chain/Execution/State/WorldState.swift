@@ -20,13 +20,18 @@ public struct WorldState: Sendable {
     var slots: [Address: [Hash32: UInt256]] = [:]
     /// The accounts that have had no storage at a call of `root`: what `reader` has of theirs is gone.
     var emptied: Set<Address> = []
-    /// The codes that were set or read, by hash: what the EVM has found out about one is kept.
+    /// The codes that were set, by hash. They stay, because `reader` may be older than their commit.
     private(set) var codes: [Hash32: ContractCode] = [:]
     /// The hashes of those that were set since the last commit.
     var newCodes: Set<Hash32> = []
-    /// The size of those that were read.
+    /// The codes that were read since the last commit, and their size.
+    private var readCodes: [Hash32: ContractCode] = [:]
     private var readCodeBytes = 0
+    /// The maximum of `readCodeBytes`. A block can read far more.
+    private var maxReadCodeBytes: Int = 32 << 20
     var ancestors: AncestorHashes = .init()
+    /// The last account whose slot was read, with its hash. The next slot mostly belongs to it too.
+    var lastOwner: (address: Address, hash: Hash32)?
     /// The accounts that may differ from the tries, with what these have.
     var changedAccounts: [Address: Account?] = [:]
     /// The accounts that `root` has put into the tries since the last commit.
@@ -107,21 +112,23 @@ public struct WorldState: Sendable {
         return try contractCode(account.codeHash, of: address).bytes
     }
 
-    /// The maximum size of the codes that are kept because they were read. A block can read far more.
-    private static let maxReadCodeBytes = 256 << 20
-
     /// The code with a hash, which an account has.
     mutating func contractCode(_ hash: Hash32, of address: Address) throws(ExecutionError) -> ContractCode {
-        if let code = codes[hash] { return code }
+        if let code = readCodes[hash] ?? codes[hash] { return code }
         let code = try reading { () throws(StorageError) in try reader.code(hash) { ContractCode($0, hash: hash) } }
         guard let code else { throw .malformedState(address) }
+        if readCodeBytes + code.count > maxReadCodeBytes { releaseReadCodes() }
         readCodeBytes += code.count
-        if readCodeBytes > Self.maxReadCodeBytes {
-            codes = codes.filter { newCodes.contains($0.key) }
-            readCodeBytes = code.count
-        }
-        codes[hash] = code
+        readCodes[hash] = code
         return code
+    }
+
+    /// Keeps more of the codes that are read. It is for the one state on which a block is built or imported.
+    package mutating func raiseCodeLimit() { maxReadCodeBytes = 256 << 20 }
+
+    mutating func releaseReadCodes() {
+        readCodes = [:]
+        readCodeBytes = 0
     }
 
     /// Keeps a code that an account has from now on.

@@ -276,11 +276,17 @@ struct ChainContext: Sendable {
     }
 
     /// Runs work on a worker thread.
+    ///
+    /// - Parameter isBackground: whether nothing urgent waits for the work, so that it should yield to imports.
     mutating func run(
-        _ name: StaticString, priority: WritePriority = .normal, _ work: @escaping @Sendable () -> EthJobResult
+        _ name: StaticString, isBackground: Bool = false, _ work: @escaping @Sendable () -> EthJobResult
     ) {
-        var job = jobs.add(name) { priority.run(work) }
-        job.isBackground = priority == .background
+        let database = isBackground ? store.store as? any CompactingStore : nil
+        var job = jobs.add(name) {
+            database?.yieldToCompactions()
+            return work()
+        }
+        job.isBackground = isBackground
         forward(.run(job), of: nil)
     }
 

@@ -38,7 +38,7 @@ struct BackgroundIndexing: Sendable {
         isRunning = true
         height = node.head.number
         let indexer = ChainIndexer(node.store)
-        node.run("index logs and state history", priority: .background) {
+        node.run("index logs and state history", isBackground: true) {
             .indexed(Result { () throws(StorageError) in try indexer.step() })
         }
     }

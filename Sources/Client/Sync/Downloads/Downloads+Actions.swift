@@ -1,6 +1,5 @@
 import DevP2P
 import EthWire
-import KeyValue
 package import SansIO
 
 // Converts each downloader's actions to `DownloadsAction`.
@@ -60,7 +59,7 @@ extension Downloads {
         case .send(let message, let peer): send(message, of: source, to: peer)
         case .ask(let message, let peer): ask(message, of: source, peer: peer)
         case .run(let task) where source == .oldBodies || source == .oldReceipts || source == .oldAccessLists:
-            .run(DownloadJob(name: "backfill history", priority: .background) { .backfill(kind, task.run(on: $0)) })
+            .run(DownloadJob(name: "backfill history", isBackground: true) { .backfill(kind, task.run(on: $0)) })
         case .run(let task): .run(DownloadJob(name: "check records") { .records(kind, task.run(on: $0)) })
         case .report(let offence, let peer): .report(offence, by: peer.violating(in: kind.responseName))
         case .credit(let merit, let peer, let bytes, let latency):

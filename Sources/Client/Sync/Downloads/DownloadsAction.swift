@@ -1,7 +1,6 @@
 package import Chain
 package import DevP2P
 package import EthWire
-package import KeyValue
 package import Storage
 
 /// An action of any downloader, for the owner of `Downloads` to perform.
@@ -53,7 +52,8 @@ package struct DownloadJob: Sendable {
     }
 
     package let name: StaticString
-    package var priority: WritePriority = .normal
+    /// As `Job.isBackground`.
+    package var isBackground: Bool = false
     /// The work itself.
     package let run: @Sendable (ChainStore) -> Result
 }

@@ -49,7 +49,7 @@ package struct AccessListBackfill: Sendable {
             return nil
         }
         phase = .complete
-        return DownloadJob(name: "backfill history", priority: .background) { chain in
+        return DownloadJob(name: "backfill history", isBackground: true) { chain in
             var batch = WriteBatch()
             batch.put(firstMissing: wanted.last + 1, in: .accessLists)
             // If this fails, the next start searches again.

@@ -345,7 +345,7 @@ public struct RecordDownloader: Sendable {
         let idle = peers.values.filter { $0.request == nil && $0.pausedUntil <= now }
         guard !idle.isEmpty else { return }
         replaceLatePeer(now)
-        var active = peers.count - peers.values.count { $0.request == nil }
+        var active = orphans.count + peers.count - peers.values.count { $0.request == nil }
         let sorted = idle.sorted { ($1.size.count, $0.peer.connection) < ($0.size.count, $1.peer.connection) }
         // Incomplete blocks come first, so that no more than `maxActive` of them are in memory.
         for entry in sorted.filter({ $0.partial != nil }) + sorted.filter({ $0.partial == nil })

@@ -1,4 +1,5 @@
 import Chain
+import KeyValue
 import Primitives
 import StarlingJSONRPC
 import Storage
@@ -32,10 +33,12 @@ package final class TipCache: Sendable {
         // Where the base fee is 0, transactions are free.
         let usual = head.header.baseFeePerGas == .zero ? .zero : known.tip
         var tips: [UInt256] = []
-        var hash = head.hash
+        // During a sync, the newest blocks and the older ones may both lack their bodies.
+        var hash = try BlockSelector.latest.blockID(in: chain)?.hash ?? head.hash
         for _ in 0..<Self.blockCount {
-            // During a sync, the newest blocks may lack their bodies.
-            guard let block = try? chain.block(.hash(hash, mustBeCanonical: false)), block.number > 0 else { break }
+            guard try chain.hasBody(hash), let block = try chain.block(.hash(hash, mustBeCanonical: false)),
+                block.number > 0
+            else { break }
             let paid = block.transactions
                 .compactMap { $0.effectiveTip(baseFee: block.header.baseFeePerGas) }
                 .filter { $0 >= Self.ignoredBelow }
@@ -48,6 +51,15 @@ package final class TipCache: Sendable {
         let tip = tips.isEmpty ? usual : min(tips[(tips.count - 1) * Self.percentile / 100], Self.maximum)
         last.withLock { $0 = (head.hash, tip) }
         return tip
+    }
+}
+
+extension ChainReader {
+    fileprivate func hasBody(_ hash: Hash32) throws(RPCError) -> Bool {
+        try load { () throws(StorageError) in
+            guard let number = try store.number(of: hash) else { return false }
+            return try store.hasRecord(in: .bodies, number: number, hash: hash)
+        }
     }
 }
 

@@ -40,15 +40,17 @@ struct StateParts: Sendable {
     var isComparingTries: Bool { comparedRoot != nil }
 
     mutating func add(_ parts: [MissingPart]) {
+        var ranges: [MissingSlots] = []
         for part in parts {
             switch part {
             case .accounts(let range): accounts.append(range)
             case .slots(let part) where part.range == .all: storages.append(part)
-            case .slots(let part): add(range: part)
+            case .slots(let part): ranges.append(part)
             case .code(let hash): add(code: hash)
             case .changes: lacksTries = true
             }
         }
+        add(ranges: ranges)
     }
 
     /// Requeues the work of a failed request.
@@ -57,7 +59,7 @@ struct StateParts: Sendable {
         case .accounts(let range): accounts.append(range)
         case .slots(let parts):
             storages.prepend(contentsOf: parts.filter { $0.range == .all })
-            for part in parts where part.range != .all { add(range: part) }
+            add(ranges: parts.filter { $0.range != .all })
         case .codes(let hashes): for hash in hashes { add(code: hash) }
         case .account(let hash, let parts): add(stale: [hash: parts])
         case .nodes(let positions): add(positions, of: request.pivot)
@@ -79,15 +81,22 @@ struct StateParts: Sendable {
         if codeSet.insert(hash).inserted { codes.append(hash) }
     }
 
-    private mutating func add(range part: MissingSlots) {
-        var (low, high) = (0, slotRanges.count)
-        while low < high {
-            let middle: Int = (low + high) / 2
-            let other: MissingSlots = slotRanges[middle]
-            let isBefore: Bool = (other.account, other.range.first) < (part.account, part.range.first)
-            if isBefore { low = middle + 1 } else { high = middle }
+    /// Inserts each run of neighbours at once, because a reorg can add thousands of single slots of one account.
+    private mutating func add(ranges parts: [MissingSlots]) {
+        func isBefore(_ first: MissingSlots, _ second: MissingSlots) -> Bool {
+            (first.account, first.range.first) < (second.account, second.range.first)
         }
-        slotRanges.insert(part, at: low)
+        var rest = parts.sorted(by: isBefore)[...]
+        while let first = rest.first {
+            var (low, high) = (0, slotRanges.count)
+            while low < high {
+                let middle: Int = (low + high) / 2
+                if isBefore(slotRanges[middle], first) { low = middle + 1 } else { high = middle }
+            }
+            let run = rest.prefix { low == slotRanges.count || !isBefore(slotRanges[low], $0) }
+            slotRanges.insert(contentsOf: run, at: low)
+            rest = rest.dropFirst(run.count)
+        }
     }
 
     /// Queues accounts to fetch again, with the slots that wait for them.
