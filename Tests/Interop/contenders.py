@@ -46,6 +46,11 @@ class Contender(Network):
         self.title, self.program, self.cache, self.is_geth = title, program, cache, is_geth
         self.genesis = self.write("genesis.json", genesis())
 
+    @property
+    def build(self) -> str:
+        """A name that changes with the program."""
+        return f"{'geth' if self.is_geth else 'starling'}-{hashlib.sha256(Path(self.program).read_bytes()).hexdigest()[:8]}"
+
     def blocks(self, chain: Chain) -> Path:
         """The file of a chain. Its name changes with the code that writes it."""
         version = hashlib.sha256(Path(__file__).with_name("chains.py").read_bytes()).hexdigest()[:8]
@@ -65,8 +70,8 @@ class Contender(Network):
 
     def database(self, chain: Chain, *options: str) -> Path:
         """The folder that this very build has made of the chain."""
-        blocks, build = self.blocks(chain), hashlib.sha256(Path(self.program).read_bytes()).hexdigest()[:8]
-        name = f"{blocks.stem}{''.join(options)}-{'geth' if self.is_geth else 'starling'}-{build}"
+        blocks = self.blocks(chain)
+        name = f"{blocks.stem}{''.join(options)}-{self.build}"
 
         def make(folder: Path) -> None:
             self.load(blocks, folder, *options)

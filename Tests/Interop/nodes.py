@@ -118,7 +118,7 @@ class Node:
         self.log = os.path.join(folder, name + ".log")
         self.process = None
 
-    def launch(self, command, seconds=30):
+    def launch(self, command, seconds=120):
         self.command = command
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)

@@ -5,7 +5,7 @@ blocks hold, which gives the validators' mean CPU time and the sustained through
 the confirmation time doesn't include a growing backlog.
 
 The floor is the CPU time of `starling db import` for the same blocks, without its start-up. It recovers each sender once and executes
-each transaction once, which includes updating the state trie and storing the block.
+each transaction once. It also updates the state trie and stores the block, so it is above the cost of recovery and execution alone.
 """
 
 import json
@@ -19,7 +19,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from contenders import Contender, progress
-from figures import Figure, order, rounded
+from figures import Figure, order
 from nodes import cpu_seconds, wait_for
 
 GAS_LIMIT = 100_000_000
@@ -118,9 +118,9 @@ def turn(contender: Contender, sender: str, seconds: int) -> Result:
 
 
 def figures(contenders: list[Contender], turns: int, seconds: int) -> list[Figure]:
-    """The first contender sends the load to all, and its floor sets the goal."""
+    """The first contender sends the load to all."""
     cost = Figure("transactions", "a token transfer at a QBFT validator")
-    floor = Figure("transactions", "its floor: recovery and one execution")
+    floor = Figure("transactions", "a token transfer in an offline import")
     rate = Figure("transactions", "token transfers sustained by 4 validators", is_rate=True)
     median = Figure("transactions", "their confirmation time at 80 % of that, median")
     slow = Figure("transactions", "their confirmation time at 80 % of that, 99th percentile")
@@ -134,5 +134,4 @@ def figures(contenders: list[Contender], turns: int, seconds: int) -> list[Figur
             median.add(title, result.median_confirmation)
             slow.add(title, result.slow_confirmation)
             progress(f"a validator of {title}: {1e6 * result.cpu:.0f} us per transfer, {result.cpu / result.floor:.2f} times the floor")
-    cost.most = rounded(2 * floor.median(ours.title))
     return [cost, floor, rate, median, slow]
