@@ -19,6 +19,7 @@ import os
 import random
 import re
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -29,7 +30,7 @@ from pathlib import Path
 
 import chains
 from beacon import VERSIONS, ZERO, Beacon, Engine
-from contenders import cached, progress
+from contenders import cached
 from figures import ROOT
 from large_state import CODE, FIRST_ACCOUNT, withdrawal
 from nodes import Network, Node, Stopwatch, settle, wait_for
@@ -45,6 +46,8 @@ SYSTEM_CONTRACTS = [
 # A new block writes 30 slots and pays 10 accounts. Their keys come from so few that later blocks overwrite some.
 CALLS, SLOTS_PER_CALL, WITHDRAWALS, KEYS = 3, 10, 10, 20_000
 SLOT_SECONDS, BACKFILL_SLOT_SECONDS = 12, 0.2
+# The node reports its progress every two seconds, so several blocks become due at once.
+MAX_LATE_BLOCKS = 16
 # The node is killed once it has downloaded this share of the state.
 KILL_SHARE = 0.4
 # Any stall fails the run, and a longer one ends it.
@@ -121,6 +124,7 @@ class Result:
     entries: int
     # Until the state is complete.
     seconds: float = 0
+    suspended: float = 0
     cpu: float = 0
     server_cpu: float = 0
     written: int = 0
@@ -150,7 +154,7 @@ class Result:
         stages = {f"CPU for {name}": f"{seconds:.1f} s" for name, seconds in self.stages.items()}
         return {
             "accounts and slots": f"{self.entries:,}",
-            "time until the state is complete": f"{self.seconds:.0f} s",
+            "time until the state is complete": f"{self.seconds:.0f} s, suspended for {self.suspended:.0f} s",
             "CPU per entry": f"{self.cost * 1e6:.2f} us",
             **stages,
             "the server's CPU per entry": f"{self.server_cpu / self.entries * 1e6:.2f} us",
@@ -164,6 +168,9 @@ class Result:
             "disk use of the state sync at its peak": f"{self.peak_disk >> 20} MiB",
             "disk use with history": f"{self.disk >> 20} MiB",
         }
+
+    def summary(self) -> str:
+        return "; ".join(f"{name}: {value}" for name, value in self.cells().items())
 
     def problems(self, cache: int, first: "Result") -> list[str]:
         checks = {
@@ -230,14 +237,27 @@ class StateSync(Network):
         wait_for(self.node.peers, "the node has a peer", 60)
         self.download_state()
         self.backfill()
-        progress(", ".join(f"{name}: {value}" for name, value in self.result.cells().items()))
+        self.ok(f"the node has the history; {self.result.summary()}")
         self.compare()
         self.verify()
         return self.result
 
-    def play_slot(self) -> bool:
+    def add_late_block(self) -> None:
+        """Suspends the node meanwhile. Otherwise a fast node would finish before the chain has moved its pivot."""
+        began = time.monotonic()
+        self.node.process.send_signal(signal.SIGSTOP)
+        try:
+            self.chain.add_block()
+        finally:
+            self.node.process.send_signal(signal.SIGCONT)
+        self.result.suspended += time.monotonic() - began
+
+    def play_slot(self, is_late: bool = False) -> bool:
         """Adds a block, sends it to the node, and returns whether the node responds VALID."""
-        self.chain.add_block()
+        if is_late:
+            self.add_late_block()
+        else:
+            self.chain.add_block()
         statuses = [answer["status"] for answer in self.chain.tell(self.engine, *self.chain.latest)]
         assert "INVALID" not in statuses, statuses
         return statuses[1] == "VALID"
@@ -272,8 +292,9 @@ class StateSync(Network):
             if "tries" in counts or stage == "tries" and "pivotBlock" in status:
                 stage = "tries" if "tries" in counts else "healing"
             done |= Counter({name: counts.get(name, 0) for name in ("accounts", "slots", "tries")})
-            if result.blocks < done.total() // self.options.entries_per_block or time.monotonic() >= next_slot:
-                self.play_slot()
+            due = done.total() // self.options.entries_per_block - result.blocks
+            if due > 0 or time.monotonic() >= next_slot:
+                self.play_slot(is_late=due > MAX_LATE_BLOCKS)
                 result.blocks, next_slot = result.blocks + 1, time.monotonic() + SLOT_SECONDS
                 if result.blocks % 10 == 0:
                     result.peak_disk = max(result.peak_disk, disk_use(self.node.folder))
@@ -281,8 +302,9 @@ class StateSync(Network):
                 time.sleep(0.25)
         result.seconds, result.cpu, result.server_cpu = watch.elapsed(), result.stages.total(), watch.cpu(self.server)
         result.peak_disk = max(result.peak_disk, disk_use(self.node.folder))
+        result.memory = max(result.memory, self.node.memory())
         result.written += bytes_written(self.node)
-        self.ok(f"the node has the state of {result.entries:,} entries")
+        self.ok(f"the node has the state; {result.summary()}")
 
     def restart(self) -> None:
         self.result.memory, self.result.written = self.node.memory(), bytes_written(self.node)
