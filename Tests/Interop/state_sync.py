@@ -8,7 +8,7 @@ the sync, so that the work per entry doesn't depend on the machine's speed. The 
 backfills the history while it executes new blocks. Finally its state and history are compared with the server's, and verified.
 
 CPU time excludes the node's first start-up. With several sizes, the cost per entry is compared with that of the first.
-Allow 250 bytes of disk per entry: half for the generated database, which is kept for later runs, and half for the syncing node.
+Allow 300 bytes of disk per entry: half for the generated database, which is kept for later runs, and half for the syncing node.
 """
 
 import argparse
@@ -325,14 +325,16 @@ class StateSync(Network):
 
     def compare(self) -> None:
         head, slots = self.server.block()["number"], [hex(slot) for slot in range(0, KEYS, KEYS // 500)]
-        calls = [("eth_getProof", contract, slots, head) for contract in CONTRACTS]
+        calls = [("eth_getProof", contract, slots[at : at + 20], head) for contract in CONTRACTS for at in range(0, len(slots), 20)]
+        proofs = len(calls)
         for number in map(hex, (1, self.options.history // 2, self.options.history)):
             block = self.server.block(number)
             calls += [("eth_getBlockByNumber", number, False), ("eth_getRawTransactionByHash", block["transactions"][-1])]
             calls += [("eth_getLogs", {"fromBlock": number, "toBlock": number})]
-        answers = self.node.calls(calls)
-        assert all(answers) and answers == self.server.calls(calls), "the node and the server differ"
-        assert any(int(slot["value"], 16) for slot in answers[0]["storageProof"]), "no block has written these slots"
+        # One small call at a time: a batch has a single time limit.
+        ours, theirs = ([node.call(*call) for call in calls] for node in (self.node, self.server))
+        assert all(ours) and ours == theirs, "the node and the server differ"
+        assert any(int(slot["value"], 16) for proof in ours[:proofs] for slot in proof["storageProof"]), "no block has written these slots"
         assert "invalid response" not in self.node.text(), "the node has blamed an honest peer"
 
     def verify(self) -> None:
@@ -373,6 +375,8 @@ def main() -> int:
                 print(sync.database())
             else:
                 results.append(sync.run())
+    if options.generate_only:
+        return 0
     columns = [result.cells() for result in results]
     for name in {name: None for column in columns for name in column}:
         print("| " + " | ".join([name, *(column.get(name, "") for column in columns)]) + " |")
