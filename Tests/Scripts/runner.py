@@ -118,7 +118,11 @@ class Tiers(unittest.TestCase):
         run = []
         for build, *parts in tiers.default(), tiers.integration(), tiers.nightly():
             names = [part.name for part in parts if part.runs_swift_tests and "." not in part.name]
-            self.assertCountEqual(re.findall(r"\w+Tests", build.environment["STARLING_TESTS"]), names)
+            # A module's run on another fork is in addition to its ordinary one.
+            repeated = [part.name for part in parts if "TEST_STARLING_FORK" in part.environment]
+            names = [name for name in names if name not in repeated]
+            needed = names + [re.match(r"\w+", name)[0] for name in repeated]
+            self.assertCountEqual(re.findall(r"\w+Tests", build.environment["STARLING_TESTS"]), needed)
             run += names
         self.assertCountEqual(run, modules.ALL)
 

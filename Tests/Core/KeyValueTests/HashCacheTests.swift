@@ -16,7 +16,7 @@ struct HashCacheTests {
     @Test func replacingAnEntryEvictsNoOthers() {
         let cache = HashCache<Int>(maxBytes: 20_000)
         cache.insert(0, bytes: 1_000, for: .zero)
-        for number in 1...100 { cache.insert(number, bytes: 1_000, for: .emptyTrieRoot) }
-        #expect(cache[.zero] == 0 && cache[.emptyTrieRoot] == 100)
+        for number in 1...100 { cache.insert(number, bytes: 1_000, for: UInt256(1).bigEndian) }
+        #expect(cache[.zero] == 0 && cache[UInt256(1).bigEndian] == 100)
     }
 }

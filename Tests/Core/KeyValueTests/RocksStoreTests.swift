@@ -72,15 +72,15 @@ struct RocksStoreTests {
     @Test func prefetchesInParallelOnceTheDataExceedsTheCache() throws {
         let folder = try TemporaryFolder()
         let store = try RocksStore.open(path: folder.path, options: RocksOptions(cacheBytes: 1 << 20))
-        #expect(store.prefetch([.hashes], count: 4) { _ in Issue.record("nothing needs a prefetch") } == nil)
+        #expect(!store.exceedsCache([.hashes]))
         try store.put([([1], [UInt8](repeating: 1, count: 2 << 20))], in: .hashes)
         try store.compact(.hashes)
         let (begun, released) = (DispatchSemaphore(value: 0), DispatchSemaphore(value: 0))
-        let prefetch = store.prefetch([.hashes], count: 4) { _ in
+        #expect(store.exceedsCache([.hashes]))
+        _ = store.prefetch(count: 4) { _ in
             begun.signal()
             released.wait()
         }
-        try #require(prefetch != nil)
         // All four have begun before any ends.
         for _ in 0..<4 { #expect(begun.wait(timeout: .now() + 30) == .success) }
         for _ in 0..<4 { released.signal() }

@@ -117,7 +117,8 @@ struct RowCacheTests {
     @Test func readersOnOtherThreadsSeeWholeBatchesInOrder() throws {
         let folder = try TemporaryFolder()
         let store = try RocksStore.open(path: folder.path)
-        let (isDone, faults) = (Atomic(false), Atomic(0))
+        let isDone = Atomic(false)
+        let faults = Atomic(0)
         DispatchQueue.concurrentPerform(iterations: 3) { thread in
             func value(_ reader: (any KeyValueReader)?, _ column: Column) -> [UInt8] {
                 (try? reader?.get([1], in: column)) ?? []

@@ -7,7 +7,8 @@ import Testing
 
 struct WriteStallTests {
     @Test func stallsAreReportedFromOneSecondOnAndOnceAMinute() {
-        let (stalls, reports, start) = (WriteStalls(), Mutex<[Duration]>([]), ContinuousClock.now)
+        let (stalls, start) = (WriteStalls(), ContinuousClock.now)
+        let reports = Mutex<[Duration]>([])
         stalls.observe { lost in reports.withLock { $0.append(lost) } }
         for second in [0, 1, 2, 60, 61] { stalls.record(.milliseconds(600), now: start + .seconds(second)) }
         #expect(reports.withLock { $0 } == [.milliseconds(1_200), .milliseconds(1_800)])
