@@ -58,7 +58,7 @@ public struct ReputationTable: Hashable, Sendable {
     private static func rule(for offence: Offence) -> Rule {
         switch offence {
         // Provable violations: demonstrably false data, and bytes that no implementation accepts. The likely cause is a
-        // bug in the peer, so most of them disconnect the first time and ban the second time.
+        // bug in the peer, so most of them only disconnect it.
         case .invalidResponse, .falseCompactBlock: Rule(200, isSubjective: false, .subprotocolError)
         case .malformedMessage: Rule(100, isSubjective: false, .protocolBreach)
         case .unknownMessageID, .oversizedMessage, .protocolBreach:
