@@ -177,7 +177,7 @@ struct NodeRun {
         store?.readFailures.observe { [log] in log.logger.error("\(counted($1, "read")) failed: \($0.withRepairHint)") }
         store?.writeStalls.observe { [log] lost in
             log.logger.warning(
-                "database writes have stalled for \(lost.components.seconds) s, because the disk is behind; if this persists, use a faster disk or a larger --cache"
+                "database writes have stalled for \(lost.components.seconds) s, because compactions are behind; if this persists, check the load on the disk and the CPU, or raise --cache"
             )
         }
         return store
