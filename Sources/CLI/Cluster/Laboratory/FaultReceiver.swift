@@ -9,15 +9,17 @@ package import PeerBook
 import Primitives
 import Scenarios
 
-/// The laboratory's end inside a node. The cluster leaves the node's faults in a file and sends a signal, so they hold from a
-/// node's first packet on, and a paused node blocks nobody. In another file the node leaves its charges against other nodes of the
-/// cluster, which outlive a kill.
+/// The node's side of a cluster's fault injection.
+///
+/// The supervisor writes the node's faults to `faults.json` and sends a signal. So the faults apply from the node's first packet on,
+/// and a paused node can't block the supervisor. The node records the penalties that it gives other nodes of the cluster in
+/// `blame.json`, where they survive SIGKILL.
 ///
 /// It is `@unchecked Sendable`: all variables are only used on `queue`.
 package final class FaultReceiver: @unchecked Sendable {
     /// The option of `starling node`, whose value is `INDEX/COUNT`.
     package static let option = "cluster-member"
-    /// A process ignores it by default, so it may come before the node is ready.
+    /// Processes ignore this signal by default, so it may arrive before the node has a handler.
     static let signal = SIGURG
     private static let maxCases = 1000
 
@@ -52,7 +54,7 @@ package final class FaultReceiver: @unchecked Sendable {
         source.resume()
     }
 
-    /// - Parameter limitRoom: makes the database's disk full after so many bytes; nil gives it room again.
+    /// - Parameter limitRoom: simulates a full disk after the given number of bytes, or ends that simulation with nil.
     package func attach(disk limitRoom: @escaping @Sendable (Int?) -> Void) {
         queue.sync {
             self.limitRoom = limitRoom
@@ -60,7 +62,7 @@ package final class FaultReceiver: @unchecked Sendable {
         }
     }
 
-    /// Takes a decision of the node about a peer.
+    /// Records a peer event if it penalizes another node of the cluster.
     package func witness(_ event: PeerEvent, _ table: ReputationTable) {
         guard let other = event.node.flatMap({ indices[$0] }) else { return }
         queue.sync {
@@ -80,9 +82,9 @@ package final class FaultReceiver: @unchecked Sendable {
         limitRoom?(room)
     }
 
-    // MARK: For the cluster
+    // MARK: The supervisor's side
 
-    /// A node without faults has no file.
+    /// Writes a node's faults, or deletes the file if there are none.
     static func leave(_ sheet: FaultSheet, in datadir: String) throws {
         if sheet == FaultSheet() {
             unlink(sheetPath(in: datadir))
@@ -91,7 +93,7 @@ package final class FaultReceiver: @unchecked Sendable {
         }
     }
 
-    /// The charges that a node has left, with times since the Unix epoch.
+    /// The penalties that a node has recorded, with times since the Unix epoch.
     static func cases(in datadir: String) -> [Blame.Case] { decoded(blamePath(in: datadir)) ?? [] }
 
     static func blamePath(in datadir: String) -> String { datadir + "/blame.json" }

@@ -55,7 +55,7 @@ final class GethNode: Sendable {
         httpPort = ports.rpc[0]
         let enginePort = ports.p2p[0]
         let secret = EngineSecret.random()
-        // It wants an end of Clique's time, which changes neither the genesis hash nor the fork id.
+        // go-ethereum requires a terminal total difficulty. This one is never reached, and changes neither the genesis hash nor the fork ID.
         var genesis = layout.network.genesis
         if !layout.record.isProofOfStake { genesis.config.terminalTotalDifficulty = UInt256(UInt64(Int64.max)) }
         let settings = """

@@ -5,12 +5,13 @@ import Storage
 
 /// An executor that runs contracts: an EVM, in this process or another one.
 ///
-/// It only says what a transaction does. The checks before that, the changes of the state, receipts and roots are those of every
-/// executor. It needn't know forks before Byzantium, nor Amsterdam. From Cancun on it needs `callAsSystem` too.
+/// Implement `execute`, which computes the result of one transaction. The default implementations validate the transaction, apply
+/// the result to the state, and create the receipt. They support the forks from Byzantium up to, but not including, Amsterdam.
+/// From Cancun on, also implement `callAsSystem`.
 public protocol ContractExecutor: BlockExecutor {
     /// Executes a transaction, and returns what it changes. The state is only read.
     ///
-    /// The sender needn't have signed the transaction, because eth_call comes here too.
+    /// The sender needn't have signed the transaction, because `eth_call` uses this method too.
     ///
     /// - Parameter gasUsed: the gas used by the block's previous transactions.
     /// - Throws: `refused` if the transaction can't be at this position of the block; `executorFailed`; errors of the state.
@@ -55,7 +56,7 @@ extension ContractExecutor {
 }
 
 extension WorldState {
-    /// Makes the changes of a transaction, or of a call by the system.
+    /// Applies the changes of a transaction or a system call.
     mutating func apply(_ result: TransactionResult) throws(ExecutionError) {
         for address in result.removed { try setAccount(nil, at: address) }
         try apply(result.changes)

@@ -6,7 +6,9 @@ import Primitives
 package enum DerivedTables {
     package static let all: [Column] = [.numbers, .transactions, .senders, .logIndex, .stateIndex]
 
-    /// Fills a table that was dropped, unless a running node does that. No node may be running.
+    /// Rebuilds a table that was dropped. No node may be running.
+    ///
+    /// The senders and the two indexes stay empty, because the node fills them once it runs.
     ///
     /// - Parameter progress: receives the number of each block, and returns whether to continue.
     package static func rebuild(_ column: Column, of chain: ChainStore, progress: (UInt64) -> Bool) throws(StorageError)

@@ -5,9 +5,13 @@ import SansIO
 
 /// The messages that this node can't deliver to one neighbour, and has yet to report.
 ///
-/// A report normally names one message, so a node that has it from another peer ignores the report. If the queue is full, the
-/// omitted reports become one *gap*, which has only a count. The other neighbours get a *cover*: the gap's ID with a count of 0.
-/// A cover travels only over links that have omitted nothing, so the gap doesn't affect a node that receives it.
+/// Each item has an ID and a count, and is of one of three kinds:
+/// - A *report* names one lost message. A node that has received the message from another peer ignores it.
+/// - A *gap* replaces the reports that didn't fit into the queue. It has a random ID and their count.
+/// - A *cover* has a gap's ID and a count of 0. It goes to the neighbours for which no report was omitted.
+///
+/// A node that receives both a gap and its cover ignores the gap: the cover has come over links that omitted nothing, so the node
+/// has received each of those messages, or a report of it.
 struct LossReports: Sendable {
     typealias Item = Topics2Message.Item
 
