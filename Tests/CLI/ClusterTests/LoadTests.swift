@@ -62,7 +62,7 @@ struct LoadTests {
         var plan = try Self.plan("transfer,contract,token")
         plan.dataBytes = dataBytes
         var state = WorldState()
-        for key in plan.keys { try state.add(1_000_000_000_000_000_000, to: key.publicKey.address) }
+        for key in plan.keys { try state.add(10_000_000_000_000_000_000, to: key.publicKey.address) }
         let chain = LoadChain(
             id: genesis.config.chainID, baseFee: fork >= .london ? 7 : nil, hasStateGas: fork >= .amsterdam)
         let context = BlockContext(number: 1, timestamp: 1, gasLimit: 30_000_000, baseFee: chain.baseFee, author: .zero)
