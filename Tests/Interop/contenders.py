@@ -45,6 +45,8 @@ class Contender(Network):
         super().__init__(tempfile.mkdtemp(dir=folder), program, program)
         self.title, self.program, self.cache, self.is_geth = title, program, cache, is_geth
         self.genesis = self.write("genesis.json", genesis())
+        # A genesis file with large contracts takes long to load.
+        self.start_seconds = 120
 
     @property
     def build(self) -> str:

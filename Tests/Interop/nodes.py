@@ -118,7 +118,7 @@ class Node:
         self.log = os.path.join(folder, name + ".log")
         self.process = None
 
-    def launch(self, command, seconds=120):
+    def launch(self, command, seconds=30):
         self.command = command
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
@@ -215,6 +215,7 @@ class Network:
         self.folder, self.starling, self.geth = folder, starling, geth
         self.nodes = []
         self.programs = []
+        self.start_seconds = 30
         self.started = time.monotonic()
 
     def __enter__(self):
@@ -263,7 +264,7 @@ class Network:
         command += ["--addr", "127.0.0.1", "--port", str(node.port), "--http.port", str(node.http), *options]
         if engine:
             command += ["--engine-port", str(node.engine), "--jwt-secret", node.secret]
-        return node.launch(command)
+        return node.launch(command, self.start_seconds)
 
     def start_geth(self, name, genesis, *options, network_id, bootnodes="", is_archive=False):
         """With `is_archive` it traces old blocks too."""
@@ -281,4 +282,4 @@ class Network:
         command += ["--http.api", "admin,eth,net,debug,txpool", *options]
         if not bootnodes:
             command.append("--nodiscover")
-        return node.launch(command)
+        return node.launch(command, self.start_seconds)
