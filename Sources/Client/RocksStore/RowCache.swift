@@ -10,7 +10,7 @@ final class RowCache: Sendable {
     /// Identifies a table's contents between two writes.
     typealias Version = UInt64
 
-    /// What the cache knows about one column.
+    /// The version and generation counters of one column.
     final class Table: Sendable {
         /// The position among the cached tables.
         let number: Int
