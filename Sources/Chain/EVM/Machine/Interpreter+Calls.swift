@@ -154,7 +154,7 @@ extension Interpreter {
             // The precompile enters the block access list once its gas is covered (EIP-7928).
             if fork >= .amsterdam { _ = try journal.load(call.codeAccount) }
             let isCancellable = cost > Self.maxGasWithoutPolling && callersGas &+ (gas - cost) <= cancellableGas
-            if let output = isCancellable ? try runInSteps(precompile, input) : precompile.run(input) {
+            if let output = try output(of: precompile, input, cost: cost, isCancellable: isCancellable) {
                 output.withUnsafeBytes { returnData.replace(with: $0) }
                 result.gas = gas - cost
             } else {
@@ -165,6 +165,17 @@ extension Interpreter {
         }
         if result.ending != .returned { journal.roll(backTo: checkpoint) }
         try finish(call, result)
+    }
+
+    /// Returns nil for invalid input. That isn't cached: it consumes all gas of the call.
+    private func output(
+        of precompile: Precompile, _ input: UnsafeRawBufferPointer, cost: UInt64, isCancellable: Bool
+    ) throws(Stop) -> [UInt8]? {
+        let key = precompileCache == nil ? nil : precompile.cacheKey(for: input, cost: cost, at: fork)
+        if let key, let output = precompileCache?.output(for: key) { return output }
+        let output = isCancellable ? try runInSteps(precompile, input) : precompile.run(input)
+        if let key, let output { precompileCache?.insert(output, for: key) }
+        return output
     }
 
     /// The maximum gas of a precompile that a cancellable run computes without polling.

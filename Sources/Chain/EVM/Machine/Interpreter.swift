@@ -11,6 +11,7 @@ final class Interpreter {
     /// The run may be cancelled once the remaining gas of all frames is at or below this value.
     private(set) var cancellableGas: UInt64 = .max
     let maxPrecompileGas: UInt64
+    let precompileCache: (any PrecompileCache)?
     let costs: Costs
     let instructions: UnsafePointer<Instruction>
 
@@ -35,7 +36,7 @@ final class Interpreter {
         journal = machine.journal
         tracer = machine.tracer
         (isOver, maxPrecompileGas) = (machine.isOver, machine.maxPrecompileGas)
-        guaranteedGas = machine.guaranteedGas
+        (guaranteedGas, precompileCache) = (machine.guaranteedGas, machine.precompileCache)
         costs = Costs(at: environment.fork, hasFirstNetStores: environment.hasFirstNetStores)
         instructions = InstructionSet.at(environment.fork)
     }

@@ -13,6 +13,7 @@ package struct Machine {
     /// The run throws `cancelled` instead of executing a precompile that costs more. For callers that can't wait for
     /// the next poll.
     package var maxPrecompileGas: UInt64 = .max
+    package var precompileCache: (any PrecompileCache)?
 
     package init(_ environment: Environment, _ journal: Journal) {
         self.environment = environment

@@ -33,6 +33,8 @@ public struct EVMExecutor: ContractExecutor {
         if let isLate, isLate() { throw .blockTimeOver }
         var options = Options()
         options.guaranteedGas = guaranteedGas
+        // A builder's time must predict that of the other nodes, whose caches differ.
+        options.cachesPrecompiles = transactionTimeout == nil
         if let transactionTimeout, transaction.mayRunLong { options.isOver = timer?(transactionTimeout) }
         do throws(ExecutionError) {
             return try apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config, options: options)
@@ -99,6 +101,8 @@ public struct EVMExecutor: ContractExecutor {
         var guaranteedGas: UInt64 = 0
         /// As `Machine.maxPrecompileGas`.
         package var maxPrecompileGas: UInt64 = .max
+        /// Whether precompile outputs are read from and added to the store's cache.
+        var cachesPrecompiles: Bool = false
         /// eth_call and its like: nobody has signed it, so neither the nonce nor the sender's code nor limits of gas count. Fees are paid as
         /// the transaction offers them; one that offers none pays none, even below the base fee.
         package var isDryRun = false

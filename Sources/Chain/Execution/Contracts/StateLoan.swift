@@ -2,6 +2,7 @@ import Chain
 import EVM
 import KeyValue
 import Primitives
+import Storage
 
 /// A state that the EVM reads. It is moved in and out, not copied, so that its caches grow in place.
 final class StateLoan: StateSource {
@@ -66,5 +67,20 @@ final class StateLoan: StateSource {
             failure = error
             throw .stateUnavailable
         }
+    }
+}
+
+/// Outputs are kept in the store's object cache, so that they count towards its size.
+extension StateLoan: PrecompileCache {
+    private final class Output: Sendable {
+        let bytes: [UInt8]
+
+        init(_ bytes: [UInt8]) { self.bytes = bytes }
+    }
+
+    func output(for key: Hash32) -> [UInt8]? { (state.reader.objects?[key] as? Output)?.bytes }
+
+    func insert(_ output: [UInt8], for key: Hash32) {
+        state.reader.objects?.insert(Output(output), bytes: output.count, for: key)
     }
 }

@@ -60,11 +60,13 @@ struct TransactionRun {
             throw .insufficientFunds(required: cost ?? .max, balance: available)
         }
         return try StateLoan.with(&state, in: context, blockHash: options.blockHash) { (source) throws(Interruption) in
-            try run(on: Journal(source, at: fork))
+            try run(on: Journal(source, at: fork), options.cachesPrecompiles ? source : nil)
         }
     }
 
-    private func run(on journal: Journal) throws(Interruption) -> TransactionEffect {
+    private func run(
+        on journal: Journal, _ precompileCache: (any PrecompileCache)?
+    ) throws(Interruption) -> TransactionEffect {
         let account = try journal.account(sender) ?? Account()
         let price = gas.price &* UInt256(gas.limit) &+ gas.blobFee
         try journal.setBalance(account.balance &- price, of: sender)
@@ -73,7 +75,7 @@ struct TransactionRun {
         var machine = Machine(environment, journal)
         (machine.tracer, machine.isOver) = (options.tracer, options.isOver)
         machine.guaranteedGas = options.guaranteedGas
-        machine.maxPrecompileGas = options.maxPrecompileGas
+        (machine.maxPrecompileGas, machine.precompileCache) = (options.maxPrecompileGas, precompileCache)
         let message = Message(
             from: sender, to: transaction.to, value: transaction.value, input: Array(transaction.data),
             gas: gas.limit - gas.intrinsic)

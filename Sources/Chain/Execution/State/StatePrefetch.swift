@@ -96,6 +96,7 @@ package struct StatePrefetch: Sendable {
         sender.balance = sender.balance.adding(UInt256(UInt64.max) << 64) ?? sender.balance
         try state.setAccount(sender, at: recovered.sender)
         var options = EVMExecutor.Options()
+        options.cachesPrecompiles = true
         if recovered.mayRunLong {
             // A transaction that is quick in its block may loop for ever on the parent's state.
             var polls = 0

@@ -123,13 +123,16 @@ public struct StateReader: Sendable {
         hash == .emptyCodeHash ? [] : try store.get(hash.bytes, in: .code)
     }
 
+    /// The store's cache of decoded and computed values; nil if it has none.
+    package var objects: HashCache<any AnyObject & Sendable>? { (store as? any ObjectCachingReader)?.objects }
+
     /// A code in decoded form, which the store caches; nil if the code is unknown.
     ///
     /// - Parameter decode: makes the object, which may take an eighth more memory than the code.
     package func code<Object: AnyObject & Sendable>(
         _ hash: Hash32, decode: ([UInt8]) -> Object
     ) throws(StorageError) -> Object? {
-        let cache = (store as? any ObjectCachingReader)?.objects
+        let cache = objects
         if let object = cache?[hash] as? Object { return object }
         guard let bytes = try code(hash) else { return nil }
         let object = decode(bytes)
