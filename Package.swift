@@ -367,7 +367,7 @@ let cli = layer(
             """
             Primitives SansIO EthCrypto Chain EVM Applications NodeRecord Discovery Consensus PeerBook Faults NodeCore \
             Files StarlingAssets Networks NodeNIO StarlingQUIC NodeRPC Links Scenarios \
-            EthNode EthService NIOCore NIOHTTP1 NIOPosix
+            EthNode EthService NIOCore NIOHTTP1 NIOPosix StarlingLibC
             """),
         module(
             "Commands",

@@ -1,4 +1,5 @@
 import Foundation
+import StarlingLibC
 
 /// A Unix socket that carries one line of JSON in each direction.
 struct UnixSocket {
@@ -18,7 +19,7 @@ struct UnixSocket {
         let hidden = path + ".new"
         unlink(hidden)
         guard let socket = open() else { return nil }
-        guard socket.withAddress(hidden, { bind(socket.descriptor, $0, $1) }) == 0,
+        guard let address = UnixSocketAddress(path: hidden), address.bindSocket(socket.descriptor),
             Foundation.listen(socket.descriptor, 8) == 0, rename(hidden, path) == 0
         else {
             socket.end()
@@ -42,7 +43,7 @@ struct UnixSocket {
         guard let socket = open() else { return nil }
         // Without a timeout, the full backlog of a suspended listener would block for ever.
         socket.setTimeout(seconds: 10)
-        guard socket.withAddress(path, { Foundation.connect(socket.descriptor, $0, $1) }) == 0 else {
+        guard let address = UnixSocketAddress(path: path), address.connectSocket(socket.descriptor) else {
             let reason = errno
             socket.end()
             errno = reason
@@ -103,18 +104,5 @@ struct UnixSocket {
     private static func open() -> UnixSocket? {
         let descriptor = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         return descriptor >= 0 ? UnixSocket(descriptor: descriptor) : nil
-    }
-
-    private func withAddress(_ path: String, _ body: (UnsafePointer<sockaddr>, socklen_t) -> Int32) -> Int32 {
-        var address = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        let bytes = Array(path.utf8)
-        guard bytes.count < MemoryLayout.size(ofValue: address.sun_path) else { return -1 }
-        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: bytes) }
-        return withUnsafePointer(to: &address) { pointer in
-            pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                body($0, socklen_t(MemoryLayout<sockaddr_un>.size))
-            }
-        }
     }
 }

@@ -23,12 +23,9 @@ final class PluginSocket: Sendable {
     ///
     /// - Parameter deadline: When to stop retrying while the plugin's listen backlog is full.
     static func open(_ path: String, before deadline: ContinuousClock.Instant) throws(PluginError) -> Int32 {
-        var address: sockaddr_un = sockaddr_un()
-        address.sun_family = sa_family_t(AF_UNIX)
-        guard path.utf8.count < MemoryLayout.size(ofValue: address.sun_path) else {
+        guard let address = UnixSocketAddress(path: path) else {
             throw .disconnected("the path \(path) is too long for a socket")
         }
-        withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: path.utf8) }
         #if canImport(Darwin)
             let descriptor: Int32 = socket(AF_UNIX, SOCK_STREAM, 0)
         #else
@@ -39,11 +36,7 @@ final class PluginSocket: Sendable {
         var isConnected: Bool = false
         defer { if !isConnected { close(descriptor) } }
         while true {
-            isConnected = withUnsafePointer(to: address) { pointer in
-                pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
-                    connect(descriptor, $0, socklen_t(MemoryLayout<sockaddr_un>.size)) == 0
-                }
-            }
+            isConnected = address.connectSocket(descriptor)
             if isConnected { return descriptor }
             guard shouldRetry else { throw .disconnected("no plugin is listening at \(path): \(lastError)") }
             guard ContinuousClock.now < deadline else {

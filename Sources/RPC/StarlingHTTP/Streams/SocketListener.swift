@@ -11,9 +11,6 @@ package struct SocketPathError: Error, Hashable, CustomStringConvertible {
 
 /// The Unix socket for programs of the node's own user.
 package struct SocketListener: Sendable {
-    /// Maximum length of a socket's path in bytes. A zero follows it.
-    private static let maxPathBytes = MemoryLayout.size(ofValue: sockaddr_un().sun_path) - 1
-
     private let channel: any Channel
     private let path: String
 
@@ -21,6 +18,7 @@ package struct SocketListener: Sendable {
     package static func open(
         at path: String, _ service: StreamService, in connections: OpenConnections
     ) async throws(SocketPathError) -> SocketListener {
+        let maxPathBytes = UnixSocketAddress.maxPathBytes
         guard path.utf8.count <= maxPathBytes else {
             throw SocketPathError(
                 description:
