@@ -1,5 +1,6 @@
 import Chain
 import Files
+import Primitives
 import RLP
 
 /// A file of RLP-encoded blocks, one after the other, as `geth export` writes it. It is read piece by piece.
@@ -72,7 +73,7 @@ package struct RLPBlockFile: Sendable {
         guard let first = bytes.first, first >= 0xc0 else { return nil }
         guard first > 0xf7 else { return 1 + Int(first - 0xc0) }
         let digits = bytes.dropFirst().prefix(Int(first - 0xf7))
-        let count = digits.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
+        let count = UInt64(bigEndianBytes: digits)
         return 1 + digits.count + Int(min(count, 1 << 62))
     }
 }

@@ -59,7 +59,7 @@ struct SnapshotReader {
     private mutating func readHash() throws(SnapshotError) -> Hash32 { Hash32(try read(Hash32.byteCount)) ?? .zero }
 
     private mutating func readNumber(_ count: Int) throws(SnapshotError) -> UInt64 {
-        try read(count).reduce(0) { $0 << 8 | UInt64($1) }
+        UInt64(bigEndianBytes: try read(count))
     }
 
     private mutating func read(_ count: Int) throws(SnapshotError) -> [UInt8] {

@@ -6,6 +6,6 @@ extension Endpoint {
 
     package init?(compact bytes: ArraySlice<UInt8>) {
         guard let ip = IPAddress(bytes: bytes.dropLast(2)) else { return nil }
-        self.init(ip: ip, port: bytes.suffix(2).reduce(0) { $0 << 8 | UInt16($1) })
+        self.init(ip: ip, port: UInt16(bigEndianBytes: bytes.suffix(2)))
     }
 }

@@ -65,7 +65,7 @@ struct Transactions: Sendable {
 
     /// Removes and returns the query that a message answers, if it comes from the queried endpoint.
     mutating func match(_ message: KRPCMessage, from endpoint: Endpoint) -> Query? {
-        let id: UInt32 = message.transaction.reduce(0) { $0 << 8 | UInt32($1) }
+        let id = UInt32(bigEndianBytes: message.transaction)
         return message.transaction.count == 4 && pending[id]?.endpoint == endpoint ? remove(id) : nil
     }
 

@@ -60,7 +60,7 @@ struct HolderCensus: Sendable {
     /// Combines each index with a number that the node ID determines.
     private func codes(_ indices: [Int], _ layout: HistoryManifest.Layout) -> [Int] {
         guard let node else { return [] }
-        let prefix = node.bytes.prefix(3).reduce(0) { $0 << 8 | Int($1) }
+        let prefix = Int(bigEndianBytes: node.bytes.prefix(3))
         let holder = prefix % (Self.ports.count / layout.totalShards)
         return indices.map { holder * layout.totalShards + $0 }
     }

@@ -18,7 +18,7 @@ package struct CertificateSchedule {
     package init(secret: Hash32, limits: QUICLimits) {
         self.secret = secret
         (period, overlap) = (limits.certificatePeriod.nanoseconds, limits.certificateOverlap.nanoseconds)
-        phase = secret.derived("phase").bytes.prefix(7).reduce(0) { $0 << 8 | Int64($1) } % period
+        phase = Int64(bigEndianBytes: secret.derived("phase").bytes.prefix(7)) % period
     }
 
     /// The current epoch, and shortly before its end also the next one.

@@ -1,3 +1,5 @@
+import Primitives
+
 /// The frames of a stream that encrypts by itself: `code (2 bytes) ‖ length (3 bytes) ‖ payload`, big-endian.
 enum CompactFrame {
     static let headerBytes: Int = 5
@@ -13,7 +15,7 @@ enum CompactFrame {
     /// Reads the header at the start of `bytes`; nil while it is incomplete.
     static func header(of bytes: ArraySlice<UInt8>) -> (code: UInt64, payloadBytes: Int)? {
         guard bytes.count >= headerBytes else { return nil }
-        let header: UInt64 = bytes.prefix(headerBytes).reduce(0) { $0 << 8 | UInt64($1) }
+        let header = UInt64(bigEndianBytes: bytes.prefix(headerBytes))
         return (header >> 24, Int(header & 0xff_ffff))
     }
 }

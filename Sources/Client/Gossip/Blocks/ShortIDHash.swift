@@ -38,6 +38,6 @@ struct ShortIDHash: Sendable {
     /// Reads one of `packedIDs`.
     static func id(at index: Int, in ids: ArraySlice<UInt8>) -> UInt64 {
         let start = ids.startIndex + byteCount * index
-        return ids[start..<start + byteCount].reduce(0) { $0 << 8 | UInt64($1) }
+        return UInt64(bigEndianBytes: ids[start..<start + byteCount])
     }
 }

@@ -78,7 +78,7 @@ struct ApplicationExchange {
                 try state.log(topics: hashes, data: Array(data))
             case .charge:
                 guard content.count == 8 else { throw failure("sent a frame of the wrong length") }
-                try state.charge(content.reduce(0) { $0 << 8 | UInt64($1) })
+                try state.charge(UInt64(bigEndianBytes: content))
             }
         }
     }
@@ -120,7 +120,7 @@ struct ApplicationExchange {
     private func split(
         _ content: ArraySlice<UInt8>, countBytes: Int, unit: Int
     ) throws(ApplicationError) -> (ArraySlice<UInt8>, ArraySlice<UInt8>) {
-        let size: Int = unit * content.prefix(countBytes).reduce(0) { $0 << 8 | Int($1) }
+        let size = unit * Int(bigEndianBytes: content.prefix(countBytes))
         guard countBytes + size <= content.count else { throw failure("sent a frame of the wrong length") }
         return (content.dropFirst(countBytes).prefix(size), content.dropFirst(countBytes + size))
     }

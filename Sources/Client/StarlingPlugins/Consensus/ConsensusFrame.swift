@@ -67,7 +67,7 @@ enum ConsensusRequest {
         switch type {
         case build:
             guard payload.count == 40, let parent = Hash32(payload.prefix(32)) else { break }
-            let timestamp = payload.suffix(8).reduce(0) { $0 << 8 | UInt64($1) }
+            let timestamp = UInt64(bigEndianBytes: payload.suffix(8))
             guard let draft = consensus.draft(on: parent, timestamp: timestamp) else {
                 throw .failed("this node has no validator key (--mine)")
             }

@@ -77,7 +77,7 @@ struct ExecutorExchange {
     ) throws(ExecutionError) -> [UInt8]? {
         if type == ExecutorFrame.readBlockHash {
             guard payload.count == 8 else { return nil }
-            return try state.blockHash(payload.reduce(0) { $0 << 8 | UInt64($1) }, in: context).bytes
+            return try state.blockHash(UInt64(bigEndianBytes: payload), in: context).bytes
         }
         guard let address = Address(payload.prefix(Address.byteCount)) else { return nil }
         switch type {

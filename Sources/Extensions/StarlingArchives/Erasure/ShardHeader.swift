@@ -46,7 +46,7 @@ extension ShardHeader {
             // Sizes from 2^56 on are refused, so that no calculation with them overflows.
             bytes[11] == 0, let hash = Hash32(bytes[19...])
         else { throw .notAShard(path: file.path) }
-        let fileSize: Int = bytes[11..<19].reduce(0) { $0 << 8 | Int($1) }
+        let fileSize = Int(bigEndianBytes: bytes[11..<19])
         self.init(code: code, index: Int(bytes[10]), fileSize: fileSize, fileHash: hash)
         let expected: Int = code.shardSize(forFileSize: fileSize)
         guard size == expected else { throw .wrongShardSize(path: file.path, size: size, expected: expected) }

@@ -71,7 +71,7 @@ struct PeerWireReader: Sendable {
         return .handshake(infoHash: infoHash, peerID: peerID, hasExtensions: buffer[25] & 0x10 != 0)
     }
 
-    private func number(at index: Int) -> Int { buffer[index..<index + 4].reduce(0) { $0 << 8 | Int($1) } }
+    private func number(at index: Int) -> Int { Int(bigEndianBytes: buffer[index..<index + 4]) }
 
     private func range(at index: Int) -> BlockRange {
         BlockRange(piece: number(at: index), offset: number(at: index + 4), length: number(at: index + 8))

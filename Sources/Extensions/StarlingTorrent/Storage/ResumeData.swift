@@ -1,3 +1,4 @@
+import Primitives
 import StarlingSockets
 
 /// The directory `.starling-INFOHASH` beside an unfinished download. For use in jobs.
@@ -34,7 +35,7 @@ struct ResumeData: Sendable {
         init(_ status: FileStatus) { self = status.revision.map(Self.revision) ?? .missing }
 
         fileprivate init(_ bytes: ArraySlice<UInt8>) {
-            let number: UInt64 = bytes.dropFirst().bigEndianValue()
+            let number = UInt64(bigEndianBytes: bytes.dropFirst())
             self = bytes.first == 2 ? .revision(number) : bytes.first == 1 ? .missing : .unknown
         }
 

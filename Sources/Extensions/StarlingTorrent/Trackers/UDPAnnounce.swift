@@ -34,7 +34,7 @@ struct UDPAnnounce: Sendable {
     }
 
     static func transaction(of response: [UInt8]) -> UInt32? {
-        response.count >= 8 ? response[4..<8].bigEndianValue() : nil
+        response.count >= 8 ? UInt32(bigEndianBytes: response[4..<8]) : nil
     }
 
     /// Sends the current request, and returns how long to wait for its response; nil after the last attempt.
@@ -52,16 +52,16 @@ struct UDPAnnounce: Sendable {
     /// Handles a datagram with this transaction ID. Returns nil if it isn't the expected response.
     mutating func receive(_ bytes: [UInt8], from sender: Endpoint) -> Step? {
         guard endpoints.contains(sender) else { return nil }
-        switch Action(rawValue: bytes.prefix(4).bigEndianValue()) {
+        switch Action(rawValue: UInt32(bigEndianBytes: bytes.prefix(4))) {
         case .connect where connectionID == nil && bytes.count >= 16:
-            connectionID = bytes[8..<16].bigEndianValue() as UInt64
+            connectionID = UInt64(bigEndianBytes: bytes[8..<16])
             endpoints = [sender]
             timeouts = Self.schedule
             return .connected
         case .announce where connectionID != nil && bytes.count >= 20:
             let list = Bencode.bytes(Array(bytes[20...]))
             let peers = PeerExchange.endpoints(v4: sender.ip.isV4 ? list : nil, v6: sender.ip.isV4 ? nil : list)
-            let interval: UInt32 = bytes[8..<12].bigEndianValue()
+            let interval = UInt32(bigEndianBytes: bytes[8..<12])
             return .ended(.peers(peers, interval: Int64(interval), minInterval: 0, source: sender.ip))
         case .error: return .ended(.failure(quoted(String(decoding: bytes.dropFirst(8), as: UTF8.self))))
         case .connect, .announce, nil: return nil

@@ -160,8 +160,4 @@ extension PacketV5.Authdata {
 
 extension FixedWidthInteger where Self: UnsignedInteger {
     fileprivate var bigEndianBytes: [UInt8] { withUnsafeBytes(of: bigEndian) { Array($0) } }
-
-    fileprivate init(bigEndianBytes bytes: some Collection<UInt8>) {
-        self = bytes.reduce(0) { $0 << 8 | Self($1) }
-    }
 }

@@ -1,3 +1,5 @@
+import Primitives
+
 /// The id of a request, up to eight bytes, which its response repeats (discv5-wire.md, "Protocol Messages").
 public struct RequestIDV5: Hashable, Sendable {
     /// The maximum size of an id, in bytes.
@@ -16,7 +18,7 @@ public struct RequestIDV5: Hashable, Sendable {
     /// The id with these bytes; nil for more than eight.
     public init?(_ bytes: some Collection<UInt8>) {
         guard bytes.count <= Self.maxByteCount else { return nil }
-        value = bytes.reduce(0) { $0 << 8 | UInt64($1) }
+        value = UInt64(bigEndianBytes: bytes)
         count = UInt8(bytes.count)
     }
 
@@ -31,7 +33,7 @@ extension RequestIDV5: ExpressibleByArrayLiteral {
     /// The id with these bytes. More than eight trap.
     public init(arrayLiteral bytes: UInt8...) {
         precondition(bytes.count <= Self.maxByteCount, "a request id has at most eight bytes")
-        value = bytes.reduce(0) { $0 << 8 | UInt64($1) }
+        value = UInt64(bigEndianBytes: bytes)
         count = UInt8(bytes.count)
     }
 }

@@ -1,3 +1,5 @@
+import Primitives
+
 /// Splits the bytes of a Unix socket into frames: four bytes of length, big-endian, then that many bytes.
 ///
 /// Memory grows with the bytes received, not with the lengths that they state.
@@ -21,7 +23,7 @@ package struct SidecarFrames: Sendable {
     /// The next complete frame; nil while more bytes are needed.
     package mutating func next() throws(SidecarError) -> ArraySlice<UInt8>? {
         guard buffer.count - start >= 4 else { return nil }
-        let length = buffer[start..<start + 4].reduce(0) { $0 << 8 | Int($1) }
+        let length = Int(bigEndianBytes: buffer[start..<start + 4])
         guard length > 0 else { throw .emptyFrame }
         guard length <= maxBytes else { throw .oversizedFrame(bytes: length, limit: maxBytes) }
         guard buffer.count - start - 4 >= length else { return nil }

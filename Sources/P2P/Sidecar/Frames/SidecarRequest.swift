@@ -95,7 +95,7 @@ private struct SidecarFields {
     mutating func peer() throws(SidecarError) -> ConnectionID {
         guard bytes.count >= 8 else { throw .malformedFrame(type: type) }
         defer { bytes = bytes.dropFirst(8) }
-        return ConnectionID(rawValue: bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) })
+        return ConnectionID(rawValue: UInt64(bigEndianBytes: bytes.prefix(8)))
     }
 
     mutating func topicMessageID() throws(SidecarError) -> TopicMessageID {

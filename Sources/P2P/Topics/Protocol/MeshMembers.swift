@@ -29,7 +29,7 @@ package struct MeshMembers: Sendable {
         members[peer.connection] = Member(
             peer: peer,
             referrals: TokenBucket(burst: limits.referralBurst, perSecond: limits.referralsPerSecond, now: node.now))
-        let identity = peer.id.bytes.prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
+        let identity = UInt64(bigEndianBytes: peer.id.bytes.prefix(8))
         defer { if peer.traits.isPrivate || peer.connection.isBrowser { mesh.makeDirect(peer.connection) } }
         return mesh.peerJoined(
             peer.connection, identity: identity, isOutbound: !peer.isInbound, now: node.now, random: &node.random)

@@ -107,7 +107,7 @@ struct Mutator {
                 raw(bytes)
             } else if bytes.count <= 8 {
                 // A header's nonce is zero-padded.
-                number(bytes.reduce(0) { $0 << 8 | UInt64($1) }, isPadded: bytes.count == 8 && bytes[0] == 0)
+                number(UInt64(bigEndianBytes: bytes), isPadded: bytes.count == 8 && bytes[0] == 0)
             } else if bytes.count == Address.byteCount {
                 address()
             } else if bytes.count == Hash32.byteCount, random.below(3) > 0, !blocks.isEmpty {

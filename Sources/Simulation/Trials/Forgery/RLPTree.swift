@@ -67,7 +67,7 @@ indirect enum RLPTree {
     /// The integer value of a string of up to two bytes.
     var smallNumber: Int? {
         guard case .bytes(let bytes) = self, bytes.count <= 2 else { return nil }
-        return bytes.reduce(0) { $0 << 8 | Int($1) }
+        return Int(bigEndianBytes: bytes)
     }
 
     /// Returns the header with a change applied, or unchanged if it doesn't decode.
