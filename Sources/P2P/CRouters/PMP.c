@@ -3,11 +3,17 @@
 #include <arpa/inet.h>
 #include <dlfcn.h>
 #include <poll.h>
+#include <sys/time.h>
 
-// libnatpmp's state begins with its socket.
-typedef union {
+// `natpmp_t` and `natpmpresp_t` of libnatpmp.so.1. Including natpmp.h would make the optional library a build dependency.
+typedef struct {
     int socket;
-    long long room[32];
+    in_addr_t gateway;
+    int has_pending_request;
+    unsigned char pending_request[12];
+    int pending_request_length;
+    int try_number;
+    struct timeval retry_time;
 } client;
 
 typedef struct {

@@ -4,7 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-// The layout that miniupnpc has in all of its versions that are loaded here.
+// `IGDdatas_service`, `UPNPUrls` and `IGDdatas`, as in all versions of miniupnpc that are loaded here. Its headers describe only
+// one version, and including them would make the optional library a build dependency.
 struct service {
     char control[128], events[128], description[128], type[128];
 };
