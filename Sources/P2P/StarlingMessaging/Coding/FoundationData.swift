@@ -1,6 +1,8 @@
 import RLP
 
-/// Converts Foundation's `Data` in bulk, without importing Foundation. Its `Codable` form is a list of integers.
+/// Converts Foundation's `Data` in bulk. Its `Codable` form is a list of integers.
+///
+/// The type is recognized by name, because importing it would link Foundation into every program that uses StarlingP2P.
 enum FoundationData {
     /// Returns the type if it is `Data`.
     static func matching(_ type: Any.Type) -> (any RangeReplaceableCollection.Type)? {
