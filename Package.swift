@@ -430,6 +430,7 @@ let tools: [Target] = [
         "starling-bench-state", "Tools/Benchmarks/State",
         "Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution RocksStore Networks"
     ),
+    ("starling-bench-floor", "Tools/Benchmarks/Floor", "Primitives KeyValue RLP Chain Storage Execution Networks"),
     ("starling-exchange", "Tests/Library/Exchange", "StarlingP2P"),
 ].map { name, path, imports in
     .executableTarget(
