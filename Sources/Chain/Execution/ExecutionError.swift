@@ -80,7 +80,8 @@ extension ExecutionError: CustomStringConvertible {
             "\(address) is a contract: \(Self.noEVM)"
         case .contractCreation: "the transaction has no recipient: \(Self.noEVM)"
         case .unsupportedType(let type): "transactions of type \(type.rawValue) are not supported: \(Self.noEVM)"
-        case .unsupportedFork(let fork): "this version of Starling can't execute blocks of the \(fork) fork"
+        case .unsupportedFork(let fork):
+            "can't execute blocks of the \(fork) fork: from Amsterdam on, the executor must be an unwrapped EVMExecutor"
         case .systemContract(let address): "the system contract \(address) is missing or failed"
         case .refused(let why): "the executor refuses the transaction: \(why)"
         case .executorFailed(let why): "\(why)"

@@ -13,6 +13,7 @@ extension BlockExecutor {
         try DAOFork.apply(to: &state, in: context, config: config)
         let fork = config.fork(number: context.number, time: context.timestamp)
         // Blocks have access lists from then on, which say what was read, too (EIP-7928). Programs outside the node don't.
+        // Nor does a wrapper: the results of its `execute` and `callAsSystem` omit the reads.
         guard fork < .amsterdam || self is EVMExecutor else { throw .unsupportedFork(fork) }
         state.record = fork < .amsterdam ? nil : BlockRecord(isDraft: config.isAmsterdamDraft(at: context.timestamp))
         defer { state.record?.beginTransactions() }
@@ -88,6 +89,7 @@ extension BlockExecutor {
             state.record?.add(read: contract)
             return nil
         }
+        // Not `underlyingEVM`, which would bypass a wrapper's `callAsSystem`.
         if let machine = self as? EVMExecutor {
             return try machine.applySystemCall(contract, input, on: &state, in: context, config: config)
         }

@@ -173,9 +173,18 @@ public protocol BlockExecutor: Sendable {
     ///
     /// - Parameter time: how long all of the block's transactions together should take.
     func forNewBlock(within time: Duration) -> any BlockExecutor
+
+    /// The built-in EVM that this executor wraps. The default is nil.
+    ///
+    /// Return it only if every transaction that this executor accepts has the same result as in that EVM, and `check` never blocks.
+    /// The node then uses the built-in EVM directly to prefetch state, and for JSON-RPC calls, gas estimates and traces.
+    /// Importing and building blocks always use this executor's own `apply` and `callAsSystem`.
+    var underlyingEVM: EVMExecutor? { get }
 }
 
 extension BlockExecutor {
+    public var underlyingEVM: EVMExecutor? { nil }
+
     public func forNewBlock(within time: Duration) -> any BlockExecutor { self }
 
     public func callAsSystem(

@@ -50,7 +50,7 @@ extension ContractExecutor {
     ) throws(ExecutionError) {
         try transaction.checkRules(in: context, config: config)
         _ = try transaction.payingAccount(
-            in: &state, acceptsContracts: (self as? EVMExecutor)?.acceptsContracts ?? false)
+            in: &state, acceptsContracts: underlyingEVM?.acceptsContracts ?? false)
         try transaction.checkGasLimit(in: context)
     }
 }

@@ -19,6 +19,9 @@ public struct EVMExecutor: ContractExecutor {
 
     public init() {}
 
+    /// This executor itself.
+    public var underlyingEVM: EVMExecutor? { self }
+
     public func forNewBlock(within time: Duration) -> any BlockExecutor {
         var executor = self
         executor.isLate = timer?(time)

@@ -27,7 +27,7 @@ package struct StatePrefetch: Sendable {
 
     private let reader: StateReader
     private let store: any PrefetchingStore
-    /// Nil for other executors, which may have side effects.
+    /// Runs transactions speculatively. It is never a wrapper or another virtual machine, which may have side effects.
     private let executor: EVMExecutor?
     private let context: BlockContext
     private let config: ChainConfig
@@ -42,7 +42,7 @@ package struct StatePrefetch: Sendable {
         }
         reader = state.reader
         self.store = store
-        self.executor = executor as? EVMExecutor
+        self.executor = executor.contractEVM
         self.context = context
         self.config = config
     }
