@@ -107,7 +107,7 @@ public struct ApplicationExecutor: ContractExecutor {
     private func limited(to time: Duration, _ blocks: any BlockExecutor) -> any BlockExecutor {
         var executor = self
         executor.blocks = blocks
-        executor.isLate = (contracts as? EVMExecutor)?.timer?(time)
+        executor.isLate = contracts.underlyingEVM?.timer?(time)
         executor.runs = runs.mapValues { run in
             guard let remote = run.application as? any RemoteApplication else { return run }
             // One that hangs leaves time for the other transactions.
@@ -124,4 +124,4 @@ public struct ApplicationExecutor: ContractExecutor {
     }
 }
 
-extension ApplicationExecutor: TimedExecutor {}
+extension ApplicationExecutor: TimedExecutor, CompositeExecutor {}

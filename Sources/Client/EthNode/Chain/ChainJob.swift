@@ -141,7 +141,7 @@ struct ChainJob: Sendable {
             if senders.count > Self.maxSendersReadAlways { senders.removeAll { changed[$0]?.hasCode != true } }
         }
         guard var state = try? WorldState(after: head.hash, in: store) else { return }
-        let acceptsContracts = (executor as? EVMExecutor)?.acceptsContracts ?? false
+        let acceptsContracts = executor?.contractEVM?.acceptsContracts ?? false
         for sender in (senders + unreadSenders).sorted() where result.accounts[sender] == nil {
             guard let account = try? state.poolAccount(sender, acceptsContracts: acceptsContracts) else { continue }
             result.accounts[sender] = account

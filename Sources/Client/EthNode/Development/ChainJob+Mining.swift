@@ -96,6 +96,7 @@ extension ChainJob {
         for index in 0...last {
             let (transaction, console) = (mined[index].transaction, ConsoleTracer())
             let result: TransactionResult
+            // Not `underlyingEVM`: `perform` changes the state, which would bypass a wrapper's `apply`.
             if let evm = executor as? EVMExecutor {
                 result = try evm.perform(transaction, on: &state, in: context, config: config, options: console.options)
             } else {

@@ -16,6 +16,7 @@ package struct EngineProcedures: Sendable {
 
     package init(executor: (any BlockExecutor)?) {
         isExecuting = executor != nil
+        // Not `underlyingEVM`: a wrapper makes the system calls itself, and its bug must not mark a valid block as invalid.
         hasBuiltInEVM = executor is EVMExecutor
     }
 

@@ -25,7 +25,7 @@ struct LateSenders: Sendable {
 
     private static func read(_ addresses: [Address], _ node: inout ChainContext) {
         guard !addresses.isEmpty else { return }
-        let acceptsContracts = (node.configuration.executor as? EVMExecutor)?.acceptsContracts ?? false
+        let acceptsContracts = node.configuration.executor?.contractEVM?.acceptsContracts ?? false
         node.run("read the accounts of new senders") { [head = node.head.hash, store = node.store] in
             var late = LateSenders(head: head, addresses: addresses)
             var state = try? WorldState(after: head, in: store)

@@ -66,7 +66,8 @@ extension BuildError: CustomStringConvertible {
         switch self {
         case .otherParent: "the head changed while the block was being built"
         case .nothingToSeal: "there are no transactions, and an empty block isn't due"
-        case .unsupportedFork(let fork): "this version of Starling can't build blocks of the \(fork) fork"
+        case .unsupportedFork(let fork):
+            "can't build blocks of the \(fork) fork: from Amsterdam on, the executor must be an unwrapped EVMExecutor"
         case .baseFee: "the base fee can't be computed from the parent"
         case .unknownParent: "the parent is unknown"
         case .queueFull: "too many requests from the consensus engine are queued"

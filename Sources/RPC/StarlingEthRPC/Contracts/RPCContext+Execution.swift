@@ -7,8 +7,8 @@ package import StarlingJSONRPC
 extension RPCContext {
     /// Whether the node's own EVM executes calls. It also does so on a state that the node has without executing blocks.
     var hasOwnEVM: Bool {
-        if let applications = chain.applications { return applications.contracts is EVMExecutor }
-        return node.profile.executor.map { $0 is EVMExecutor } ?? true
+        if let applications = chain.applications { return applications.contracts.underlyingEVM != nil }
+        return node.profile.executor.map { $0.underlyingEVM != nil } ?? true
     }
 
     /// Runs `body` on a thread for the node's own EVM.

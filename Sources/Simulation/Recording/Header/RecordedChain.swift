@@ -52,6 +52,7 @@ struct RecordedChain {
 extension RecordedChain: Field {
     /// - Throws: if a replay couldn't reconstruct the configuration.
     init(_ chain: EthConfiguration) throws(RecordingError) {
+        // A replay can construct only the built-in executor, and no wrapper around it.
         if let executor = chain.executor, !(executor is EVMExecutor) {
             throw .unrecordable("the executor \(type(of: executor))")
         }
