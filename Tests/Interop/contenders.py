@@ -13,6 +13,7 @@ from pathlib import Path
 
 from beacon import ZERO, Engine
 from chains import CHAIN_ID, Chain, genesis
+from figures import ROOT
 from nodes import Network, Node, Stopwatch, settle, wait_for
 
 # Both have these options. With them, neither drops a transaction that a measurement sends.
@@ -23,6 +24,11 @@ GETH_CACHE = ["--cache", "4096"]
 
 def progress(text: str) -> None:
     print(f"{time.strftime('%H:%M:%S')} {text}", file=sys.stderr, flush=True)
+
+
+def built(product: str) -> str:
+    """Builds a program of this package, and returns its path."""
+    return subprocess.check_output([ROOT / "Tools/build", product], text=True).splitlines()[-1]
 
 
 def cached(path: Path, make: Callable[[Path], None]) -> Path:

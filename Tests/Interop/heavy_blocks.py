@@ -10,13 +10,14 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+import precompile_calls
 from beacon import VERSIONS, Beacon, Engine
 from chains import SENDERS, START, genesis, signed
 from coding import keccak
 from contenders import Contender, cached
-from figures import ROOT
 from large_state import in_trie_order
 from nodes import Node, settle
+from precompile_calls import repeated
 from traffic import assemble
 
 GAS_LIMIT, TRANSACTION_GAS = 200_000_000, 16_600_000
@@ -27,23 +28,15 @@ LARGE_CONTRACTS = 512
 # Such a block stays below the gas target, so the base fee doesn't rise.
 SLOTS_PER_BLOCK = 4_400
 FILL, WARM_UP, RANDOM = "filling the state", "warm-up", "random changes"
-STORE, LOGGER, CALLER, REPEATER = (bytes([byte]) * 20 for byte in (0xA1, 0xA2, 0xA3, 0xA4))
-FIRST_CONTRACT = 1 << 100
+STORE, LOGGER, CALLER = (bytes([byte]) * 20 for byte in (0xA1, 0xA2, 0xA3))
+FIRST_CONTRACT, FIRST_CALLER = 1 << 100, 1 << 101
 SYSTEM_CONTRACTS = [
     "00000961ef480eb55e80d19ad83579a64c007002",
     "0000bbddc7ce488642fb579f8b00f3a590007251",
     "0000bff46984e3725691fa540a8c7589300d8282",
     "000064d678505ad48f8ccb093bc65613800e8282",
 ]
-PRECOMPILES = json.loads((ROOT / "Tools/Benchmarks/precompiles.json").read_text())
-
-
-
-
-def repeated(label: str, *body: int | str) -> tuple[int | str, ...]:
-    """Instructions that repeat the body until less than 327,680 gas is left, and then stop."""
-    return f"{label}:", *body, 0x62, 5, 0, 0, 0x5A, 0x11, label, 0x57, 0x00
-
+PRECOMPILE_CALLERS = {(FIRST_CALLER + index).to_bytes(20, "big"): one for index, one in enumerate(precompile_calls.callers())}
 
 CODES = {
     # With two words as input, it increments those slots. With one, it reads the slots from that one on; with three, it sets them.
@@ -68,12 +61,7 @@ CODES = {
             0x6C, *FIRST_CONTRACT.to_bytes(13, "big"), 0x01, 0x5A, 0xFA, 0x50, 0x60, 1, 0x01,
         ),
     ),
-    # Calls the address in its first word with the rest of its input, and reverts if a call fails.
-    REPEATER: assemble(
-        0x60, 32, 0x36, 0x03, 0x80, 0x60, 32, 0x5F, 0x37,
-        *repeated("call", 0x5F, 0x5F, 0x82, 0x5F, 0x5F, 0x35, 0x5A, 0xFA, 0x15, "failed", 0x57),
-        "failed:", 0x5F, 0x5F, 0xFD,
-    ),
+    **{address: caller.code for address, caller in PRECOMPILE_CALLERS.items()},
 }  # fmt: skip
 
 
@@ -110,7 +98,8 @@ class HeavyChain:
 
     def calls(self) -> Iterator[tuple[str, list[tuple[bytes, int, bytes]]]]:
         """The kind of each block, and the recipient, gas and input of its transactions."""
-        draw, slots = random.Random(1).randrange, in_trie_order(range(self.slots), 32)
+        source, slots = random.Random(1), in_trie_order(range(self.slots), 32)
+        draw = source.randrange
         for start in range(0, self.slots, SLOTS_PER_BLOCK):
             data = b"".join(slot.to_bytes(4, "big") for slot in slots[start : start + SLOTS_PER_BLOCK])
             yield FILL, [(STORE, GAS_LIMIT // 2, data)]
@@ -123,7 +112,7 @@ class HeavyChain:
             "new slots": lambda: (STORE, words(1 << 200 | draw(1 << 100), 0, 0)),
             "logs": lambda: (LOGGER, b""),
         }
-        kinds |= {one["name"]: lambda one=one: (REPEATER, words(one["address"]) + bytes.fromhex(one["input"])) for one in PRECOMPILES}
+        kinds |= {one.name: lambda to=to, one=one: (to, one.data(source)) for to, one in PRECOMPILE_CALLERS.items()}
         for kind, call in kinds.items():
             for _ in range(self.turns):
                 yield kind, [(to, TRANSACTION_GAS, data) for to, data in (call() for _ in range(GAS_LIMIT // TRANSACTION_GAS))]
@@ -142,7 +131,8 @@ class HeavyChain:
                         nonces[index % SENDERS] += 1
                     print(json.dumps([kind, *build(node, beacon, raw)]), file=file)
 
-        version = keccak(Path(__file__).read_bytes() + repr(self).encode()).hex()[:8]
+        sources = b"".join(Path(file).read_bytes() for file in (__file__, precompile_calls.__file__))
+        version = keccak(sources + repr(self).encode()).hex()[:8]
         return cached(builder.cache / f"heavy-payloads-{version}.jsonl", make)
 
     def beacon(self, node: Node) -> Beacon:

@@ -26,7 +26,7 @@ import serving
 import validating
 from calling import FILTERS, pending, read, search, submit
 from chains import HOLDER_LOGS, Accounts, BusyBlocks, FullBlocks, History, transfers
-from contenders import Contender, progress
+from contenders import Contender, built, progress
 from devp2p import GET_BODIES, GET_RECEIPTS, Peer
 from figures import ROOT, Figure, Turn, command_line, in_turns, order, table, write
 from nodes import Node, cpu_seconds, settle, wait_for
@@ -56,9 +56,9 @@ QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3, 8, 40, heavy_blocks
 class Comparison:
     """The rows. Each method yields its figures."""
 
-    def __init__(self, contenders: list[Contender], sizes: Sizes, rows: list[str]) -> None:
+    def __init__(self, contenders: list[Contender], sizes: Sizes, rows: list[str], floor: str | None) -> None:
         self.contenders = {contender.title: contender for contender in contenders}
-        self.titles, self.sizes, self.rows = list(self.contenders), sizes, rows
+        self.titles, self.sizes, self.rows, self.floor = list(self.contenders), sizes, rows, floor
         self.rounds = range(sizes.turns + 1)
 
     def count(self, usual: int) -> int:
@@ -301,7 +301,7 @@ class Comparison:
 
     def validator(self) -> Iterator[Figure]:
         starlings = [one for one in self.contenders.values() if not one.is_geth]
-        yield from validating.figures(starlings, self.sizes.turns, max(6, self.count(20)))
+        yield from validating.figures(starlings, self.floor or built("starling-bench-floor"), self.sizes.turns, max(6, self.count(20)))
 
     def cluster(self) -> Iterator[Figure]:
         """All that the nodes do while the load lasts counts, blocks and the load's questions too."""
@@ -329,6 +329,7 @@ def main() -> None:
     parser = command_line("speed", __doc__, ROWS)
     parser.add_argument("--geth", metavar="PATH", help="go-ethereum, of 2026 or newer")
     parser.add_argument("--old", metavar="PATH", help="an earlier starling, for a further column")
+    parser.add_argument("--floor", metavar="PATH", help="the path of starling-bench-floor; by default it is built")
     parser.add_argument("--quick", action="store_true", help="small chains, and three short turns")
     parser.add_argument("--save", action="store_true", help="write them to Tools/Benchmarks/Results; needs --geth")
     options = parser.parse_args()
@@ -339,7 +340,7 @@ def main() -> None:
         contenders = [Contender(title, path, folder, options.cache, title == GETH) for title, path in programs.items() if path]
         for contender in contenders:
             stack.enter_context(contender)
-        figures = list(Comparison(contenders, QUICK if options.quick else FULL, options.rows).run())
+        figures = list(Comparison(contenders, QUICK if options.quick else FULL, options.rows, options.floor).run())
     print(table(figures, [contender.title for contender in contenders], GETH))
     if options.json:
         write(options.json, figures, OURS, GETH)

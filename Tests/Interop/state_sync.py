@@ -30,7 +30,7 @@ from pathlib import Path
 
 import chains
 from beacon import VERSIONS, ZERO, Beacon, Engine
-from contenders import cached
+from contenders import built, cached
 from figures import ROOT
 from large_state import CODE, FIRST_ACCOUNT, withdrawal
 from nodes import Network, Node, Stopwatch, settle, wait_for
@@ -364,8 +364,7 @@ def main() -> int:
     parser.add_argument("--cache", type=Path, default=ROOT / ".build/chains", metavar="FOLDER", help=about)
     parser.add_argument("--generate-only", action="store_true", help="writes the databases, and exits")
     options = parser.parse_args()
-    if not options.generator:
-        options.generator = subprocess.check_output([ROOT / "Tools/build", "starling-bench-state"], text=True).splitlines()[-1]
+    options.generator = options.generator or built("starling-bench-state")
     options.cache.mkdir(parents=True, exist_ok=True)
     results = []
     for entries in options.entries:

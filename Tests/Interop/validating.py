@@ -4,12 +4,11 @@ Each turn has a new cluster, because full blocks raise the base fee. `starling l
 blocks hold, which gives the validators' mean CPU time and the sustained throughput. It then offers 80 % of that throughput, so that
 the confirmation time doesn't include a growing backlog.
 
-The floor is the CPU time of `starling db import` for the same blocks, without its start-up. It recovers each sender once and executes
-each transaction once. It also updates the state trie and stores the block, so it is above the cost of recovery and execution alone.
+The floor is the CPU time to recover each sender once and execute each transaction once, on a state in memory. starling-bench-floor
+measures it on the same blocks, and separately the time for their state roots.
 """
 
 import json
-import resource
 import subprocess
 import tempfile
 import urllib.request
@@ -24,6 +23,7 @@ from nodes import cpu_seconds, wait_for
 
 GAS_LIMIT = 100_000_000
 TRANSFER_GAS = 50_000
+MAX_FLOOR_RATIO = 2
 POOL = ["--txpool.globalslots=200000", "--txpool.globalqueue=50000", "--txpool.accountqueue=10000"]
 OPTIONS = ["--consensus", "qbft", "--gas-limit", str(GAS_LIMIT), "--", *POOL]
 
@@ -34,6 +34,7 @@ class Result:
 
     cpu: float
     floor: float
+    root: float
     interval: float
     median_confirmation: float
     slow_confirmation: float
@@ -82,27 +83,17 @@ def sustained_rate(blocks: list[dict]) -> float:
     return count / (int(loaded[-2]["timestamp"], 16) - int(loaded[0]["timestamp"], 16))
 
 
-def children_cpu() -> float:
-    used = resource.getrusage(resource.RUSAGE_CHILDREN)
-    return used.ru_utime + used.ru_stime
-
-
-def import_cpu(program: str, folder: Path, datadir: str, first: int, last: int) -> float:
-    """The CPU time to import a stopped node's blocks after `first`, which has only empty blocks before it, up to `last`."""
-
-    def run(*arguments: str | Path) -> float:
-        before = children_cpu()
-        command = [program, "db", *arguments, "--genesis", folder / "cluster/genesis.json"]
+def floor_cpu(program: str, floor: str, folder: Path, datadir: str, last: int) -> dict[str, float]:
+    """The CPU seconds of recovery, execution and state roots for a stopped node's blocks up to `last`."""
+    genesis, blocks = folder / "cluster/genesis.json", folder / "blocks.rlp"
+    export = [program, "db", "export", "--genesis", genesis, "--datadir", datadir, blocks]
+    for command in (export, [floor, genesis, blocks, str(last)]):
         done = subprocess.run(command, capture_output=True, text=True, check=False)
-        assert done.returncode == 0, f"db {arguments[0]} has failed:\n{done.stderr[-2000:]}"
-        return children_cpu() - before
-
-    run("export", "--datadir", datadir, folder / "blocks.rlp")
-    empty, full = (run("import", "--datadir", folder / f"to-{end}", "--to", str(end), folder / "blocks.rlp") for end in (first, last))
-    return full - empty
+        assert done.returncode == 0, f"{command[0]} has failed:\n{done.stderr[-2000:]}"
+    return json.loads(done.stdout)
 
 
-def turn(contender: Contender, sender: str, seconds: int) -> Result:
+def turn(contender: Contender, sender: str, floor: str, seconds: int) -> Result:
     with tempfile.TemporaryDirectory(dir=contender.folder) as name:
         folder = Path(name)
         with cluster(contender, *OPTIONS, folder=folder) as nodes:
@@ -113,25 +104,29 @@ def turn(contender: Contender, sender: str, seconds: int) -> Result:
             wait_for(lambda: block(nodes[0], full["height"]), "the last block of the load")
             rate = sustained_rate([block(nodes[0], number) for number in range(first + 1, full["height"] + 1)])
             times = load(sender, nodes, 0.8 * rate, seconds // 2)["inclusion"]
-        floor = import_cpu(contender.program, folder, nodes[0]["datadir"], first, full["height"])
-    return Result(cpu / full["included"], floor / full["included"], 1 / rate, times["p50"], times["p99"])
+        parts = floor_cpu(contender.program, floor, folder, nodes[0]["datadir"], full["height"])
+    costs = (seconds / full["included"] for seconds in (cpu, parts["recovery"] + parts["execution"], parts["root"]))
+    return Result(*costs, 1 / rate, times["p50"], times["p99"])
 
 
-def figures(contenders: list[Contender], turns: int, seconds: int) -> list[Figure]:
+def figures(contenders: list[Contender], floor_program: str, turns: int, seconds: int) -> list[Figure]:
     """The first contender sends the load to all."""
     cost = Figure("transactions", "a token transfer at a QBFT validator")
-    floor = Figure("transactions", "a token transfer in an offline import")
+    floor = Figure("transactions", "its signature recovery and one execution")
+    root = Figure("transactions", "its share of the state root")
     rate = Figure("transactions", "token transfers sustained by 4 validators", is_rate=True)
     median = Figure("transactions", "their confirmation time at 80 % of that, median")
     slow = Figure("transactions", "their confirmation time at 80 % of that, 99th percentile")
     by_title, ours = {one.title: one for one in contenders}, contenders[0]
     for number in range(turns):
         for title in order(list(by_title), number):
-            result = turn(by_title[title], ours.program, seconds)
+            result = turn(by_title[title], ours.program, floor_program, seconds)
             cost.add(title, result.cpu)
             floor.add(title, result.floor)
+            root.add(title, result.root)
             rate.add(title, result.interval)
             median.add(title, result.median_confirmation)
             slow.add(title, result.slow_confirmation)
             progress(f"a validator of {title}: {1e6 * result.cpu:.0f} us per transfer, {result.cpu / result.floor:.2f} times the floor")
-    return [cost, floor, rate, median, slow]
+    cost.most = MAX_FLOOR_RATIO * floor.median(ours.title)
+    return [cost, floor, root, rate, median, slow]

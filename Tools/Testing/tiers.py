@@ -25,6 +25,7 @@ DEFAULT_PROGRAMS: list[str] = ["lottery"]
 INTEGRATION_PROGRAMS: list[str] = [
     *DEFAULT_PROGRAMS, "chat", "crawler", "hotstuff", "key-value", "own-chain", "rotation", "stake", "starling-group-chat",
 ]
+FLOOR: str = "{products}/starling-bench-floor"
 # Selects every example and tool in Package.swift.
 ALL_PROGRAMS: list[str] = ["programs"]
 
@@ -165,7 +166,7 @@ def nightly_scripts() -> list[Part]:
         mistakes("mistakes", "", 1),
         RELEASE.script("instruction counts", "Tools/bench counts --program {starling}"),
         # This checks that the benchmarks work and that responses are complete. It asserts no time.
-        interop("benchmarks", run + "speed.py speed --quick --cache {scratch}/chains --starling {starling}", 1),
+        interop("benchmarks", run + "speed.py speed --quick --cache {scratch}/chains --starling {starling} --floor " + FLOOR, 1),
         interop("messaging benchmark", "{products}/starling-bench-messaging --quick", 1),
         interop("membership campaign", run + "membership.py {starling} 1 20 4"),
         interop("membership rollbacks", run + "membership.py {starling} rollbacks", WAITS),

@@ -7,7 +7,7 @@ import Primitives
 import RLP
 import Storage
 
-/// `starling-bench-floor GENESIS BLOCKS` measures the least work that a node must do for the transactions in a file of
+/// `starling-bench-floor GENESIS BLOCKS LAST` measures the least work that a node must do for the blocks up to `LAST` in a file of
 /// `starling db export`. It prints the CPU seconds for sender recovery, execution and the state roots, as JSON. The state is in memory.
 @main
 struct FloorBench {
@@ -15,23 +15,26 @@ struct FloorBench {
 
     static func main() {
         let arguments = CommandLine.arguments
-        guard arguments.count == 3 else { fail("usage: starling-bench-floor GENESIS BLOCKS") }
+        guard arguments.count == 4, let last = UInt64(arguments[3]) else {
+            fail("usage: starling-bench-floor GENESIS BLOCKS LAST")
+        }
         do {
             var bench = FloorBench()
-            try bench.execute(Array(Data(contentsOf: URL(filePath: arguments[2]))), on: GenesisFile.load(arguments[1]))
+            let blocks = Array(try Data(contentsOf: URL(filePath: arguments[2])))
+            try bench.execute(blocks, through: last, on: GenesisFile.load(arguments[1]))
             print(String(decoding: try JSONEncoder().encode(bench.seconds), as: UTF8.self))
         } catch {
             fail("\(error)")
         }
     }
 
-    private mutating func execute(_ blocks: [UInt8], on genesis: Genesis) throws {
+    private mutating func execute(_ blocks: [UInt8], through last: UInt64, on genesis: Genesis) throws {
         let chain = ChainStore(MemoryStore())
         _ = try GenesisState.commit(genesis, into: chain)
         var reader = RLPReader(blocks)
         while !reader.isAtEnd {
             let block = try Block(from: &reader)
-            if block.number > 0 { try execute(block, in: chain, genesis.config) }
+            if block.number > 0, block.number <= last { try execute(block, in: chain, genesis.config) }
         }
     }
 
