@@ -13,7 +13,6 @@ from pathlib import Path
 
 from beacon import ZERO, Engine
 from chains import CHAIN_ID, Chain, genesis
-from figures import ROOT
 from nodes import Network, Node, Stopwatch, settle, wait_for
 
 # Both have these options. With them, neither drops a transaction that a measurement sends.
@@ -28,7 +27,7 @@ def progress(text: str) -> None:
 
 def built(product: str) -> str:
     """Builds a program of this package, and returns its path."""
-    return subprocess.check_output([ROOT / "Tools/build", product], text=True).splitlines()[-1]
+    return subprocess.check_output([Path(__file__).resolve().parents[2] / "Tools/build", product], text=True).splitlines()[-1]
 
 
 def cached(path: Path, make: Callable[[Path], None]) -> Path:
