@@ -1,4 +1,5 @@
 import Foundation
+import NodeRPC
 import Synchronization
 import Testing
 
@@ -64,7 +65,7 @@ struct ClusterControlTests {
                 let nodes = try nodes
                 if wanted(nodes) { return }
                 for index in indices {
-                    try #require(nodes[index].state != "dead", "\(nodes[index].name): \(nodes[index].note ?? "")")
+                    try #require(nodes[index].state != .dead, "\(nodes[index].name): \(nodes[index].note ?? "")")
                 }
                 await Task.yield()
             }
@@ -79,8 +80,8 @@ struct ClusterControlTests {
         /// The names of the peers of a node, as it says.
         func peers(of index: Int) async throws -> Set<Substring> {
             let url = try #require(URL(string: try nodes[index].rpc))
-            let peers = try await RPCClient(url: url).call("admin_peers").array ?? []
-            return Set(peers.compactMap { ($0["name"] as? String)?.split(separator: "/")[1] })
+            let peers = try await RPCClient(url: url).call("admin_peers").json.array ?? []
+            return Set(peers.compactMap { $0["name"]?.string?.split(separator: "/")[1] })
         }
     }
 
@@ -91,7 +92,7 @@ struct ClusterControlTests {
         #expect(try await cluster.peers(of: 2) == ["node2", "node4"])
 
         _ = try cluster.client.ask(ControlRequest(.stop, nodes: ["4"]))
-        try await cluster.until { $0[3].state == "stopped" && $0[3].pid == nil }
+        try await cluster.until { $0[3].state == .stopped && $0[3].pid == nil }
         try await cluster.goesOn([0, 1, 2])
         _ = try cluster.client.ask(ControlRequest(.start, nodes: ["node4"]))
         try await cluster.goesOn([0, 1, 2, 3])
@@ -101,15 +102,15 @@ struct ClusterControlTests {
             "\($0)".contains("resume node3")
         }
         try await cluster.goesOn([0, 1, 3])
-        #expect(try cluster.nodes[2].state == "paused")
+        #expect(try cluster.nodes[2].state == .paused)
         _ = try cluster.client.ask(ControlRequest(.resume, nodes: ["node3"]))
         try await cluster.goesOn([0, 1, 2, 3])
 
         kill(try #require(try cluster.nodes[1].pid), SIGKILL)
-        try await cluster.until(living: [0, 2, 3]) { $0[1].state == "dead" }
+        try await cluster.until(living: [0, 2, 3]) { $0[1].state == .dead }
         #expect(try cluster.nodes[1].note?.hasPrefix("signal 9 (SIGKILL): ") == true)
         try await cluster.goesOn([0, 2, 3])
-        #expect(try cluster.nodes[1].state == "dead")
+        #expect(try cluster.nodes[1].state == .dead)
         #expect { try cluster.client.ask(ControlRequest(.pause, nodes: ["2"])) } throws: {
             "\($0)".contains("start node2")
         }

@@ -25,9 +25,9 @@ struct ClusterHealthTests {
         var health = ClusterHealth(consensus: consensus, blockTime: 2, addresses: Self.addresses)
         health.progress.observe([head(8, timestamp: 16)], at: Self.start)
         let rows = heights.indices.map { index in
-            var row = StatusTable.Row(name: Roster.name(index), level: .up, state: "up", port: 1)
+            var row = StatusTable.Row(name: Roster.name(index), level: .up, state: .up, port: 1)
             (row.height, row.peers) = (heights[index], peers[index])
-            if row.height == nil { (row.level, row.state) = (absence, absence == .away ? "stopped" : "starting") }
+            if row.height == nil { (row.level, row.state) = (absence, absence == .away ? .stopped : .starting) }
             return row
         }
         return health.assess(rows, quorum: quorum, links, Roster(nodes: 4, signers: 4), at: Self.start + seconds)

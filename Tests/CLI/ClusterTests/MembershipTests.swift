@@ -29,7 +29,7 @@ extension ClusterControlTests {
         upgrade.executable = "/bin/false"
         let error = await #expect(throws: ClusterError.self) { try await change.restart(["node2"], with: upgrade) }
         #expect(try cluster.nodes[1].executable == LocalClusterTests.executable)
-        #expect(try cluster.nodes[1].state == "up")
+        #expect(try cluster.nodes[1].state == .up)
         #expect(error?.description.contains("exit status 1: no message") == true, "not a line of the previous run")
         let link = cluster.folder.path + "/next"
         symlink(LocalClusterTests.executable, link)

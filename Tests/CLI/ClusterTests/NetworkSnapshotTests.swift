@@ -9,7 +9,7 @@ struct NetworkSnapshotTests {
     private static let ids = ["a": 0, "b": 1, "c": 2]
 
     private func row(_ name: String, _ height: UInt64?) -> StatusTable.Row {
-        var row = StatusTable.Row(name: name, level: .up, state: height == nil ? "stopped" : "up", port: 1)
+        var row = StatusTable.Row(name: name, level: .up, state: height == nil ? .stopped : .up, port: 1)
         row.height = height
         return row
     }

@@ -5,7 +5,7 @@ import Testing
 @Suite("The live view at all sizes of terminals")
 struct StatusTableTests {
     static func row(_ index: Int) -> StatusTable.Row {
-        var row = StatusTable.Row(name: "node\(index + 1)", level: .up, state: "up", port: UInt16(20_000 + index))
+        var row = StatusTable.Row(name: "node\(index + 1)", level: .up, state: .up, port: UInt16(20_000 + index))
         (row.height, row.hash, row.peers) = (123_456, "0x" + String(repeating: "a", count: 64), 9)
         (row.pending, row.queued, row.arrival) = (1200, 34, (12.4, 1234))
         return row
@@ -15,11 +15,11 @@ struct StatusTableTests {
         var rows = (0..<count).map(row)
         if count > 20 {
             rows[7] = StatusTable.Row(
-                name: "node8", level: .dead, state: "dead",
+                name: "node8", level: .dead, state: .dead,
                 note:
                     "signal 9 (SIGKILL): \u{1b}[31m2026-12-01 01:40:58.007Z a line of a log that is much longer than a row",
                 port: 1)
-            rows[17] = StatusTable.Row(name: "node18", level: .away, state: "paused", port: 2)
+            rows[17] = StatusTable.Row(name: "node18", level: .away, state: .paused, port: 2)
             rows[19].height = 123_400
         }
         return rows

@@ -16,7 +16,7 @@ struct ValidatorCensusTests {
     func aRemovalLeavesAQuorum(_ states: String, skipsVote: Bool, refusal: String) {
         let nodes = states.enumerated().map { index, state in
             ControlReply.Node(
-                name: "node\(index + 1)", state: state == "r" ? "removed" : "up", rpc: "",
+                name: "node\(index + 1)", state: state == "r" ? .removed : .up, rpc: "",
                 height: ["u": 9, "b": 1][state], condition: state == "b" ? "behind" : nil, validator: "\(index)")
         }
         let census = ValidatorCensus(
@@ -31,7 +31,7 @@ struct ValidatorCensusTests {
     }
 
     @Test func theSummaryFollowsVotesRatherThanKeys() {
-        let nodes = ["up", "stopped", "up", "removed"].enumerated().map {
+        let nodes = [NodeState.up, .stopped, .up, .removed].enumerated().map {
             ControlReply.Node(name: "node\($0 + 1)", state: $1, rpc: "", validator: "\($0)")
         }
         var census = ValidatorCensus(status: ControlReply(folder: "", nodes: nodes, consensus: "qbft"))
@@ -65,7 +65,7 @@ struct ValidatorCensusTests {
 
     @Test func proofOfStakeKeepsTwoThirdsOnline() {
         let nodes = [UInt64(9), 9, nil].enumerated().map {
-            ControlReply.Node(name: "node\($0 + 1)", state: "up", rpc: "", height: $1, validator: "\($0)")
+            ControlReply.Node(name: "node\($0 + 1)", state: .up, rpc: "", height: $1, validator: "\($0)")
         }
         let census = ValidatorCensus(status: ControlReply(folder: "", nodes: nodes, consensus: "pos"))
         let error = #expect(throws: ClusterError.self) { try census.checkRemoval(of: ["node1"], skipsVote: true) }
@@ -76,7 +76,7 @@ struct ValidatorCensusTests {
     @Test(arguments: [("yy", true), ("sy", true), ("nn", true), ("yn", false), ("sn", false), ("yns", false)])
     func aRemovalKeepsTheOldBlocks(_ states: String, isAllowed: Bool) async {
         let nodes = states.enumerated().map {
-            ControlReply.Node(name: "node\($0 + 1)", state: "up", rpc: String($1), height: $1 == "s" ? nil : 200)
+            ControlReply.Node(name: "node\($0 + 1)", state: .up, rpc: String($1), height: $1 == "s" ? nil : 200)
         }
         let census = ValidatorCensus(status: ControlReply(folder: "", nodes: nodes))
         let result: Void? = try? await census.checkHistory(without: ["node1"]) { ["y": true, "n": false][$0.rpc] }
@@ -96,7 +96,7 @@ struct ValidatorCensusTests {
 
     @Test func aNodeWithAnUnknownHeadMayHaveTheOnlyCopy() throws {
         let nodes = [nil, UInt64(9)].enumerated().map {
-            ControlReply.Node(name: "node\($0 + 1)", state: "up", rpc: "", height: $1, validator: "\($0)")
+            ControlReply.Node(name: "node\($0 + 1)", state: .up, rpc: "", height: $1, validator: "\($0)")
         }
         var status = ControlReply(folder: "", nodes: nodes, consensus: "pos")
         status.setHeads([nil, 9])

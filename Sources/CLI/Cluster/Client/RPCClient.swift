@@ -132,18 +132,12 @@ package struct RPCClient: Sendable {
         /// The result.
         package let json: JSON
 
-        private var result: Any? {
-            (try? JSONSerialization.jsonObject(with: data) as? [String: Any])?["result"]
-        }
-
-        var object: [String: Any]? { result as? [String: Any] }
-        var array: [[String: Any]]? { result as? [[String: Any]] }
         var string: String? { json.string }
     }
 }
 
-/// Parses a JSON-RPC quantity (`0x…`) or a plain number.
-func quantity(_ value: Any?) -> UInt64? {
-    if let text = value as? String { return text.hasPrefix("0x") ? UInt64(text.dropFirst(2), radix: 16) : UInt64(text) }
-    return (value as? NSNumber)?.uint64Value
+/// Parses a JSON-RPC quantity (`0x…`) or a decimal string.
+func quantity(_ text: String?) -> UInt64? {
+    guard let text else { return nil }
+    return text.hasPrefix("0x") ? UInt64(text.dropFirst(2), radix: 16) : UInt64(text)
 }

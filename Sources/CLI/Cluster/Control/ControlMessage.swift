@@ -34,8 +34,7 @@ package struct ControlReply: Codable, Sendable {
     /// The state of one node.
     package struct Node: Codable, Sendable {
         package var name: String
-        /// `up`, `syncing`, `starting`, `no answer`, `paused`, `stopping`, `stopped`, `removed` or `dead`.
-        package var state: String
+        package var state: NodeState
         /// How the node ended, with the last line of its log; nil if it isn't dead.
         package var note: String?
         package var rpc: String
@@ -54,11 +53,11 @@ package struct ControlReply: Codable, Sendable {
         var ipc: String?
         var executable: String?
 
-        package var isRemoved: Bool { state == "removed" }
+        package var isRemoved: Bool { state == .removed }
         var client: RPCClient? { URL(string: rpc).map { RPCClient(url: $0, socket: ipc) } }
 
         /// Whether it was stopped or paused on purpose.
-        var isAway: Bool { ["paused", "stopping", "stopped", "removed"].contains(state) }
+        var isAway: Bool { [.paused, .stopping, .stopped, .removed].contains(state) }
     }
 
     /// A fault that is in force.

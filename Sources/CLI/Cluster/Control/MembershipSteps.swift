@@ -44,7 +44,7 @@ struct MembershipSteps {
     func stop(_ name: String, fallback: NodeSettings) async throws(ClusterError) {
         try configure(name, fallback, fallback: fallback)
         _ = try cluster.ask(ControlRequest(.stop, nodes: [name]))
-        try await wait(on: name, toBe: "stopped") { node, _ in node.pid == nil && node.state != "stopping" }
+        try await wait(on: name, toBe: "stopped") { node, _ in node.pid == nil && node.state != .stopping }
     }
 
     /// - Parameter fallback: nil once the settings are proven.
@@ -64,7 +64,7 @@ struct MembershipSteps {
     func catchUp(_ name: String, with status: ControlReply) async throws(ClusterError) {
         let others = status.nodes.filter { $0.name != name }.compactMap(\.height)
         let node = try await wait(on: name, toBe: "in sync") { node, _ in
-            node.state == "up" && node.height ?? 0 >= others.max() ?? 0 && (others.isEmpty || node.peers != 0)
+            node.state == .up && node.height ?? 0 >= others.max() ?? 0 && (others.isEmpty || node.peers != 0)
         }
         report("\(name): up at block \(node.height ?? 0)")
     }
@@ -148,7 +148,7 @@ struct MembershipSteps {
                 timeout
                 ?? max(120, 4 * Double(status.nodes.count) * Double(max(status.blockTime ?? 0, emptyBlockPeriod ?? 0)))
             guard -start.timeIntervalSinceNow < limit, (try? await Task.sleep(for: .milliseconds(250))) != nil else {
-                let state = status.stall.map { "\($0)" } ?? "state: \(node.condition ?? node.state)"
+                let state = status.stall.map { "\($0)" } ?? "state: \(node.condition ?? node.state.rawValue)"
                 throw .control(
                     "\(name) isn't \(goal) after \(Int(-start.timeIntervalSinceNow)) s (\(state)); see 'cluster status', or set a longer --timeout"
                 )

@@ -71,7 +71,7 @@ struct ValidatorCensus {
 
     /// Whether a node follows the chain, and so can sign. One that is behind may have a full disk, or be on another branch.
     private func isCurrent(_ node: Node) -> Bool {
-        isOnline(node) && node.state == "up" && node.condition != ClusterHealth.Condition.behind.rawValue
+        isOnline(node) && node.state == .up && node.condition != ClusterHealth.Condition.behind.rawValue
     }
 
     func settings(of node: Node) -> NodeSettings {

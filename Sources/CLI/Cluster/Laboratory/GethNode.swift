@@ -131,13 +131,13 @@ final class GethNode: Sendable {
 
     var row: StatusTable.Row {
         let (reading, latest, hasAnswered) = state.withLock { ($0.reading, $0.latest, $0.hasAnswered) }
-        var row = StatusTable.Row(name: Self.name, level: .up, state: "up", port: httpPort)
+        var row = StatusTable.Row(name: Self.name, level: .up, state: .up, port: httpPort)
         if let termination = process.termination {
-            (row.level, row.state, row.note) = (.dead, "dead", "\(termination): \(process.lastLine)")
+            (row.level, row.state, row.note) = (.dead, .dead, "\(termination): \(process.lastLine)")
         } else if let reading, let height = quantity(latest?["number"]?.string), let hash = latest?["hash"]?.string {
             (row.height, row.hash, row.peers, row.pending) = (height, hash, reading.peers, reading.pool)
         } else {
-            (row.level, row.state) = hasAnswered ? (.silent, "no answer") : (.starting, "starting")
+            (row.level, row.state) = hasAnswered ? (.silent, .noAnswer) : (.starting, .starting)
         }
         return row
     }

@@ -65,7 +65,7 @@ final class ClusterPage: Sendable {
     /// Updates the targets of the JSON-RPC proxy and the fault history. Call it also while the dashboard is closed.
     func track(_ rows: [StatusTable.Row], _ laboratory: Laboratory, at now: Date) {
         let outages = rows.indices.filter {
-            ["stopped", "paused", "dead"].contains(rows[$0].state) && laboratory.holder(of: $0) == nil
+            [.stopped, .paused, .dead].contains(rows[$0].state) && laboratory.holder(of: $0) == nil
         }
         let faults = laboratory.shown(at: now).map(\.text) + outages.map { "\(rows[$0].name) \(rows[$0].state)" }
         state.withLock { state in

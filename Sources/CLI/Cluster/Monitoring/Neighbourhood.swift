@@ -1,4 +1,5 @@
 import Foundation
+import NodeRPC
 
 /// The peers of a node, which only the dashboard shows.
 struct Neighbourhood: Sendable {
@@ -15,9 +16,9 @@ struct Neighbourhood: Sendable {
     static func take(_ client: RPCClient, _ status: PolledStatus, after last: Neighbourhood?) async -> Neighbourhood {
         var found = last ?? Neighbourhood()
         if found.peers.count != status.peers || Date().timeIntervalSince(found.askedAt) > patience,
-            let peers = try? await client.call("admin_peers").array
+            let peers = try? await client.call("admin_peers").json.array
         {
-            found.peers = peers.compactMap { $0["id"] as? String }
+            found.peers = peers.compactMap { $0["id"]?.string }
             found.askedAt = Date()
         }
         return found

@@ -6,8 +6,7 @@ import Foundation
 struct NetworkSnapshot: Encodable {
     struct Node: Encodable {
         let name: String
-        /// As in `ControlReply.Node`.
-        let state: String
+        let state: NodeState
         let condition: String?
         let note: String?
         /// Missing while the node doesn't respond, like the following three.

@@ -1,5 +1,6 @@
 import Faults
 import Foundation
+import NodeRPC
 
 /// Polls the status of all nodes, each in a separate task, so that a silent node doesn't delay the others.
 actor Observations {
@@ -92,7 +93,7 @@ actor Observations {
             guard (try? await Task.sleep(for: .seconds(pause))) != nil else { return }
             let client = clients[index]
             if let snapshot = await PolledStatus.take(client, after: latest[index]?.snapshot) {
-                if latest[index] == nil, let enr = try? await client.call("admin_nodeInfo").object?["enr"] as? String {
+                if latest[index] == nil, let enr = try? await client.call("admin_nodeInfo").json["enr"]?.string {
                     enrs[index] = enr
                 }
                 var neighbourhood = latest[index]?.neighbourhood

@@ -1,3 +1,5 @@
+import NodeRPC
+
 /// The status of a node according to its JSON-RPC.
 struct PolledStatus: Sendable {
     let number: UInt64
@@ -26,24 +28,26 @@ struct PolledStatus: Sendable {
     /// Requests the status of a node; nil if it doesn't respond. Arrivals are requested only if the head differs from
     /// that of `last`.
     static func take(_ client: RPCClient, after last: PolledStatus? = nil) async -> PolledStatus? {
-        guard let status = try? await client.call("starling_status").object,
-            let number = quantity(status["number"]), let hash = status["hash"] as? String
+        guard let status = try? await client.call("starling_status").json,
+            let number = quantity(status["number"]?.string), let hash = status["hash"]?.string
         else { return nil }
         var arrivals = last?.hash == hash ? last?.arrivals ?? [:] : [:]
-        for entry in last?.hash == hash ? [] : (try? await client.call("starling_blockArrivals", ["0x40"]).array) ?? []
-        {
-            guard let hash = entry["hash"] as? String, let number = quantity(entry["number"]),
-                let milliseconds = entry["arrivalMs"] as? Double
+        let entries = last?.hash == hash ? nil : try? await client.call("starling_blockArrivals", ["0x40"]).json.array
+        for entry in entries ?? [] {
+            guard let hash = entry["hash"]?.string, let number = quantity(entry["number"]?.string),
+                case .number(let text)? = entry["arrivalMs"], let milliseconds = Double(text)
             else { continue }
             arrivals[hash] = Arrival(
-                number: number, milliseconds: milliseconds, isSealedHere: entry["sealedHere"] as? Bool ?? false,
-                source: entry["from"] as? String)
+                number: number, milliseconds: milliseconds, isSealedHere: entry["sealedHere"] == .bool(true),
+                source: entry["from"]?.string)
         }
         return PolledStatus(
-            number: number, hash: hash, peers: Int(quantity(status["peers"]) ?? 0),
-            pending: Int(quantity(status["pending"]) ?? 0), queued: Int(quantity(status["queued"]) ?? 0),
-            isSyncing: status["syncing"] as? Bool ?? false, arrivals: arrivals,
-            timestamp: quantity(status["timestamp"]) ?? 0, skipsEmptyBlocks: quantity(status["emptyBlockPeriod"]) != nil
+            number: number, hash: hash, peers: Int(quantity(status["peers"]?.string) ?? 0),
+            pending: Int(quantity(status["pending"]?.string) ?? 0),
+            queued: Int(quantity(status["queued"]?.string) ?? 0),
+            isSyncing: status["syncing"] == .bool(true), arrivals: arrivals,
+            timestamp: quantity(status["timestamp"]?.string) ?? 0,
+            skipsEmptyBlocks: quantity(status["emptyBlockPeriod"]?.string) != nil
         )
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import NodeRPC
 
 /// The condition of `--until-block` and `--until-peered`, on which a cluster exits.
 struct ClusterGoal {
@@ -86,7 +87,7 @@ struct ClusterGoal {
         for node in nodes {
             let reply = try? await node.client?.call(
                 "eth_getBlockByNumber", ["0x" + String(block, radix: 16)], flag: false)
-            hashes.append(reply?.object?["hash"] as? String)
+            hashes.append(reply?.json["hash"]?.string)
         }
         return hashes
     }

@@ -118,7 +118,7 @@ public struct LocalCluster {
                 laboratory.leadGeth(assessment.rows)
                 view.show(
                     assessment.rows.withPropagation(latest, wrongClocks: laboratory.wrongClocks).filter {
-                        $0.state != "removed"
+                        $0.state != .removed
                     }, stall: assessment.stall,
                     command: options.command)
                 await show(assessment, on: page)

@@ -6,21 +6,21 @@ extension StatusTable.Row {
     ///   - isClusterUp: whether all nodes have started once.
     init(_ node: ClusterLayout.Node, _ member: ClusterMember, status: PolledStatus?, isClusterUp: Bool) {
         self.init(
-            name: node.name, level: .up, state: "up", port: node.httpPort, host: node.httpHost, socket: node.socket)
+            name: node.name, level: .up, state: .up, port: node.httpPort, host: node.httpHost, socket: node.socket)
         switch member.state {
-        case .waiting: (level, state) = (.starting, "waiting")
+        case .waiting: (level, state) = (.starting, .waiting)
         case .starting where isClusterUp && member.isSuspended, .running where member.isSuspended:
-            (level, state) = (.away, "paused")
-        case .starting: (level, state) = (.starting, "starting")
-        case .stopping: (level, state) = (.away, "stopping")
-        case .stopped: (level, state) = (.away, node.isRemoved ? "removed" : "stopped")
-        case .dead(let termination, let lastLine): (level, state, note) = (.dead, "dead", "\(termination): \(lastLine)")
+            (level, state) = (.away, .paused)
+        case .starting: (level, state) = (.starting, .starting)
+        case .stopping: (level, state) = (.away, .stopping)
+        case .stopped: (level, state) = (.away, node.isRemoved ? .removed : .stopped)
+        case .dead(let termination, let lastLine): (level, state, note) = (.dead, .dead, "\(termination): \(lastLine)")
         case .running:
             guard let status else {
-                (level, state) = (.silent, "no answer")
+                (level, state) = (.silent, .noAnswer)
                 return
             }
-            if status.isSyncing { state = "syncing" }
+            if status.isSyncing { state = .syncing }
             (height, hash, peers) = (status.number, status.hash, status.peers)
             (pending, queued) = (status.pending, status.queued)
         }

@@ -13,8 +13,7 @@ struct StatusTable {
 
         var name: String
         var level: Level
-        /// One or two words, such as `up` or `no answer`.
-        var state: String
+        var state: NodeState
         /// How a dead node ended. This replaces the other columns.
         var note: String?
         var port: UInt16
@@ -32,7 +31,7 @@ struct StatusTable {
         var condition: ClusterHealth.Condition?
 
         /// The text of the state column.
-        var label: String { condition?.rawValue ?? state }
+        var label: String { condition?.rawValue ?? state.rawValue }
         var url: String { "http://\(Endpoint(ip: host, port: port))" }
     }
 

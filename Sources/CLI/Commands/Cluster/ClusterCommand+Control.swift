@@ -57,14 +57,14 @@ extension ClusterCommand {
         ///   - seconds: the maximum time to wait.
         ///   - states: the states that the command should lead to.
         func perform(
-            _ command: ControlRequest.Command, _ parent: ClusterCommand, seconds: Double, until states: Set<String>
+            _ command: ControlRequest.Command, _ parent: ClusterCommand, seconds: Double, until states: Set<NodeState>
         ) async throws {
             let names = try resolve(parent)
             var nodes = try target.ask(ControlRequest(command, nodes: names), parent).nodes.filter {
                 names.contains($0.name)
             }
             let limit = Date().addingTimeInterval(seconds)
-            while !nodes.allSatisfy({ states.contains($0.state) || $0.state == "dead" }), Date() < limit {
+            while !nodes.allSatisfy({ states.contains($0.state) || $0.state == .dead }), Date() < limit {
                 try await Task.sleep(nanoseconds: 200_000_000)
                 nodes = try target.ask(ControlRequest(.status), parent).nodes.filter { names.contains($0.name) }
             }
@@ -137,7 +137,7 @@ extension ClusterCommand {
         }
 
         private static func line(_ node: ControlReply.Node) -> String {
-            let start = node.name.padding(to: 10) + (node.condition ?? node.state).padding(to: 11)
+            let start = node.name.padding(to: 10) + (node.condition ?? node.state.rawValue).padding(to: 11)
             if let note = node.note { return start + note }
             let pid = node.pid.map { "pid \($0)" } ?? "-"
             let height = node.height.map { "height \($0)" } ?? "-"
@@ -168,7 +168,7 @@ extension ClusterCommand {
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
-            try await nodes.perform(.stop, parent, seconds: 60, until: ["stopped"])
+            try await nodes.perform(.stop, parent, seconds: 60, until: [.stopped])
         }
     }
 
@@ -179,7 +179,7 @@ extension ClusterCommand {
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
-            try await nodes.perform(.start, parent, seconds: 120, until: ["up", "syncing"])
+            try await nodes.perform(.start, parent, seconds: 120, until: [.up, .syncing])
         }
     }
 
@@ -190,7 +190,7 @@ extension ClusterCommand {
         @OptionGroup var nodes: Nodes
         @ParentCommand var parent: ClusterCommand
 
-        func run() async throws { try await nodes.perform(.pause, parent, seconds: 10, until: ["paused"]) }
+        func run() async throws { try await nodes.perform(.pause, parent, seconds: 10, until: [.paused]) }
     }
 
     struct Resume: AsyncParsableCommand {
@@ -200,7 +200,7 @@ extension ClusterCommand {
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
-            try await nodes.perform(.resume, parent, seconds: 30, until: ["up", "syncing", "starting"])
+            try await nodes.perform(.resume, parent, seconds: 30, until: [.up, .syncing, .starting])
         }
     }
 }

@@ -58,11 +58,11 @@ struct ClusterHealth {
         }
         for (index, row) in rows.enumerated() {
             guard let height = row.height else { continue }
-            if row.peers == 0, rows.count(where: { $0.state != "removed" }) > 1 {
+            if row.peers == 0, rows.count(where: { $0.state != .removed }) > 1 {
                 result.rows[index].condition = .noPeers
             } else if !reachable.contains(index) {
                 result.rows[index].condition = .cutOff
-            } else if row.state == "syncing" {
+            } else if row.state == .syncing {
                 continue
             } else if max(top ?? 0, height) - height > toleratedLag {
                 result.rows[index].condition = .behind

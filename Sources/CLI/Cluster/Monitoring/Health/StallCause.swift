@@ -45,8 +45,8 @@ struct StallCause {
         var absent: [String: Set<Int>] = [:]
         for index in validators {
             if rows[index].height == nil {
-                absent[rows[index].state == "no answer" ? "not responding" : rows[index].state, default: []].insert(
-                    index)
+                let state = rows[index].state
+                absent[state == .noAnswer ? "not responding" : state.rawValue, default: []].insert(index)
             } else if rows[index].peers == 0, rows.count > 1, faults.isEmpty {
                 absent["without peers", default: []].insert(index)
             }
