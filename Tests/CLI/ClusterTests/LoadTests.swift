@@ -1,5 +1,6 @@
 import ArgumentParser
 import Chain
+import Consensus
 import EthCrypto
 import Execution
 import Foundation
@@ -153,6 +154,28 @@ struct LoadTests {
 
 // In that serial suite, because `ControlClient` blocks a thread that a cluster in this process may need.
 extension ClusterControlTests {
+    @Test(arguments: [true, false])
+    func aBlobLoadOnQBFTNeedsMinerBlobs(_ minesBlobs: Bool) async throws {
+        let cluster = try await Running(1) {
+            $0.plugins = [QBFT.self]
+            $0.consensus = "qbft"
+            $0.fork = .osaka
+            $0.nodeOptions = minesBlobs ? ["--miner.blobs"] : []
+        }
+        try await cluster.goesOn([0])
+        let plan = LoadPlan(
+            nodes: try cluster.nodes.compactMap { URL(string: $0.rpc) }, rate: 1, mix: try LoadMix("blob"),
+            duration: .seconds(2), wait: .seconds(60))
+        if minesBlobs {
+            let report = try await plan.run()
+            #expect(report.included > 0 && report.lost == 0, "\(report)")
+        } else {
+            let refusal = await #expect(throws: ClusterError.self) { _ = try await plan.run() }
+            #expect(refusal?.description.contains("start every node with --miner.blobs") == true)
+        }
+        _ = await cluster.end()
+    }
+
     @Test func aLoadLosesNothingWhenANodeIsKilled() async throws {
         let cluster = try await Running(2) { ($0.signers, $0.restart) = (1, true) }
         try await cluster.goesOn([0, 1])

@@ -1,7 +1,9 @@
+import Chain
 import EthCrypto
 import Foundation
 import NodeRPC
 import Primitives
+import Scenarios
 
 /// What a load must know of the chain before it signs.
 struct LoadChain: Sendable {
@@ -27,9 +29,6 @@ extension LoadChain {
         let nonces: [UInt64]
 
         var height: UInt64 { quantity(head["number"]?.string) ?? 0 }
-
-        /// Whether it has blobs, and a consensus client or `starling dev` decides on its blocks.
-        var takesBlobs: Bool { head["blobGasUsed"]?.string != nil && head["difficulty"]?.string == "0x0" }
 
         init(_ client: RPCClient, _ senders: [Address]) async throws {
             self.client = client
@@ -64,11 +63,12 @@ extension LoadChain {
         let lowest: UInt64 = surveys.map(\.height).filter { best.height - $0 < 1_024 }.min() ?? 0
         floor = lowest - min(lowest, 64)
         for (index, sender) in senders.enumerated() { nonces[sender] = surveys.map { $0.nonces[index] }.max() }
-        try await check(plan, best, senders)
         if plan.mix.turns.contains(.blob) {
             let rules = try? await best.client.call("eth_config").json
             sidecarVersion = rules?["current"]?["precompiles"]?["P256VERIFY"]?.string == nil ? 0 : 1
+            try await checkBlobSupport(plan, best)
         }
+        try await check(plan, best, senders)
     }
 
     /// After the first response the other nodes have a second, so that a paused one doesn't delay the load for long.
@@ -97,11 +97,24 @@ extension LoadChain {
         }
     }
 
-    private func check(_ plan: LoadPlan, _ node: Survey, _ senders: [Address]) async throws(ClusterError) {
-        if plan.mix.turns.contains(.blob), !node.takesBlobs {
-            throw .options(
-                "blob transactions need Cancun and a beacon chain, which this chain lacks; remove blob from the mix")
+    private func checkBlobSupport(_ plan: LoadPlan, _ node: Survey) async throws(ClusterError) {
+        guard node.head["blobGasUsed"]?.string != nil else {
+            throw .options("blob transactions need Cancun, which this chain lacks; remove blob from the mix")
         }
+        // Blocks from a consensus client or `starling dev` can always include blobs.
+        guard node.head["difficulty"]?.string != "0x0", let share = plan.shares.first else { return }
+        // No method reports `--miner.blobs`, but a node without it refuses the type before it checks the gas limit.
+        let probe = LoadSigner(plan, share, self).invalidBlobTransaction
+        if case .refused(let reason)? = await node.client.submit([probe]).first,
+            reason.hasPrefix("transaction type not supported")
+        {
+            throw .options(
+                "\(node.client.url) doesn't accept blob transactions; start every node with --miner.blobs, or remove blob from the mix"
+            )
+        }
+    }
+
+    private func check(_ plan: LoadPlan, _ node: Survey, _ senders: [Address]) async throws(ClusterError) {
         if let baseFee, baseFee > UInt256(UInt64(plan.maxFeeGwei) * LoadSigner.gwei) {
             throw .options(
                 "the base fee of \(baseFee) wei is above the maximum fee; raise --max-fee, or wait for the base fee to fall"

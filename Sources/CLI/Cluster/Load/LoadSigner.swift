@@ -94,6 +94,9 @@ struct LoadSigner {
         return PooledTransaction(unsigned.signed(by: share.key))
     }
 
+    /// A blob transaction that no pool or block accepts, because its gas limit is below the intrinsic gas.
+    var invalidBlobTransaction: PooledTransaction { blob(gas: 1) }
+
     private func blob(gas: UInt64) -> PooledTransaction {
         let fees = fees(gas: gas)
         return PooledTransaction.withConstantBlob(seed: seed, version: chain.sidecarVersion) { hash in
