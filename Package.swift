@@ -635,8 +635,8 @@ for target in examples + tools + allTests {
 // The name `programs` selects all examples and tools.
 if let only = Context.environment["STARLING_TESTS"]?.split(separator: ",").map(String.init) {
     let selected = only.flatMap { $0 == "programs" ? examples + tools : targetsByName[$0].map { [$0] } ?? [] }
-    let needed = selected.map(\.name) + selected.flatMap(directDependencies)
-    let exported = package.products.flatMap { ($0 as? Product.Library)?.targets ?? [] }
-    let unused = Set((examples + tools + allTests).map(\.name)).subtracting(needed + exported)
+    let exported = package.products.flatMap { ($0 as? Product.Library)?.targets ?? [] }.compactMap { targetsByName[$0] }
+    let needed = (selected + exported).flatMap { [$0.name] + directDependencies(of: $0) }
+    let unused = Set((examples + tools + allTests).map(\.name)).subtracting(needed)
     package.targets.removeAll { unused.contains($0.name) }
 }
