@@ -17,7 +17,8 @@ struct SettingsTests {
         let path = NSTemporaryDirectory() + "starling-settings-\(UUID()).toml"
         try file?.write(toFile: path, atomically: true, encoding: .utf8)
         defer { try? FileManager.default.removeItem(atPath: path) }
-        return Settings(try node, arguments: typed + (file == nil ? [] : ["--config", path]), environment: variables)
+        let tokens = ArgumentToken.tokenize(typed + (file == nil ? [] : ["--config", path]))
+        return Settings(CommandLineSettings(tokens[...], try node), environment: variables)
     }
 
     /// Command line, variables, file, and the number of peers with its source.

@@ -4,6 +4,11 @@ import Testing
 
 @testable import Commands
 
+/// Returns a command line with the current names of its commands and options.
+func withCurrentNames(_ arguments: [String]) -> [String] {
+    FormerNames.replace(in: ArgumentToken.tokenize(arguments)).map(\.text)
+}
+
 /// `Names/commands.txt` has each command in the source of e54630df, with its options. Those that take a value end with `=`.
 @Suite("Command lines of earlier releases")
 struct ReleasedCommandTests {
@@ -14,8 +19,7 @@ struct ReleasedCommandTests {
     /// Whether the parser knows an option and its kind. A missing value, or a value for a flag, shows that without valid arguments.
     private func accepts(_ option: String, in command: [String], _ type: any ParsableCommand.Type) -> Bool {
         let takesValue = option.hasSuffix("=")
-        let words = FormerNames.replace(
-            in: command + (takesValue ? [String(option.dropLast()), "x"] : [option + "=x"]))
+        let words = withCurrentNames(command + (takesValue ? [String(option.dropLast()), "x"] : [option + "=x"]))
         do {
             _ = try type.parseAsRoot([words[command.count]])
             return false
@@ -28,7 +32,7 @@ struct ReleasedCommandTests {
         let lines = try ReleasedNames.lines("commands")
         for words in lines.map({ $0.components(separatedBy: " ") }) {
             let command = Array(words.prefix { !$0.hasPrefix("-") })
-            let type = FormerNames.replace(in: command).reduce(RootCommand.self as (any ParsableCommand.Type)?) {
+            let type = withCurrentNames(command).reduce(RootCommand.self as (any ParsableCommand.Type)?) {
                 parent, name in
                 parent?.configuration.subcommands.first { $0._commandName == name }
             }

@@ -37,7 +37,7 @@ struct ReleasedNamesTests {
         let tree = try JSONDecoder().decode(CommandTree.self, from: Data(RootCommand.message(for: request).utf8))
         let options = Set(tree.command.options([]))
         for line in try ReleasedNames.missing(in: options, "options") {
-            let current = FormerNames.replace(in: line.components(separatedBy: " ") + ["value"]).dropLast()
+            let current = withCurrentNames(line.components(separatedBy: " ") + ["value"]).dropLast()
             #expect(options.contains(current.joined(separator: " ")), "\(line)")
         }
     }

@@ -22,48 +22,32 @@ enum InheritedOptions {
     }
 
     /// Checks a command line that begins with `cluster`, and returns it as ArgumentParser needs it.
-    static func check(_ arguments: [String]) throws(ValidationError) -> [String] {
+    static func check(_ tokens: [ArgumentToken]) throws(ValidationError) -> [ArgumentToken] {
         let subcommands = ClusterCommand.configuration.subcommands.map { $0._commandName }
-        if arguments.contains("--json"), Set(arguments).isDisjoint(with: ["status", "info", "-h", "--help"]) {
+        let words = Set(tokens.map(\.text))
+        if words.contains("--json"), words.isDisjoint(with: ["status", "info", "-h", "--help"]) {
             throw ValidationError(
                 "--json applies to 'cluster status' and 'cluster info'; to start a cluster, use --json-file FILE")
         }
-        guard arguments.contains(where: subcommands.contains) else { return arguments }
-        let table = OptionTable(ClusterCommand.self)
-        var subcommand: String?
-        var given: [(name: String, value: String?, words: Range<Int>)] = []
-        var index = 1
-        while index < arguments.count, arguments[index] != "--" {
-            let first = index
-            index += 1
-            let parts = arguments[first].split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map(
-                String.init)
-            if ["-h", "--help"].contains(parts[0]) { return arguments }
-            if subcommand == nil, subcommands.contains(parts[0]) { subcommand = parts[0] }
-            guard parts[0].hasPrefix("--"), let option = table.entry(longName: String(parts[0].dropFirst(2)))?.option
-            else { continue }
-            var value = parts.dropFirst().first
-            if value == nil, !option.isFlag, index < arguments.count {
-                value = arguments[index]
-                index += 1
-            }
-            given.append((option.name, value, first..<index))
-        }
-        guard let subcommand else { return arguments }
-        let names = given.map(\.name) + (index + 1 < arguments.count ? [terminator] : [])
-        if let unused = names.first(where: { !uses($0, in: subcommand) }) {
+        guard !words.isDisjoint(with: subcommands) else { return tokens }
+        let all = OptionTable(ClusterCommand.self).match(tokens[...])
+        var own = all.prefix { $0.token != "--" }
+        let names = own.map(\.token.name)
+        guard !names.contains("-h"), !names.contains("--help"),
+            let subcommand = names.first(where: subcommands.contains)
+        else { return tokens }
+        let hasNodeOptions = all.count > own.count + 1
+        let options = own.compactMap { $0.entry?.option.name } + (hasNodeOptions ? [terminator] : [])
+        if let unused = options.first(where: { !uses($0, in: subcommand) }) {
             let remedy =
                 subcommand == "assert" && unused == "timeout" ? "end the assertion with 'within 30s'" : "remove it"
             let subject = unused == terminator ? "The text after --" : "--" + unused
             throw ValidationError("\(subject) doesn't apply to 'cluster \(subcommand)'; \(remedy)")
         }
-        guard ["status", "info"].contains(subcommand), let json = given.last(where: { $0.name == "json-file" }),
-            let path = json.value
-        else {
-            return arguments
-        }
-        var renamed = Array(arguments[..<index])
-        renamed.removeSubrange(json.words)
-        return renamed + ["--\(ClusterCommand.JSONOutput.option)=\(path)"]
+        guard ["status", "info"].contains(subcommand),
+            let json = own.lastIndex(where: { $0.entry?.option.name == "json-file" }), let path = own[json].value
+        else { return tokens }
+        own.remove(at: json)
+        return own.flatMap(\.tokens) + [ArgumentToken("--\(ClusterCommand.JSONOutput.option)=\(path)")]
     }
 }

@@ -9,7 +9,7 @@ struct PassedNodeOptions {
     /// Checks the options for nodes, so that an invalid one is reported before any node starts.
     func validate() throws {
         guard !arguments.isEmpty else { return }
-        let names = arguments.filter { $0.hasPrefix("--") }.map { String($0.prefix { $0 != "=" }) }
+        let names = ArgumentToken.tokenize(arguments).filter { $0.longName != nil }.map(\.name)
         if let own = names.first(where: ClusterOptions.ownOptions.contains) {
             let remedy =
                 OptionTable(ClusterCommand.self).entry(longName: String(own.dropFirst(2))) == nil
@@ -51,9 +51,9 @@ struct PassedNodeOptions {
             return UserPath(value).absolute
         }
         return zip([""] + arguments, arguments).map { previous, word in
-            let parts = word.split(separator: "=", maxSplits: 1).map(String.init)
-            return word.hasPrefix("--") && parts.count == 2
-                ? parts[0] + "=" + resolved(parts[1], of: parts[0]) : resolved(word, of: previous)
+            let token = ArgumentToken(word)
+            guard token.longName != nil, let value = token.nonEmptyValue else { return resolved(word, of: previous) }
+            return token.name + "=" + resolved(value, of: token.name)
         }
     }
 

@@ -3,13 +3,13 @@ import ArgumentParser
 /// Rejects the options of anvil, Hardhat and Ganache that `dev` lacks, with a reason or an alternative.
 enum AnvilFlags {
     /// The forking options that don't begin with `--fork-` or `--fork.`.
-    private static let others: Set<Substring> = [
+    private static let others: Set<String> = [
         "-f", "--rpc-url", "--no-storage-caching", "--no-rate-limit", "--no-rpc-rate-limit",
         "--compute-units-per-second",
         "--cups", "--retries", "--timeout",
     ]
 
-    private static let alternatives: [Substring: String] = [
+    private static let alternatives: [String: String] = [
         "--allow-origin": "use --http.corsdomain", "--state": "use --datadir", "--balance": "use --fund",
         "--auto-impersonate": "call anvil_autoImpersonateAccount with true", "-q": "use --silent",
         "--base-fee": "call anvil_setNextBlockBaseFeePerGas", "--gas-price": "call anvil_setMinGasPrice",
@@ -21,9 +21,8 @@ enum AnvilFlags {
         "Forking a live chain is out of scope; 'dev' always starts from its own genesis block"
 
     /// Checks the arguments of `dev`.
-    static func check(_ arguments: [String]) throws(ValidationError) {
-        for argument in arguments {
-            let name: Substring = argument.prefix { $0 != "=" }
+    static func check(_ tokens: [ArgumentToken]) throws(ValidationError) {
+        for name in tokens.map(\.name) {
             if let alternative = alternatives[name] { throw ValidationError("\(name) isn't supported: \(alternative)") }
             guard !name.hasPrefix("--fork-"), !name.hasPrefix("--fork."), !others.contains(name) else {
                 throw ValidationError("\(name): \(refusal)")

@@ -3,39 +3,30 @@
 /// ArgumentParser doesn't report which options were given, so this scans for them. It validates nothing: unknown and malformed
 /// arguments are passed on for ArgumentParser to reject.
 struct CommandLineSettings {
+    let table: OptionTable
     private(set) var settings: [Setting] = []
     /// The arguments for ArgumentParser, with `--flag=true` and `--flag=false` rewritten because it doesn't accept them.
     private(set) var arguments: [String] = []
     /// Whether the arguments request the help or the version.
     private(set) var requestsHelp: Bool = false
 
-    init(_ given: [String], _ table: OptionTable) {
-        var rest: ArraySlice<String> = given[...]
-        while let argument = rest.popFirst() {
-            guard argument != "--" else {
-                arguments += [argument] + rest
-                return
-            }
-            requestsHelp = requestsHelp || ["-h", "--help", "--version"].contains(argument)
-            let parts: [String] = argument.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
-                .map(String.init)
-            guard argument.hasPrefix("--"), let entry = table.entry(longName: String(parts[0].dropFirst(2))) else {
-                arguments.append(argument)
-                continue
-            }
-            var value: String? = parts.count == 2 ? parts[1] : nil
-            if entry.option.isFlag, let isSet = Bool(value ?? "true") {
-                let setting: Setting = Setting(flag: entry, isSet: isSet, from: .commandLine)
+    /// - Parameter tokens: the tokens after the subcommand's name.
+    init(_ tokens: ArraySlice<ArgumentToken>, _ table: OptionTable) {
+        self.table = table
+        let options = tokens.prefix { $0 != "--" }
+        for argument in table.match(options) {
+            if ["-h", "--help", "--version"].contains(argument.token.text) { requestsHelp = true }
+            if let entry = argument.entry, entry.option.isFlag, let isSet = Bool(argument.value ?? "true") {
+                let setting = Setting(flag: entry, isSet: isSet, from: .commandLine)
                 settings.append(setting)
                 arguments += setting.arguments
                 continue
             }
-            arguments.append(argument)
-            if value == nil, let next = rest.first, next != "--" {
-                value = rest.removeFirst()
-                arguments.append(next)
+            arguments += argument.tokens.map(\.text)
+            if let option = argument.entry?.option, !option.isFlag, let value = argument.value {
+                settings.append(Setting(option, argument: value))
             }
-            if let value, !entry.option.isFlag { settings.append(Setting(entry.option, argument: value)) }
         }
+        arguments += tokens.dropFirst(options.count).map(\.text)
     }
 }

@@ -86,9 +86,9 @@ struct ConfigCommand: ParsableCommand {
 
     /// The settings of a start, if nothing is wrong with them. Otherwise prints what is.
     private static func settings(_ name: String, typed: [String]) throws -> Settings {
-        let arguments = try GethFlags.replace(in: FormerNames.replace(in: [name] + typed))
-        var settings = Settings(
-            try table(name), arguments: Array(arguments.dropFirst()), environment: ProcessInfo.processInfo.environment)
+        let tokens = try RootCommand.resolvingAliases(in: [name] + typed)
+        let commandLine = CommandLineSettings(tokens.dropFirst(), try table(name))
+        var settings = Settings(commandLine, environment: ProcessInfo.processInfo.environment)
         for warning in settings.warnings { warn(warning) }
         settings.collectErrors { command in
             if let node = command as? NodeCommand { try NodeSetup.review(node) }

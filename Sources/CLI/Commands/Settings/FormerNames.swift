@@ -17,22 +17,20 @@ enum FormerNames {
     ]
 
     /// Returns a command line with the current names.
-    static func replace(in arguments: [String]) -> [String] {
-        var words = arguments
-        let start = words.first == "help" ? 1 : 0
-        guard start < words.count else { return words }
-        words[start] = commands[words[start]] ?? words[start]
-        guard let renamed = options[words[start]] else { return words }
-        for index in start + 1..<(words.firstIndex(of: "--") ?? words.count) {
-            guard words[index].hasPrefix("--"), words[index - 1] != "--node-option" else { continue }
-            let name = words[index].dropFirst(2).prefix { $0 != "=" }
-            let value = words[index][name.endIndex...]
-            let next = words.dropFirst(index + 1).first
-            let hasValue = !value.isEmpty || next == "-" || next?.hasPrefix("-") == false
+    static func replace(in given: [ArgumentToken]) -> [ArgumentToken] {
+        var tokens = given
+        let start = tokens.first == "help" ? 1 : 0
+        guard start < tokens.count else { return tokens }
+        if let current = commands[tokens[start].text] { tokens[start].name = current }
+        guard let renamed = options[tokens[start].text] else { return tokens }
+        for index in start + 1..<(tokens.firstIndex(of: "--") ?? tokens.count) {
+            guard let name = tokens[index].longName, let current = renamed[name], tokens[index - 1] != "--node-option"
+            else { continue }
+            let next = tokens.dropFirst(index + 1).first?.text
+            let hasValue = tokens[index].value != nil || next == "-" || next?.hasPrefix("-") == false
             // Without a file, --json is a flag.
-            guard let current = renamed[String(name)], hasValue || name != "json" else { continue }
-            words[index] = "--\(current)\(value)"
+            if hasValue || name != "json" { tokens[index].name = "--" + current }
         }
-        return words
+        return tokens
     }
 }

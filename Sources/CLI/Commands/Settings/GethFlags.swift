@@ -27,51 +27,51 @@ enum GethFlags {
     ]
 
     /// Returns any command line with Starling's options in place of go-ethereum's.
-    static func replace(in arguments: [String]) throws(ValidationError) -> [String] {
-        guard let command = arguments.first, commandsWithNetwork.contains(command) else { return arguments }
-        guard command != "node" else { return try translate(arguments) }
-        let options = arguments.prefix { $0 != "--" }
-        return options.flatMap(expandNetwork) + arguments[options.endIndex...]
+    static func replace(in tokens: [ArgumentToken]) throws(ValidationError) -> [ArgumentToken] {
+        guard let command = tokens.first?.text, commandsWithNetwork.contains(command) else { return tokens }
+        guard command != "node" else { return try translate(tokens) }
+        let options = tokens.prefix { $0 != "--" }
+        return options.flatMap(expandNetwork) + tokens[options.endIndex...]
     }
 
-    private static func expandNetwork(_ word: String) -> [String] {
-        networks.contains(word) ? ["--network", String(word.dropFirst(2))] : [word]
+    private static func expandNetwork(_ token: ArgumentToken) -> [ArgumentToken] {
+        networks.contains(token.text) ? ["--network", ArgumentToken(String(token.name.dropFirst(2)))] : [token]
     }
 
     /// Returns the arguments of `node` with Starling's options in place of aliases.
     ///
     /// - Throws: for a flag of go-ethereum that has an equivalent under another name.
-    static func translate(_ arguments: [String]) throws(ValidationError) -> [String] {
-        var (rest, words): (ArraySlice<String>, [String]) = (arguments[...], [])
+    private static func translate(_ given: [ArgumentToken]) throws(ValidationError) -> [ArgumentToken] {
+        var rest = given[...]
+        var tokens: [ArgumentToken] = []
         var discovery: [String: Bool] = [:]
-        while let word = rest.popFirst() {
-            let parts: [String] = word.split(separator: "=", maxSplits: 1).map(String.init)
-            if let equivalent = parts.first.flatMap({ equivalents[$0] }) {
-                throw ValidationError("\(parts[0]) is a go-ethereum option; use \(equivalent)")
-            }
-            if let version = parts.first.flatMap({ discoveryVersions[$0] }) {
-                guard let isOn = parts.count == 2 ? Bool(parts[1]) : true else {
-                    throw ValidationError("\(parts[0]) must be true or false")
+        while let token = rest.popFirst() {
+            if let equivalent = equivalents[token.name] {
+                throw ValidationError("\(token.name) is a go-ethereum option; use \(equivalent)")
+            } else if let version = discoveryVersions[token.name] {
+                guard let isOn = Bool(token.nonEmptyValue ?? "true") else {
+                    throw ValidationError("\(token.name) must be true or false")
                 }
                 discovery[version] = isOn
-                continue
-            }
-            guard parts.first == "--gcmode" else {
+            } else if token.name == "--gcmode" {
+                switch token.nonEmptyValue ?? rest.popFirst()?.text {
+                case "archive": tokens += ["--state-history", "all"]
+                case "full": break
+                default: throw ValidationError("--gcmode must be full or archive")
+                }
+            } else if token == "--ws" {
                 // WebSocket is served on the HTTP port.
-                words += word == "--ws" ? ["--http"] : expandNetwork(word)
-                continue
-            }
-            switch parts.count == 2 ? parts[1] : rest.popFirst() {
-            case "archive": words += ["--state-history", "all"]
-            case "full": break
-            default: throw ValidationError("--gcmode must be full or archive")
+                tokens.append("--http")
+            } else {
+                tokens += expandNetwork(token)
             }
         }
-        guard !discovery.isEmpty else { return words }
-        guard !words.contains(where: { $0 == "--discovery" || $0.hasPrefix("--discovery=") }) else {
+        guard !discovery.isEmpty else { return tokens }
+        guard !tokens.contains(where: { $0.name == "--discovery" }) else {
             throw ValidationError("--discovery can't be combined with --discovery.v4 or --discovery.v5; use one form")
         }
         let enabled = ["v4", "v5"].filter { discovery[$0] ?? true }
-        return words + (enabled.isEmpty ? ["--nodiscover"] : ["--discovery", enabled.count == 2 ? "both" : enabled[0]])
+        guard let version = enabled.count == 2 ? "both" : enabled.first else { return tokens + ["--nodiscover"] }
+        return tokens + ["--discovery", ArgumentToken(version)]
     }
 }

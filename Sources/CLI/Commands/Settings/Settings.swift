@@ -1,19 +1,20 @@
 import ArgumentParser
-import Logging
 
 /// A subcommand's merged settings. Precedence: command-line flags, environment variables, config files.
 struct Settings {
-    let table: OptionTable
     /// The effective settings, in order of precedence.
     private(set) var settings: [Setting] = []
     private(set) var errors: [SettingError] = []
     private(set) var warnings: [String]
     private let commandLine: CommandLineSettings
 
-    /// - Parameter arguments: the arguments after the subcommand's name.
-    init(_ table: OptionTable, arguments: [String], environment: [String: String]) {
-        let variables: SettingVariables = SettingVariables(environment, table)
-        (self.table, commandLine, warnings) = (table, CommandLineSettings(arguments, table), variables.warnings)
+    var table: OptionTable { commandLine.table }
+
+    init(_ commandLine: CommandLineSettings, environment: [String: String]) {
+        let table = commandLine.table
+        let variables = SettingVariables(environment, table)
+        self.commandLine = commandLine
+        warnings = variables.warnings
         errors = variables.errors
         var layers: [[Setting]] = [commandLine.settings, variables.settings]
         let paths: [[String]] = layers.map { $0.filter { $0.option.name == ConfigOptions.name }.flatMap(\.texts) }
@@ -94,70 +95,4 @@ struct SettingErrors: Error, CustomStringConvertible {
     let errors: [SettingError]
 
     var description: String { errors.map(\.description).joined(separator: "\n") }
-}
-
-extension RootCommand {
-    /// Parses the command line, merged with config files and environment variables if the subcommand reads them.
-    ///
-    /// - Throws: the errors of `Settings.command`.
-    static func parse(_ arguments: [String], environment: [String: String]) throws -> any ParsableCommand {
-        if arguments.first == DevCommand.configuration.commandName { try AnvilFlags.check(arguments) }
-        var arguments = try GethFlags.replace(in: FormerNames.replace(in: arguments))
-        if arguments.first == NodeCommand.configuration.commandName, arguments.contains("-h") {
-            throw CleanExit.message(NodeCommand.shortHelp)
-        }
-        if arguments.first == ClusterCommand.configuration.commandName {
-            let others = ClusterCommand.configuration.subcommands.filter { $0 != ClusterCommand.Up.self }.map {
-                $0._commandName
-            }
-            if arguments.prefix(while: { $0 != "--" }).contains("-h"), Set(arguments).isDisjoint(with: others),
-                UnknownCommand(in: arguments) == nil
-            {
-                throw CleanExit.message(ClusterCommand.shortHelp)
-            }
-            arguments = try InheritedOptions.check(arguments)
-        }
-        let needsSettings =
-            SettingVariables.areSet(in: environment)
-            || arguments.contains {
-                $0.hasPrefix("--\(ConfigOptions.name)") || $0.hasSuffix("=true") || $0.hasSuffix("=false")
-            }
-        guard needsSettings, let name = arguments.first, let table = OptionTable.named(name),
-            !CommandLineSettings(Array(arguments.dropFirst()), table).requestsHelp
-        else { return try parseCommandLine(arguments) }
-        let settings: Settings = Settings(table, arguments: Array(arguments.dropFirst()), environment: environment)
-        // A node logs the warnings, so that all of its output has the log's format.
-        var log: Logger?
-        defer {
-            for warning in settings.warnings {
-                if let log { log.warning("\(warning)") } else { warn(warning) }
-            }
-        }
-        let command: any ParsableCommand = try settings.command()
-        log = (command as? NodeCommand)?.log.makeLog().logger
-        SettingVariables.remove(from: environment, table)
-        return command
-    }
-
-    /// Parses a valid `node` command line directly, and any other through the root command, which also reports the errors.
-    ///
-    /// ArgumentParser reflects on a command's options four times through the root command, but only twice directly. Reflection is
-    /// a large part of a node's startup time.
-    static func parseCommandLine(_ arguments: [String]) throws -> any ParsableCommand {
-        if arguments.first == NodeCommand.configuration.commandName,
-            let node = try? NodeCommand.parseAsRoot(Array(arguments.dropFirst())) as? NodeCommand
-        {
-            return node
-        }
-        // ArgumentParser would ignore the mistyped word, and show its parent's help.
-        if arguments.contains(where: ["-h", "--help", "help"].contains), let unknown = UnknownCommand(in: arguments) {
-            throw unknown
-        }
-        do {
-            let isCluster = arguments.first == ClusterCommand.configuration.commandName
-            return try parseAsRoot(isCluster ? TrailingOptions.replace(in: arguments) : arguments)
-        } catch {
-            throw UnknownCommand(in: arguments) ?? error
-        }
-    }
 }
