@@ -1,5 +1,3 @@
-import ArgumentParser
-
 extension ClusterCommand {
     /// The text of `cluster -h`, which fits a terminal of 80 columns and 24 lines.
     static let shortHelp: String = """
@@ -25,12 +23,4 @@ extension ClusterCommand {
 
         See '\(StarlingProgram.name) cluster --help' for all options.
         """
-
-    /// Whether a command line has `-h` for `cluster` itself or for `cluster up`.
-    static func requestsShortHelp(_ tokens: [ArgumentToken]) -> Bool {
-        let words = tokens.map(\.text)
-        let others = configuration.subcommands.filter { $0 != Up.self }.map { $0._commandName }
-        return words.prefix { $0 != "--" }.contains("-h") && Set(words).isDisjoint(with: others)
-            && UnknownCommand(in: words) == nil
-    }
 }

@@ -12,7 +12,7 @@ extension RootCommand {
         case NodeCommand._commandName:
             if tokens.contains("-h") { throw CleanExit.message(NodeCommand.shortHelp) }
         case ClusterCommand._commandName:
-            if ClusterCommand.requestsShortHelp(tokens) { throw CleanExit.message(ClusterCommand.shortHelp) }
+            if requestsClusterHelp(tokens) { throw CleanExit.message(ClusterCommand.shortHelp) }
             tokens = try InheritedOptions.check(tokens)
         default: break
         }
@@ -45,6 +45,14 @@ extension RootCommand {
     /// Tokenizes a command line, and replaces former names and go-ethereum's flags with the current names.
     static func resolvingAliases(in arguments: [String]) throws(ValidationError) -> [ArgumentToken] {
         try GethFlags.replace(in: FormerNames.replace(in: ArgumentToken.tokenize(arguments)))
+    }
+
+    /// Whether a command line has `-h` for `cluster` itself or for `cluster up`.
+    private static func requestsClusterHelp(_ tokens: [ArgumentToken]) -> Bool {
+        let words = tokens.map(\.text)
+        let others = ClusterCommand.configuration.subcommands.filter { $0 != ClusterCommand.Up.self }
+        return words.prefix { $0 != "--" }.contains("-h") && !others.contains { words.contains($0._commandName) }
+            && UnknownCommand(in: words) == nil
     }
 
     /// Parses a valid `node` command line directly, and any other through the root command, which also reports the errors.
