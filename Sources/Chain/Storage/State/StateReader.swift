@@ -2,6 +2,7 @@ public import Chain
 public import KeyValue
 public import Primitives
 import RLP
+import Trie
 
 /// Reads the accounts, slots and codes of the state after one block.
 ///
@@ -144,12 +145,15 @@ public struct StateReader: Sendable {
     ///
     /// - Parameter owner: zero for the account trie, else the account of a storage trie.
     package func readPath(to key: Hash32, in owner: Hash32) throws(StorageError) {
+        let (bytes, value) = (key.bytes, owner.isZero ? try account(key)?.rlp : try slot(key, of: owner))
         var path: [UInt8] = []
-        for byte in key.bytes {
-            for nibble in [byte >> 4, byte & 15] {
-                path.append(nibble)
-                guard try store.get(Schema.nodeKey(owner, path), in: .trieNodes) != nil else { return }
-            }
+        var parent: [UInt8]?
+        for depth in 0..<2 * bytes.count {
+            path.append(depth.isMultiple(of: 2) ? bytes[depth / 2] >> 4 : bytes[depth / 2] & 15)
+            // Leaves aren't stored, and the lookup of an absent key searches every level of the database.
+            if let parent, !MerkleTrie.mayReadChild(of: parent, at: path, key: bytes, value: value) { return }
+            parent = try store.get(Schema.nodeKey(owner, path), in: .trieNodes)
+            guard parent != nil else { return }
         }
     }
 

@@ -1,4 +1,5 @@
 import Chain
+import EthCrypto
 import Primitives
 
 // For sources that keep nodes by their paths, and for peers that ask for nodes by them.
@@ -71,6 +72,22 @@ extension MerkleTrie {
             }
         }
         return nil
+    }
+
+    /// Whether a change of an entry may have to read the child of a node on its path. It needn't if that child is absent, or is the
+    /// entry's own leaf.
+    ///
+    /// - Parameters:
+    ///   - node: the node's encoding.
+    ///   - path: the nibbles from the root to the child.
+    ///   - key: the entry's key.
+    ///   - value: the entry's present value; nil if it is new.
+    package static func mayReadChild(of node: [UInt8], at path: [UInt8], key: [UInt8], value: [UInt8]?) -> Bool {
+        guard let branch = PlainBranch(node[...]), let nibble = path.last else { return true }
+        guard let child = branch.child(Int(nibble)) else { return false }
+        // The child of a full branch is too rarely a leaf to be worth a hash.
+        guard let value, !branch.isFull else { return true }
+        return child != Keccak256.hash(leaf(key, value, depth: path.count))
     }
 
     /// The encoding of the leaf that holds an entry.

@@ -17,6 +17,8 @@ struct PlainBranch {
         self.present = present
     }
 
+    var isFull: Bool { present == .max }
+
     func child(_ nibble: Int) -> Hash32? {
         guard present >> UInt16(nibble) & 1 == 1 else { return nil }
         let before = present & (1 << UInt16(nibble) - 1)

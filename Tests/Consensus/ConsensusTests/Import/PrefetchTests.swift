@@ -16,6 +16,7 @@ struct PrefetchTests {
     private final class Store: PrefetchingStore {
         private let memory = MemoryStore()
         let reads = Mutex<(isPrefetching: Bool, warm: Set<[UInt8]>, cold: [Column])>((false, [], []))
+        let absentNodes = Mutex<Set<[UInt8]>>([])
 
         func exceedsCache(_ columns: [Column]) -> Bool { true }
 
@@ -28,7 +29,9 @@ struct PrefetchTests {
 
         func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
             reads.withLock { if $0.warm.insert(key).inserted, !$0.isPrefetching { $0.cold.append(column) } }
-            return memory.get(key, in: column)
+            let value = memory.get(key, in: column)
+            if value == nil, column == .trieNodes { absentNodes.withLock { _ = $0.insert(key) } }
+            return value
         }
 
         func scan(
@@ -65,6 +68,7 @@ struct PrefetchTests {
         try #require(block.transactions.count == 20)
 
         store.reads.withLock { $0 = (false, [], []) }
+        store.absentNodes.withLock { $0 = [] }
         let importer = ChainImporter(
             chain: chain, config: genesis.config, rules: fixture.rules, executor: EVMExecutor())
         var state = WorldState(try #require(try StateReader(after: head.hash, in: store)))
@@ -73,6 +77,8 @@ struct PrefetchTests {
         let cold = store.reads.withLock { $0.cold }
         // Only the two roots, and the path to the author, remain.
         #expect(!cold.contains(.slots) && cold.count { $0 == .trieNodes } <= 3, "\(cold.map(\.name))")
+        // Few of the 20 paths end with a lookup of their leaf.
+        #expect(store.absentNodes.withLock { $0.count } <= 6)
     }
 
     @Test func aTransactionThatLoopsOnlyOnTheParentsStateIsAbandoned() throws {
