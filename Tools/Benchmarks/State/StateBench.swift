@@ -22,7 +22,7 @@ enum StateBench {
         else {
             fail("usage: starling-bench-state GENESIS DATABASE ENTRIES BLOCKS CONTRACT... (at least 100000 entries)")
         }
-        guard !RocksStore.isPresent(at: arguments[1]) else { fail("\(arguments[1]) already has a database") }
+        guard !FileManager.default.fileExists(atPath: arguments[1]) else { fail("\(arguments[1]) already exists") }
         do {
             let genesis: Genesis = try GenesisFile.load(arguments[0])
             let store: RocksStore = try RocksStore.open(path: arguments[1], columns: ChainStore.columns)
