@@ -1,10 +1,31 @@
 import Chain
 import Execution
+import KeyValue
 import NodeRPC
 import Primitives
 import Storage
+import Synchronization
 import TestVectors
 import Testing
+
+/// A store whose reads of block bodies fail on demand.
+private final class UnreadableBodiesStore: KeyValueStore {
+    private let inner = MemoryStore()
+    let isFailing = Atomic(false)
+
+    func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
+        if column == .bodies, isFailing.load(ordering: .relaxed) { throw .failed(reason: "too many open files") }
+        return inner.get(key, in: column)
+    }
+
+    func write(_ batch: WriteBatch, durable: Bool) { inner.write(batch, durable: durable) }
+
+    func snapshot() -> any KeyValueReader { inner.snapshot() }
+
+    func scan(_ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int, _ body: ([UInt8], [UInt8]) -> Bool) {
+        inner.scan(column, from: start, reverse: reverse, limit: limit, body)
+    }
+}
 
 @Suite("Fees: eth_feeHistory, eth_gasPrice, eth_maxPriorityFeePerGas")
 struct FeeMethodTests {
@@ -112,6 +133,19 @@ struct FeeMethodTests {
             // The three lowest of them are 2, 3 and 4; the 60th percentile is the second.
             #expect(try await client.result("eth_maxPriorityFeePerGas").uint64 == 3_000_000_000)
             #expect(try await client.result("eth_gasPrice").uint64 == 3_875_000_000)
+        }
+    }
+
+    @Test func aFailedReadIsAnErrorAndCachesNoSuggestion() async throws {
+        let store = UnreadableBodiesStore()
+        let node = try TestNode(store: store)
+        _ = try await node.submit(PooledTransaction(EthMethodTests.transfer(from: 0, tip: Self.gwei &* 2)))
+        try node.seal()
+        try await withServer(node) { (client) async throws in
+            store.isFailing.store(true, ordering: .relaxed)
+            #expect(try await client.error("eth_maxPriorityFeePerGas", "").message.contains("too many open files"))
+            store.isFailing.store(false, ordering: .relaxed)
+            #expect(try await client.result("eth_maxPriorityFeePerGas").uint64 == 2_000_000_000)
         }
     }
 
