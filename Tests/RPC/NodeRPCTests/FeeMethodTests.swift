@@ -149,6 +149,22 @@ struct FeeMethodTests {
         }
     }
 
+    @Test func theSuggestionChangesWhenTheHeadsBodyArrives() async throws {
+        let node = try TestNode()
+        _ = try await node.submit(PooledTransaction(EthMethodTests.transfer(from: 0, tip: Self.gwei &* 2)))
+        let block = try node.seal()
+        var (removal, arrival) = (WriteBatch(), WriteBatch())
+        removal.delete(.bodies, from: [0, 0, 0, 0, 0, 0, 0, 1], to: nil)
+        try ChainHistory(node.chain).addGap(1...1, to: &removal)
+        arrival.put(body: block.body, number: 1, hash: block.hash)
+        try node.chain.store.write(removal, durable: false)
+        try await withServer(node) { [arrival] (client) async throws in
+            #expect(try await client.result("eth_maxPriorityFeePerGas").uint64 == 1_000_000)
+            try node.chain.store.write(arrival, durable: false)
+            #expect(try await client.result("eth_maxPriorityFeePerGas").uint64 == 2_000_000_000)
+        }
+    }
+
     @Test func beforeLondonTheBaseFeeIsZero() async throws {
         let node = try TestNode(executor: TransferExecutor()) { $0.config.londonBlock = 2 }
         try node.seal()

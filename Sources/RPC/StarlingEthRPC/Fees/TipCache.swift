@@ -28,13 +28,14 @@ package final class TipCache: Sendable {
     ///
     /// - Complexity: reads 20 blocks at each new head.
     func suggestion(for head: ChainHead, _ chain: ChainReader) throws(RPCError) -> UInt256 {
+        // During a sync, the newest blocks and the older ones may both lack their bodies.
+        let newest = try BlockSelector.latest.blockID(in: chain)?.hash ?? head.hash
         let known = last.withLock { $0 }
-        if known.head == head.hash { return known.tip }
+        if known.head == newest { return known.tip }
         // Where the base fee is 0, transactions are free.
         let usual = head.header.baseFeePerGas == .zero ? .zero : known.tip
         var tips: [UInt256] = []
-        // During a sync, the newest blocks and the older ones may both lack their bodies.
-        var hash = try BlockSelector.latest.blockID(in: chain)?.hash ?? head.hash
+        var hash = newest
         for _ in 0..<Self.blockCount {
             guard try chain.hasBody(hash), let block = try chain.block(.hash(hash, mustBeCanonical: false)),
                 block.number > 0
@@ -49,7 +50,7 @@ package final class TipCache: Sendable {
         }
         tips.sort()
         let tip = tips.isEmpty ? usual : min(tips[(tips.count - 1) * Self.percentile / 100], Self.maximum)
-        last.withLock { $0 = (head.hash, tip) }
+        last.withLock { $0 = (newest, tip) }
         return tip
     }
 }
