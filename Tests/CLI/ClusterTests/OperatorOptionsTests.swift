@@ -37,6 +37,13 @@ struct OperatorOptionsTests {
         #expect(error.message.contains("--log-format"))
     }
 
+    @Test func theRequestSizeHasADefaultAndARange() throws {
+        #expect(try ["--hoodi", "--rpc.max-request-size 17"].map { try node($0).http.maxRequestMiB } == [5, 17])
+        for size in [0, 65, Int.max] {
+            #expect(throws: (any Error).self) { try node("--rpc.max-request-size \(size)") }
+        }
+    }
+
     @Test func theWebSocketAndDiscoveryFlagsAreHonouredOrRefused() throws {
         #expect(try node("--ws.api engine,eth").ports.contains(ChosenPort(option: "--ws.port", port: 8546)))
         #expect(try !node("--ws.port 8545").ports.contains { $0.option == "--ws.port" })
