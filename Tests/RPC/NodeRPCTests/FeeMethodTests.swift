@@ -152,7 +152,7 @@ struct FeeMethodTests {
     @Test func theSuggestionChangesWhenTheHeadsBodyArrives() async throws {
         let node = try TestNode()
         _ = try await node.submit(PooledTransaction(EthMethodTests.transfer(from: 0, tip: Self.gwei &* 2)))
-        let block = try node.seal()
+        let block = try #require(try node.chain.block(try node.seal().hash))
         var (removal, arrival) = (WriteBatch(), WriteBatch())
         removal.delete(.bodies, from: [0, 0, 0, 0, 0, 0, 0, 1], to: nil)
         try ChainHistory(node.chain).addGap(1...1, to: &removal)
