@@ -139,6 +139,29 @@ struct StateDownloaderTests {
         #expect(network.now - start >= .seconds(2))
     }
 
+    @Test("a pivot move isn't progress while peers serve no trie nodes")
+    func stalledHealing() throws {
+        var source = try StateSource(seed: 1)
+        var network = StateNetwork(seed: 1, server: source.chain)
+        try network.follow(source.pivots[0])
+        _ = try network.finish()
+        network.finished = nil
+        network.tamper = { _, message, _ in
+            guard case .response(let kind, let id, _) = message else { return message }
+            return .response(kind, id: id, [0xc0])
+        }
+        var steps: [UInt64] = []
+        for _ in 0..<4 {
+            try source.grow()
+            try network.follow(source.pivots[source.pivots.count - 1], keepsState: true)
+            for _ in 0..<30 { _ = try network.step() }
+            if case .downloading(let progress, .stateNotServed) = network.downloader.planned { steps.append(progress) }
+        }
+        #expect(steps.count == 4 && Set(steps).count == 1, "\(steps)")
+        network.tamper = { _, message, _ in message }
+        try source.check(try network.finish(), in: network.chain)
+    }
+
     @Test("a peer that lacks an old state is asked for a newer one at once")
     func absentOldState() throws {
         var source = try StateSource(seed: 1)

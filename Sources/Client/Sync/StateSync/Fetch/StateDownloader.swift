@@ -250,9 +250,10 @@ public struct StateDownloader: Sendable {
     public mutating func taskCompleted(_ result: StateTask.Result, now: Instant) {
         switch result.outcome {
         case .opened(let missing, let progress, let isBuilt):
+            // Each pivot move writes the differences found so far. If there were none, that must not hide a stall.
+            if progress != self.progress { steps += 1 }
             self.progress = progress
             since = progress.since
-            steps += 1
             (accountCoverage, parts, changes, missingSlots) = (1, StateParts(), StateChanges(), SlotEstimate())
             add(missing)
             healing.progressed()
