@@ -128,9 +128,13 @@ struct UncheckedTransactions: Sendable {
     /// Removes the transactions of peers that are too old, and the shares of peers that have added nothing since.
     private mutating func expire(before moment: Instant) {
         for case let owner? in shares.keys {
-            while let hash = shares[owner]?.line.hashes.first, self[hash].map({ $0.added < moment }) ?? true,
-                removeOldest(of: owner)
-            {}
+            while let hash = shares[owner]?.line.hashes.first {
+                if let entry = entries[hash], entry.owner == owner {
+                    guard entry.transaction.added < moment else { break }
+                    remove(hash)
+                }
+                _ = shares[owner]?.line.popFirst()
+            }
             if let share = shares[owner], share.count == 0, share.lastAdded < moment { shares[owner] = nil }
         }
     }
