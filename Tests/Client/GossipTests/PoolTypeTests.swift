@@ -161,6 +161,15 @@ import Testing
         #expect(update.included == [transaction.hash] && rounds.pool.isEmpty)
     }
 
+    @Test func aMinedTransactionDoesNotExpireTheNextOne() {
+        var pool = TransactionPool.standard { _ in }
+        let transactions = (0..<3).map { wallet.transfer($0) }
+        for transaction in transactions.prefix(2) { #expect(relay(&pool, transaction, from: makePeer(1)) == nil) }
+        _ = pool.newHead(.standard, included: [transactions[0].hash], accounts: [:], now: .start)
+        #expect(relay(&pool, transactions[2], from: makePeer(2)) == nil)
+        #expect(transactions.map { pool.contains($0.hash) } == [false, true, true])
+    }
+
     @Test func aFloodDisplacesItself() {
         var pool = TransactionPool.standard { $0.unchecked.maxCount = 20 }
         let (flooder, honest) = (makePeer(1), makePeer(2))
