@@ -140,7 +140,26 @@ struct AttackTests {
         #expect((0..<3).map { _ in isSent(.seconds(101)) } == [false, true, true])
     }
 
+    @Test func scoreGamingContinuesAfterManyConnections() throws {
+        let node = try Self.node()
+        var attack = ScoreGaming(calm: .zero, attack: .seconds(1_000), start: Self.start)
+        let answer = EthMessage.pooledTransactions(requestID: 9, EncodedList([]))
+        func isSent(_ time: Duration, to connection: UInt64) -> Bool {
+            !attack.outgoing(Self.outgoing(answer, after: time, to: connection), by: node).isEmpty
+        }
+        #expect((1...2_000).count { !isSent(.zero, to: $0) } == 1_024)
+        #expect([isSent(.zero, to: 1), isSent(.seconds(100), to: 2_000)] == [false, false])
+    }
+
     // MARK: Transaction spam
+
+    @Test(arguments: 1...3) func spamNeedsOnlyOneAccount(count: Int) throws {
+        var random = NodeRandom(seed: 4)
+        let accounts = (0..<count).map { _ in PrivateKey.generate(using: &random) }
+        var attack = TransactionSpam(accounts: accounts, chainID: 4242)
+        let actions = attack.deeds(of: try Self.node(), among: [], now: Self.start, random: &random)
+        #expect(actions.isEmpty, "it signs a batch, but has no peers")
+    }
 
     @Test func spamIsSignedAndCannotBeInABlock() throws {
         let network = Network(nodes: 2, signers: 1)

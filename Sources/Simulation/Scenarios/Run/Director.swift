@@ -96,19 +96,19 @@ package struct Director {
         var candidates = honest.filter {
             running[$0] && !scenario.isGateway($0) && !(fault.sparesSigners && scenario.isSigner($0))
         }
-        let count = min(Int((fault.share * Double(honest.count)).rounded()), candidates.count)
+        let wanted = fault.kind == .churn ? 1 : Int((fault.share * Double(honest.count)).rounded())
+        let count = min(wanted, candidates.count)
         return Set((0..<count).map { _ in candidates.remove(at: .random(in: 0..<candidates.count, using: &random)) })
     }
 
     /// One node leaves, and the next one is scheduled: at random intervals with the given average per hour.
     private mutating func leave(_ index: Int, _ now: Double, _ running: [Bool]) -> [(Double, Cue)] {
-        var fault = scenario.faults[index]
+        let fault = scenario.faults[index]
         let end = fault.lasts.map { fault.at + $0 } ?? scenario.healAt ?? scenario.seconds
         guard now < end, fault.perHour > 0 else { return [] }
         let perSecond = fault.perHour * Double(scenario.nodes) / 3600
         // Uniform around the mean: it only matters that the intervals are irregular.
         let next = (now + Double.random(in: 0.2..<1.8, using: &random) / perSecond, Cue.begin(index))
-        fault.share = 1 / Double(max(1, running.count))
         guard let node = victims(fault, running).min() else { return [next] }
         add(index, .crash, [[node]])
         return [next, (now + Double.random(in: 0.5..<1.5, using: &random) * fault.away, .comeBack(index, node: node))]

@@ -60,12 +60,16 @@ public struct ScoreGaming: Behaviour {
 
     /// Whether it can withhold one more thing from a peer. If so, the offence is added to the estimate.
     private mutating func incur(_ outgoing: OutgoingMessage) -> Bool {
-        var debt = debts[outgoing.connection] ?? Debt(since: outgoing.now)
-        debt.points = max(0, debt.points - (outgoing.now - debt.since).inSeconds / Self.secondsPerPoint)
-        debt.since = outgoing.now
-        guard debt.points + Self.price < Self.ceiling, debts.count < Self.maxDebts else { return false }
-        debt.points += Self.price
-        debts[outgoing.connection] = debt
+        func remaining(_ debt: Debt) -> Double {
+            max(0, debt.points - (outgoing.now - debt.since).inSeconds / Self.secondsPerPoint)
+        }
+        if debts[outgoing.connection] == nil, debts.count >= Self.maxDebts {
+            debts = debts.filter { remaining($0.value) > 0 }
+            guard debts.count < Self.maxDebts else { return false }
+        }
+        let points = (debts[outgoing.connection].map(remaining) ?? 0) + Self.price
+        guard points < Self.ceiling else { return false }
+        debts[outgoing.connection] = Debt(points: points, since: outgoing.now)
         return true
     }
 }

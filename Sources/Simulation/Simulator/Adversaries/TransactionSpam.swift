@@ -67,7 +67,9 @@ public struct TransactionSpam: Behaviour {
         case 2:
             cheap += 1
             return sign(cheap - 1, Self.lowestPrice, by: accounts[accounts.count - 1])
-        default: return replacement(of: accounts[ahead..<max(ahead + 1, accounts.count - 1)])
+        default:
+            let replacing = accounts.dropFirst(ahead).dropLast()
+            return replacement(of: replacing.isEmpty ? accounts.suffix(1) : replacing)
         }
     }
 
