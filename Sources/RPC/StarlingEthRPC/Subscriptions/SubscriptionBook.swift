@@ -31,17 +31,32 @@ struct SubscriptionBook {
         var total = 16_384
     }
 
-    private struct Member {
+    struct Member {
         /// The size of the filter for each topic.
         var topics: [String: Int] = [:]
         var filterBytes = 0
-        var counts: [Subject: Int] = [:]
+        /// The next ordinal for each subject. The key is the subject's hash value, because a filter may be large.
+        private(set) var ordinals: [Int: Int] = [:]
+        /// The next ordinal of all other subjects.
+        private var firstOrdinal: Int = 0
+
+        /// Returns an ordinal that the connection has never had for this subject, and remembers up to `limit` subjects.
+        mutating func takeOrdinal(for subject: Subject, limit: Int) -> Int {
+            if ordinals.count >= limit {
+                firstOrdinal = ordinals.values.max() ?? firstOrdinal
+                ordinals = [:]
+            }
+            let key = subject.hashValue
+            let ordinal = ordinals[key] ?? firstOrdinal
+            ordinals[key] = ordinal + 1
+            return ordinal
+        }
     }
 
     let limits: Limits
     private(set) var topics: [String: Topic] = [:]
     private var ids: [Topic.Key: String] = [:]
-    private var members: [UInt64: Member] = [:]
+    private(set) var members: [UInt64: Member] = [:]
     private var count = 0
 
     init(limits: Limits = Limits()) { self.limits = limits }
@@ -59,9 +74,8 @@ struct SubscriptionBook {
         guard own.topics.count < limits.perConnection, count < limits.total,
             own.filterBytes + bytes <= limits.filterBytes
         else { throw .tooManySubscriptions }
-        let key = Topic.Key(subject: subject, ordinal: own.counts[subject, default: 0])
+        let key = Topic.Key(subject: subject, ordinal: own.takeOrdinal(for: subject, limit: limits.perConnection))
         let id = ids[key] ?? newID()
-        own.counts[subject, default: 0] += 1
         own.topics[id] = bytes
         own.filterBytes += bytes
         members[member] = own
