@@ -5,7 +5,8 @@ import Primitives
 import TestVectors
 import Testing
 
-/// Returns its input, and needs 70,000 gas, of which it gives 30,000 back. The inputs 1 and 2 fail.
+/// Returns its input, and needs 70,000 gas, of which it gives 30,000 back. The inputs 1 and 2 fail, and 3
+/// returns the block's author.
 private struct Echo: ContractExecutor {
     static let reason =
         "0x08c379a0" + String(repeating: "0", count: 62) + "20" + String(repeating: "0", count: 63) + "3"
@@ -22,6 +23,7 @@ private struct Echo: ContractExecutor {
         switch input {
         case [1]: return TransactionResult(.reverted([UInt8](hex: Self.reason) ?? []), gasUsed: 40_000)
         case [2]: throw .executorFailed("the program is gone")
+        case [3]: return TransactionResult(.returned(context.author.bytes), gasUsed: 40_000)
         default: return TransactionResult(.returned(input), gasUsed: 40_000)
         }
     }
@@ -44,6 +46,17 @@ struct ContractCallTests {
             let gas = try #require(try await client.result("eth_estimateGas", call("0x")).uint64)
             #expect((70_000...71_200).contains(gas))
             #expect(try await client.error("eth_estimateGas", call("0x01")).code == 3)
+        }
+    }
+
+    @Test func usesTheChainsIDAndTheBlocksAuthor() async throws {
+        let (to, signer) = (DevAccounts.address(1), DevAccounts.address(2))
+        let node = try TestNode(executor: Echo(), author: signer)
+        try await withServer(node) { (client) async throws in
+            let author = try await client.result("eth_call", #"{"to":"\#(to)","data":"0x03"}"#).string
+            #expect(author.flatMap { Address(hex: $0) } == signer)
+            let error = try await client.error("eth_call", #"{"to":"\#(to)","chainId":"0xabcdef"}"#)
+            #expect(error.message.hasPrefix("chainId does not match"))
         }
     }
 }

@@ -20,6 +20,7 @@ struct DryRun {
         guard let executor else {
             throw .internalError("this node doesn't execute transactions: start it with --executor")
         }
+        try request.checkChain(chain.config)
         self.request = request
         self.chain = chain
         self.executor = executor
@@ -74,7 +75,7 @@ struct DryRun {
     private func run(_ state: inout WorldState, gasLimit: UInt64) throws(RPCError) -> TransactionResult {
         guard PluginCall.isCancelled?() != true else { throw .stopping }
         // As in go-ethereum, the gas costs nothing: no base fee, and a price of zero.
-        var context = BlockContext(header, author: header.beneficiary)
+        var context = BlockContext(header, author: chain.author(header))
         context.baseFee = nil
         do throws(ExecutionError) {
             let sender = request.from ?? .zero

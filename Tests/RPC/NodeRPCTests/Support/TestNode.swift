@@ -81,7 +81,7 @@ final class TestNode: NodeAccess {
     /// - Parameter change: what differs from the devnet's genesis. On the EVM, `TestFork.selected` overrides its forks.
     init(
         store: any KeyValueStore = MemoryStore(), executor: (any BlockExecutor)? = TestFork.executor,
-        _ change: (inout Genesis) -> Void = { _ in }
+        author: Address? = nil, _ change: (inout Genesis) -> Void = { _ in }
     ) throws {
         var genesis = Genesis.devnet(timestamp: 1_700_000_000)
         change(&genesis)
@@ -92,9 +92,11 @@ final class TestNode: NodeAccess {
         rules = try #require(CliqueRules(chainConfig: genesis.config))
         sealer = executor is EVMExecutor ? EVMExecutor() : TransferExecutor()
         let start = Instant(unixSeconds: genesis.timestamp)
-        profile = NodeProfile(
+        var profile = NodeProfile(
             clientID: "starling/test", config: genesis.config, networkID: 4242, genesisHash: first.hash,
             executor: executor, isSealing: true, period: genesis.config.clique?.period)
+        if let author { profile.author = { _ in author } }
+        self.profile = profile
         let poolHead = PoolHead(after: first.header, config: genesis.config, nextTime: genesis.timestamp + 2)
         let head = try #require(try chain.head())
         let status = NodeStatus(peerCount: 0, startedAt: start, record: try Self.record())
