@@ -75,7 +75,7 @@ struct BlockItemTests {
 
     @Test func sendersArePrunedAndForgottenWithTheirBlocks() throws {
         let blocks = [try add(1), try add(2), try add(2, extra: 1), try add(3), try add(4)]
-        #expect(try chain.dropHistory(below: 3, limit: 10) == 3)
+        #expect(try chain.dropHistory(below: 3, limit: .max) == 3)
         var batch = WriteBatch()
         try chain.forget(blocks[4].id, in: &batch)
         store.write(batch, durable: false)

@@ -24,7 +24,7 @@ extension ChainStore {
         guard start < end else { return start }
         // Where a node has never had any history, there is nothing to walk through.
         let first = max(start, min(end, try firstBody(from: start) ?? end))
-        let last = min(end, first + limit)
+        let last = first + min(end - first, limit)
         var batch = WriteBatch()
         let canonical = try canonicalHashes(from: first, count: Int(clamping: last - first))
         for column in [Column.bodies, .receipts, .accessLists] {
