@@ -42,6 +42,8 @@ public enum StarlingProgram {
         consensus: [any ConsensusPlugin.Type] = [], capabilities: [any Capability] = [], applications: [any Application]
     ) async {
         allocator_use_arena_per_thread()
+        // If the parent process ignored SIGCHLD, the exit statuses of child processes would be lost.
+        signal(SIGCHLD, SIG_DFL)
         additions.withLock {
             $0 = Additions(consensus: consensus, capabilities: capabilities, applications: applications)
         }

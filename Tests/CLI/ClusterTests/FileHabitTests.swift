@@ -68,6 +68,14 @@ struct FileHabitTests {
         #expect(folder.names == ["cut", "piped"])
     }
 
+    @Test(.enabled(if: TestVectors.isPresent, "no vectors"))
+    func aCompressedFileIsReadIfTheParentIgnoresSIGCHLD() throws {
+        let vectors = try #require(TestVectors.root).appendingPathComponent("02-geth-ethtest").path
+        let command = "env --ignore-signal=CHLD \"$0\" db import - --genesis \(vectors)/genesis.json --datadir data"
+        let result = try shell("gzip -c \(vectors)/chain.rlp | \(command)")
+        #expect(result.status == 0 && result.output.hasPrefix("600 new blocks"), "\(result)")
+    }
+
     @Test func pruningKeepsAnArchiveUnlessTheUserGivesACount() throws {
         let network = try NetworkDefinition.named("devnet")
         let store = try RocksStore.open(path: folder.path + "/chain", columns: ChainStore.columns)
