@@ -19,12 +19,13 @@ final class StandardPorts {
     /// Nil if another cluster has it.
     init?(lockFile: String = defaultLockFile) {
         guard UnixSocket.isOwnFolder else { return nil }
-        lock = open(lockFile, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
+        let lock = open(lockFile, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard lock >= 0 else { return nil }
         guard flock(lock, LOCK_EX | LOCK_NB) == 0 else {
             close(lock)
             return nil
         }
+        self.lock = lock
     }
 
     deinit { close(lock) }
