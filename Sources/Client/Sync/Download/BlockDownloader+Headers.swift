@@ -22,7 +22,8 @@ extension BlockDownloader {
         outbox.append(.send(.getBlockHeaders(requestID: id, request), to: current.syncPeer))
     }
 
-    /// The peers from which `fetchBranch` can download now. The best chain has priority.
+    /// The peers from which `fetchBranch` can download now. There are none during a session or an import, because the
+    /// best chain has priority.
     var branchSources: [DownloadPeer] {
         session == nil && importing == nil && local.number < limits.lastBlock ? order.compactMap { peers[$0] } : []
     }

@@ -232,8 +232,9 @@ extension BlockDownloader {
         end(now, backOff: false)
     }
 
-    /// Ends a session in which the peer delivered nothing that leads to its announced head. Once, gossip may have been
-    /// faster or the peer's head may have moved. Twice in a row is penalized.
+    /// Ends a session in which the peer delivered nothing that leads to its announced head. The first time, gossip may
+    /// have been faster or the peer's head may have moved. The second time in a row, the peer is reported for a useless
+    /// response.
     private mutating func endEmptySession(_ now: Instant) {
         guard let current = session else { return }
         guard !current.isProbe else { return end(now, backOff: false) }

@@ -18,6 +18,6 @@ public enum DownloadAction: Sendable {
     case started(target: UInt64)
     /// The local head has reached `current`.
     case progress(current: UInt64, target: UInt64)
-    /// The download that `started` announced is complete. The local head has this number.
+    /// The download that `started` announced has ended, successfully or not. The local head has this number.
     case finished(number: UInt64)
 }

@@ -57,7 +57,8 @@ public struct DownloadLimits: Sendable, Hashable {
     public var maxBackOff: Duration = .seconds(300)
 
     /// The interval at which peers that claim no better chain are probed for one, once the local head has been
-    /// unchanged for this long and peers with better claims have failed to deliver. Their claims may be outdated: a
+    /// unchanged for this long. Peers that don't announce blocks are probed unless they are far behind. The others are
+    /// probed only after peers with better claims have failed to deliver, because their own claims may be outdated: a
     /// peer announces each block to some peers only, so this node may receive only false claims.
     public var probeInterval: Duration = .seconds(2)
     /// The number of local headers that a probe covers. It is small, because most probes find nothing.

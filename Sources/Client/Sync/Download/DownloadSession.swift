@@ -118,6 +118,6 @@ struct DownloadSession: Sendable {
 }
 
 extension [Header] {
-    /// Whether the headers reach the size limit of a response.
+    /// Whether the headers reach the size limit of a response, at about 700 bytes each plus their extra data.
     fileprivate var fillsResponse: Bool { reduce(0) { $0 + 700 + $1.extraData.count } >= EthLimits.softResponseBytes }
 }

@@ -65,7 +65,7 @@ package struct Downloads: Sendable {
         ] + StateDownloader.kinds.map { ($0, phases[$0]) }
     }
 
-    /// The number of the newest trusted block whose header is stored, if it is well above the local head; else nil.
+    /// The number of the newest trusted block whose header is stored, if it is more than 8 above `head`; else nil.
     package func trustedTarget(above head: UInt64) -> UInt64? {
         guard headers.isActive, let top = headers.chain.segments.first?.top.number, top > head + 8 else { return nil }
         return top

@@ -22,7 +22,7 @@ package indirect enum DownloadsAction: Sendable {
     case importHeaders([Header], id: UInt64)
     /// The node is behind and has begun to catch up, with this target so far.
     case started(target: UInt64)
-    /// It has caught up. The head has this number.
+    /// The download that `started` announced has ended, successfully or not. The head has this number.
     case finished(number: UInt64)
 
     /// All headers that lead to this trusted block are stored. Those from `changed` on are new.

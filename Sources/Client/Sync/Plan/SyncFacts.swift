@@ -113,7 +113,7 @@ package struct SyncFacts: Sendable {
         case (.state, _), (.execution, .atHead), (.execution, .downloading): nil
         // Whether to execute or to download a state is decided near the head.
         case (.execution, _): isExecuting && !(mayDownloadState && isCatchingUp) ? stateBlock ?? 0 : nil
-        // It stops quietly at the oldest block that peers offer.
+        // Backfill pauses at the oldest block that peers offer, which isn't reported as a stall.
         case (.history, _): pausesHistory ? nil : wantedGap.last.flatMap { $0 >= oldestOffered ?? 0 ? $0 : nil }
         }
     }
@@ -123,7 +123,7 @@ package struct SyncFacts: Sendable {
 package struct SyncClocks: Sendable {
     private var stages: [(cursor: UInt64, since: Instant)?] = SyncStatus.Stage.allCases.map { _ in nil }
     private var hasPeersSince: Instant?
-    /// The end of the missing history when a node at the head last had all blocks that its peers deliver.
+    /// The value of `HistoryGaps.end` when the node was last at the head with its backfill complete, paused or stalled.
     private(set) var settledGapEnd: UInt64 = 0
     private var now: Instant = Instant(nanoseconds: .min)
 

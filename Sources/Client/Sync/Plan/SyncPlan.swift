@@ -11,7 +11,8 @@ package struct SyncPlan: Hashable, Sendable {
         case none
         /// Ask peers for proof that they serve a recent state.
         case inquire
-        /// With `keepsOld`, only the differences from the stored state are downloaded.
+        /// Download a state. With `keepsOld` (the downloader's `keepsState`), the stored state is healed in place, so
+        /// only the differences are downloaded.
         case download(keepsOld: Bool)
     }
 
@@ -19,7 +20,7 @@ package struct SyncPlan: Hashable, Sendable {
     package enum PeerNeed: Hashable, Sendable {
         case none
         case stateServers
-        /// The sync has stalled with the current ones.
+        /// Different peers, because the sync has stalled with the current ones.
         case others
     }
 
@@ -29,7 +30,8 @@ package struct SyncPlan: Hashable, Sendable {
     static let prunedPatience: Duration = .seconds(5)
     /// With fewer blocks, executing them is faster than downloading a state.
     static let minBlocks: UInt64 = 64
-    /// A node that doesn't execute downloads the state again at this lag. Access lists keep it nearer.
+    /// A node that doesn't execute downloads the state again at this lag. Applying access lists normally keeps the lag
+    /// smaller.
     private static let maxLag: UInt64 = 1_024
     /// A state of this age differs so much from a recent one that it isn't kept.
     private static let maxKeptAge: UInt64 = 65_536
@@ -74,14 +76,17 @@ package struct SyncPlan: Hashable, Sendable {
         }
     }
 
-    /// Returns whether downloading a state is faster than executing the blocks up to `target`.
+    /// Estimates whether downloading a state is faster than executing the blocks from `state` up to `target`.
+    ///
+    /// The lag must exceed both `minBlocks` and the state's own block number, so the node has executed less than half
+    /// of the chain. A node that has executed most blocks is assumed to finish the rest sooner than a download.
     static func isFar(_ state: UInt64, from target: UInt64) -> Bool {
         target > state && target - state > max(minBlocks, state)
     }
 
     private static func bodiesFrom(_ facts: SyncFacts, _ clocks: SyncClocks) -> UInt64 {
         guard facts.keepsBodies else { return .max }
-        // Such a node needs every body.
+        // A node that executes blocks and may not download a state needs every body.
         guard let top = facts.linked, facts.mayDownloadState || !facts.isExecuting else { return 0 }
         let replacesState: Bool =
             switch facts.state {

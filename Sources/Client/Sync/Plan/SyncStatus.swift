@@ -47,7 +47,7 @@ package struct SyncStatus: Hashable, Sendable {
     package var pivot: UInt64?
     /// Whether `--sync snap` would get past the obstacle.
     var needsSnap: Bool = false
-    /// Whether that would delete an archive node's states.
+    /// Whether `--sync snap` would delete an archive node's states.
     var isArchive: Bool = false
     /// Whether the node executes blocks.
     var isExecuting: Bool = false

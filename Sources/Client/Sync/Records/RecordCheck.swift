@@ -8,8 +8,8 @@ import Trie
 
 /// Checks a response with bodies, receipts or access lists, and stores those that belong to requested blocks.
 ///
-/// Honest peers may omit records or send placeholders. Only a record that matches none of the blocks proves a response
-/// invalid.
+/// Honest peers may omit records or send placeholders. Only a record that matches none of the blocks, or partial
+/// receipts that their block's gas can't have paid for, prove a response invalid.
 struct RecordCheck {
     /// No transaction uses less gas (21,000 before Amsterdam). This bounds the receipts that are kept of an incomplete
     /// block.
@@ -89,10 +89,13 @@ struct RecordCheck {
         }
     }
 
+    /// Keeps the first receipts of a block until the peer sends the rest. `isCertain` says whether they must belong to
+    /// the block at `index`, rather than to a later one (`PartialReceipts.isCertain`).
     private mutating func keepPartial(_ receipts: [Receipt], of index: Int, isCertain: Bool) {
         guard index < headers.count, let header = headers[index] else { return }
         let isCertain = request.partial?.isCertain ?? isCertain
         guard Self.canPay(for: receipts, in: header) else {
+            // They are dropped. They prove the response invalid only if they must belong to this block.
             return result.isValid = !isCertain
         }
         result.partial = PartialReceipts(

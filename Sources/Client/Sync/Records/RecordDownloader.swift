@@ -197,7 +197,8 @@ public struct RecordDownloader: Sendable {
 
     /// Sets the blocks whose records to download.
     ///
-    /// - Parameter changed: the number of the first block that a reorg has replaced; nil if there was none.
+    /// - Parameter changed: the number of the first block that a reorg has replaced; nil if there was none. With
+    ///   `newestFirst`, a number above all blocks, such as `.max - 1`, restarts the look-up from the top.
     public mutating func wantedChanged(to wanted: WantedBlocks, changed: UInt64? = nil, now: Instant) {
         if let changed, order == .newestFirst || changed <= self.wanted.last {
             generation += 1

@@ -10,7 +10,7 @@ import Storage
 public enum RecordKind: Sendable {
     /// Transactions, ommers and withdrawals.
     case bodies
-    /// Each block has them; the header has their root.
+    /// Transaction receipts; the header has their root.
     case receipts
     /// Which accounts a block touches, and how (EIP-7928), from Amsterdam on; the header has the hash.
     case accessLists
@@ -88,7 +88,7 @@ public enum EncodedRecords: Sendable {
 struct PartialReceipts: Sendable {
     let block: BlockID
     let receipts: [Receipt]
-    /// False if the peer may have omitted blocks before them, so that they may be those of a later block.
+    /// Whether the receipts must belong to `block`. If the peer may have omitted blocks, they may be a later block's.
     let isCertain: Bool
     /// When the first part was requested. Further parts don't renew the peer's exclusive time for the block.
     let since: Instant

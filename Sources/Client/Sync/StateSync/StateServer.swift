@@ -30,7 +30,7 @@ public struct StateServer: Sendable {
     public func response(
         to request: SnapRequest, id: UInt64, maxBytes: Int
     ) throws(InvalidRequest) -> SnapMessage {
-        // A request for 0 bytes gets one item, like every smaller limit.
+        // Even a request for 0 bytes gets one item, because the limit is soft.
         let bytes = min(Int(clamping: request.bytes), maxBytes)
         var writer = RLPWriter()
         do {

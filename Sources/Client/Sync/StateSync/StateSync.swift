@@ -3,6 +3,8 @@ package import SansIO
 package import Storage
 
 /// Performs the state work of a `SyncPlan`: chooses the pivot, asks whether peers serve its state, and downloads it.
+///
+/// `EthNode` drives this type with the plan from `SyncCoordinator`, and reads the header of each new pivot for it.
 package struct StateSync: Sendable {
     /// Peers keep the states of 128 blocks. The pivot is replaced before it reaches that age.
     private static let maxPivotAge: UInt64 = 96
@@ -52,7 +54,8 @@ package struct StateSync: Sendable {
     /// Returns the number of the next pivot, for the download or the inquiry; nil for no change. Then call
     /// `choosePivot`.
     ///
-    /// - Parameter inquires: whether the plan asks for proof that peers serve a state. The others are as for `nextPivot`.
+    /// - Parameter inquires: whether the plan asks for proof that peers serve a state. The other parameters are as for
+    ///   `nextPivot`.
     package mutating func nextBlock(inquires: Bool, head: UInt64, target: UInt64, age: Duration) -> UInt64? {
         nextPivot(head: head, target: target, age: age) ?? nextInquiry(isWanted: inquires, head: head, target: target)
     }
@@ -82,7 +85,8 @@ package struct StateSync: Sendable {
         return head - min(head - 1, Self.pivotDistance)
     }
 
-    /// Whether a peer supports `snap`, and hasn't failed to serve the wanted state.
+    /// Whether a peer supports `snap`, and hasn't failed to serve the wanted state. While a state is needed, peers for
+    /// which this is false may be replaced.
     package func mayServe(_ connection: ConnectionID) -> Bool {
         guard let peer = downloader.peers[connection] else { return false }
         return downloader.isActive ? !peer.isFailing : inquiry.pivot == nil || inquiry.isOffered

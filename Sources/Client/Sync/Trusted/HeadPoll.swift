@@ -29,8 +29,8 @@ struct HeadPoll: Sendable {
 
     /// Adds the hashes of a peer's headers, ascending; empty for a peer that doesn't respond.
     ///
-    /// - Returns: after the last response, the highest block that more than half of the peers have, if it isn't the
-    ///   first.
+    /// - Returns: after the last response, the highest block that more than half of the polled peers have. The first
+    ///   block of the requested range doesn't count.
     mutating func add(_ hashes: [Hash32], round: UInt64) -> Hash32? {
         guard round == self.round, responses.count < asked else { return nil }
         responses.append(hashes)
@@ -60,7 +60,7 @@ extension TrustedHeaders {
         }
     }
 
-    /// Decoding and hashing headers belongs on a worker thread.
+    /// Handles a response to a poll. Its headers are decoded and hashed on a worker thread.
     mutating func pollAnswered(_ headers: EncodedList<Header>, round: UInt64, from peer: Peer, now: Instant) {
         guard headers.count <= Int(HeadPoll.headersPerPeer) else {
             outbox.append(.report(.protocolBreach, by: peer))

@@ -48,7 +48,7 @@ struct HeaderLinker {
             if let step = try shorten(to: BlockID(number: number, hash: hash)) { return step }
             let top = BlockID(number: number, hash: hash)
             chain.segments.insert(TrustedChain.Segment(top: top, low: number, next: header.parentHash), at: 0)
-            // The one before the last is the oldest that isn't joined.
+            // Drop the second-oldest segment, because the oldest may be joined to the local chain.
             if chain.segments.count > Self.maxSegments { chain.segments.remove(at: Self.maxSegments - 1) }
         } else {
             chain.segments[0].low = number

@@ -30,7 +30,7 @@ public struct TrustedHeadersTask: Sendable {
             case joined
             /// These aren't the headers that were requested.
             case invalid
-            /// The peer has other headers with these numbers, which isn't penalized.
+            /// The peer has other headers with these numbers. The response counts as useless, but not as invalid.
             case otherBranch
             /// The trusted block can't be reached, with the reason.
             case unreachable(String)

@@ -105,7 +105,7 @@ struct AccessListHealer {
     /// Returns the last canonical ancestor of all pivots whose state was downloaded, and their ancestors above it that
     /// a reorg has abandoned, including such pivots.
     ///
-    /// - Parameter first: the first pivot.
+    /// - Parameter first: the block from which healing starts (`StateProgress.since`).
     private func findAbandonedBlocks(_ first: BlockID) throws(ListError) -> (since: BlockID, abandoned: [BlockID]) {
         var blocks = [first]
         for case .changes(let block) in try reading({ () throws(StorageError) in try chain.missingParts() }) {

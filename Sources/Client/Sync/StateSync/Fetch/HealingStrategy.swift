@@ -4,6 +4,10 @@ import Storage
 
 /// Chooses how to heal a state that was downloaded from several pivots: with access lists if peers have them, otherwise
 /// by comparing trie nodes.
+///
+/// Only snap/1 has trie nodes. While a snap/1 peer is connected, the node keeps requesting them, even if the responses
+/// are empty: the planner reports the stall, and failing peers are replaced (`StateSync.mayServe`). The download starts
+/// over only if the lists are unusable and all `snap` peers use snap/2.
 struct HealingStrategy: Sendable {
     enum Step: Sendable {
         case wait, applyLists, compareTries
@@ -23,13 +27,15 @@ struct HealingStrategy: Sendable {
     private static let listPause: Duration = .seconds(2)
     /// If no list arrives for this long, the missing ones count as unavailable.
     private static let listPatience: Duration = .seconds(300)
-    /// How long a state is kept while it can't be healed. By then downloading it again would have been faster.
+    /// How long a state is kept while the lists are unusable and only snap/2 peers are connected. By then downloading
+    /// it again would have been faster.
     private static let patience: Duration = .seconds(24 * 3_600)
 
     private var lists: Lists = .untried
     /// The pivot of the task that applies access lists. Its failure is valid for this pivot only.
     private var listsPivot: StatePivot?
-    /// Since when peers have served neither the access lists nor trie nodes.
+    /// When the lists were first found unusable with only snap/2 peers connected. Progress resets it to nil, and so
+    /// does a snap/1 peer, whether or not it serves trie nodes.
     private(set) var stuckSince: Instant?
 
     func deadline(after now: Instant) -> Instant? {

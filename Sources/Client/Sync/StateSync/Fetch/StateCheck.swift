@@ -18,7 +18,7 @@ struct StateCheck: Sendable {
     let items: [UInt8]
     let request: StateRequest
     let chain: ChainStore
-    /// The pivot of the download's first response.
+    /// The value of `StateProgress.since`. Until healing begins, it is the pivot of the download's first response.
     let since: BlockID
 
     var verdict = Verdict.valid

@@ -10,10 +10,13 @@ public import Storage
 ///         one pivot:      the state is complete
 ///         several pivots: -> build the tries -> heal -> the newest pivot's root
 ///
-/// Each response is verified against the requested root, and stored at once with the remaining work, so nothing is
-/// downloaded twice after a restart. Peers serve only about the last 128 states, so a long download moves its pivot.
-/// Some downloaded ranges are then stale, and need healing at the end: with access lists, or by fetching only the trie
-/// nodes that differ (`TrieNodePosition`).
+/// Each response is verified against the requested root, and stored in one batch with the remaining work, so the
+/// download resumes after a restart. Only unsaved data is fetched again: responses that weren't checked yet, writes
+/// lost in a power failure, and the changes that healing collects in memory.
+///
+/// Peers serve only about the last 128 states, so a long download moves its pivot. Some downloaded ranges are then
+/// stale, and need healing at the end: with access lists, or by fetching only the trie nodes that differ
+/// (`TrieNodePosition`).
 ///
 /// Sans-IO, like `RecordDownloader`: it appends actions and never reads the store.
 public struct StateDownloader: Sendable {
@@ -41,7 +44,8 @@ public struct StateDownloader: Sendable {
         case fetching
         /// The tries are being computed. Nothing is fetched.
         case building(StateScan)
-        /// The tries are built, and are being healed. `hasBegun`: whether requests for the differences have started.
+        /// The tries are built, and are being healed. `hasBegun` is true once requests for the differences have
+        /// started.
         case comparing(hasBegun: Bool)
         /// The differences are being written, or the complete state is replacing the old one.
         case changing
@@ -61,7 +65,7 @@ public struct StateDownloader: Sendable {
     private static let diskPause = Duration.seconds(10)
 
     private(set) var phase = Phase.idle
-    /// The recent pivots, the newest last. Data that came from only one of them is that block's state.
+    /// The recent pivots, the newest last. The download is complete once the stored state has the root of one of them.
     private var pivots: [StatePivot] = []
     private(set) var peers: [ConnectionID: StatePeer] = [:]
     private var parts = StateParts()
@@ -72,14 +76,15 @@ public struct StateDownloader: Sendable {
     /// The size of the accounts and slots that were bulk-loaded, and of those staged since.
     private var bytes = (loaded: 0, staged: 0)
     private var progress: StateProgress?
-    /// The pivot of the first response; nil before it. The access lists of later blocks may be needed.
+    /// The block after which healing may need access lists (`StateProgress.since`); nil if there is none yet. The owner
+    /// must not prune the history from this block on.
     public private(set) var since: BlockID?
     private var changes = StateChanges()
     private var missingSlots: SlotEstimate = SlotEstimate()
     private var healing = HealingStrategy()
     /// Counts useful responses and finished steps, so that a stall can be detected.
     private var steps: UInt64 = 0
-    /// Whether `begin` was asked to keep the existing state.
+    /// Whether `begin` was asked to fetch only the differences from the existing state.
     private var keepsState = false
     /// The fraction of the account hash space that is downloaded.
     private var accountCoverage = 1.0
@@ -87,7 +92,7 @@ public struct StateDownloader: Sendable {
     private var lastUpdate = Instant(nanoseconds: .min)
     private var outbox = Outbox<Action>()
 
-    /// A downloader that waits for `follow`.
+    /// Creates an idle downloader. Call `begin` and `follow` to start it.
     public init() {}
 
     /// Removes and returns the actions since the last call, in order.
@@ -152,8 +157,9 @@ public struct StateDownloader: Sendable {
 
     /// Starts a download, or resumes one that a restart interrupted. Then call `follow` to set the pivot.
     ///
-    /// - Parameter keepsState: whether the local state is recent enough to fetch only the differences. Otherwise it is
-    ///   replaced once the new one is complete.
+    /// - Parameter keepsState: whether the local state is recent enough to fetch only the differences. Otherwise a
+    ///   whole new state is downloaded. The old one then stays readable until the new one is complete, unless it is far
+    ///   behind the head (`SyncPlan.isFar`), in which case it is deleted first.
     public mutating func begin(keepsState: Bool = false, now: Instant) {
         guard case .idle = phase else { return }
         self.keepsState = keepsState

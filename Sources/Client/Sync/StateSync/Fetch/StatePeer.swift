@@ -26,7 +26,7 @@ struct StatePeer: Sendable {
     /// The soft limit of its next response.
     var bytes: Int { size.count << 10 }
 
-    /// Whether it sends trie nodes: snap/2 has access lists in their place.
+    /// Whether its protocol version has trie node requests. snap/2 has access lists in their place.
     var hasNodes: Bool { peer.version == 1 }
 
     /// Whether its latest responses were empty, late or far smaller than those of other peers.

@@ -6,8 +6,11 @@ public import Storage
 public struct StateProgress: Hashable, Sendable {
     private static let version: UInt64 = 3
 
-    /// The first pivot; nil before the first response. Anything that has changed since may be missing or stale. Later
-    /// pivots are stored among the missing parts (`MissingPart.changes`).
+    /// The block from which healing starts: anything that has changed after it may be missing or stale.
+    ///
+    /// It begins as the pivot of the first response (nil until then), or as the block of the local state if that state
+    /// is healed in place. It advances as access lists are applied, and moves back to the common ancestor after a
+    /// reorg. Later pivots are stored among the missing parts (`MissingPart.changes`).
     public var since: BlockID?
     /// The number of downloaded accounts.
     public var accounts: UInt64 = 0

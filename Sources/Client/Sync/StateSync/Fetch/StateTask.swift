@@ -12,7 +12,7 @@ public struct StateTask: Sendable {
         /// Resumes a download, or starts a new one. With `keepsState`, the local state is healed to the pivot. With
         /// `isNew`, an unfinished download is discarded.
         case open(keepsState: Bool, isNew: Bool)
-        /// `since` is the pivot of the first response.
+        /// Checks and stores a response. For `since`, see `StateProgress.since`.
         case check(items: [UInt8], StateRequest, Peer, since: BlockID)
         /// Bulk-loads the staged accounts and slots into their tables.
         case load
@@ -24,7 +24,7 @@ public struct StateTask: Sendable {
         case applyLists(StateProgress, [StatePivot])
         /// Applies the differences from the pivot's state.
         case change(StateChanges, StateProgress, [StatePivot])
-        /// Performs one step of replacing the old state with the complete new one.
+        /// Performs one step of replacing the old state with the complete new one. It can resume after a crash.
         case adopt
     }
 
@@ -91,10 +91,11 @@ public struct StateTask: Sendable {
         case .open(let keepsState, let isNew):
             return try storing { () throws(StorageError) in
                 if !isNew, let resumed = try Self.resume(chain, isIncoming: isIncoming) { return resumed }
-                // Abandoned healing leaves a state that matches no block.
+                // If healing in place was abandoned, the stored state matches no block, so it isn't kept.
                 let old: BlockID? = isNew && !isIncoming ? nil : try stored.stateHead()?.block
                 if keepsState, !isIncoming, let old { return .opened([], StateProgress(since: old), isBuilt: true) }
-                // Keeping a state costs a second copy of the new one. One from early in the chain isn't worth that.
+                // To keep the old state readable, the new one must be downloaded beside it and then copied. A state
+                // from the first half of the chain isn't worth that cost.
                 let number = old?.number ?? 0
                 let isEarly = SyncPlan.isFar(number, from: try stored.head()?.number ?? 0)
                 return try Self.begin(keepsOld: number > 0 && (isIncoming || !isEarly), stored)
@@ -133,13 +134,15 @@ public struct StateTask: Sendable {
         return .opened(try chain.missingParts(), progress, isBuilt: isBuilt)
     }
 
+    /// Starts the download of a whole new state. With `keepsOld`, it is stored beside the old one (`IncomingState`);
+    /// otherwise the old one is deleted now. This differs from `keepsOld` in `SyncPlan`, which is `keepsState` here.
     private static func begin(keepsOld: Bool, _ chain: ChainStore) throws(StorageError) -> Result.Outcome {
         let progress = StateProgress()
         let parts = HashRange.all.split(into: Self.ranges).map { MissingPart.accounts($0) }
         var batch = WriteBatch()
         if keepsOld { IncomingState.begin(in: &batch) } else { batch.deleteState() }
         for part in parts { batch.put(part) }
-        // An incoming state has its own progress, so there this only marks the download as unfinished.
+        // With `keepsOld`, this only marks the download as unfinished: an `IncomingState` stores its own progress.
         batch.put(stateProgress: progress.rlp)
         try chain.store.write(batch, durable: true)
         if keepsOld { try chain.store.compact(.incomingState) } else { try chain.compactState() }
@@ -195,7 +198,8 @@ public struct StateTask: Sendable {
         return try Self.replaceState(by: tries.commit(), progress, pivots, chain)
     }
 
-    /// Applies a diff to the stored state. All of its values must come from the chain that leads to `pivots`.
+    /// Applies a diff to the stored state, in one atomic write with the progress. All of its values must come from the
+    /// chain that leads to `pivots`.
     static func replaceState(
         by diff: StateDiff, _ progress: StateProgress, _ pivots: [StatePivot], _ chain: ChainStore
     ) throws(StateError) -> Result.Outcome {
