@@ -52,7 +52,8 @@ extension PeerBook {
         close(idler.connection, reason, event: .rotated(idler.id), now: now)
     }
 
-    /// The newest peer to which `PeerLimits.discoveredPeersYield` applies. A few yield only to this node's own dials.
+    /// The newest peer to which `PeerLimits.discoveredPeersYield` applies. The oldest such peers, up to a twelfth of
+    /// `maxPeers`, yield only to static peers that this node dials.
     func yieldingPeer(toInbound: Bool) -> ConnectionID? {
         guard limits.discoveredPeersYield else { return nil }
         let discovered = connections.ready.filter { !$0.isInbound && $0.node.map(isOperatorPeer) == false }

@@ -43,8 +43,8 @@ public enum PeerEvent: Hashable, Sendable {
     case banned(NodeID, for: Offence, until: Instant)
     /// New nodes from a subnet are refused until its score decays.
     case subnetClosed(Subnet, score: Int)
-    /// A node's offences and any ban were cleared, because it was added as a static or trusted peer. `score` is its
-    /// previous score.
+    /// A node's offences and any ban were cleared, because the operator unbanned it or added it as a static or trusted
+    /// peer. `score` is its previous score.
     case pardoned(NodeID, score: Int)
     /// A peer was disconnected to free its slot for other nodes.
     case rotated(NodeID)
@@ -54,7 +54,7 @@ public enum PeerEvent: Hashable, Sendable {
 public enum CandidateLoss: Hashable, Sendable {
     /// A newer candidate has replaced it.
     case pushedOut
-    /// Too many consecutive dials failed.
+    /// Its address was unverified, and no dial reached the node.
     case givenUp(failures: Int)
     /// The operator has removed it.
     case removed
@@ -82,7 +82,7 @@ public enum InboundRefusal: String, CaseIterable, Hashable, Sendable {
     case tooManyPendingFromAddress
     /// The subnet has the maximum number of connections.
     case subnetFull
-    /// The IP address is banned, because several banned nodes used it.
+    /// The IP address is banned, by the operator or because several banned nodes used it.
     case addressBanned
 }
 

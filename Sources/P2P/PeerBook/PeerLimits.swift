@@ -176,8 +176,8 @@ extension PeerLimits {
     /// specific node.
     var discoveredPeersYield: Bool { !rotatesPeers && !reservesDialedSlots }
 
-    /// The number of peers at which candidates are no longer dialed. With a spare slot, a peer that has yielded
-    /// displaces nobody in turn.
+    /// The number of peers at which candidates are no longer dialed. If discovered peers yield, one slot stays free, so
+    /// that a displaced peer can connect elsewhere without displacing another.
     var maxPeersForDialing: Int { discoveredPeersYield && maxPeers > 3 ? maxPeers - 1 : maxPeers }
 
     /// Number of inbound slots.

@@ -1,11 +1,13 @@
 import DevP2P
 import SansIO
 
-/// The timeouts and empty responses on one connection.
+/// The *lapses* on one connection: timeouts, empty responses and slow reading.
 ///
-/// A partition, a slow link or an overloaded host causes them between honest nodes, so they aren't offences. They
-/// affect neither the node's score nor its subnet's, and are discarded with the connection. But a connection with many
-/// of them is useless, so it is closed to free its slot.
+/// A partition, a slow link or an overloaded host causes them between honest nodes, so they don't affect the node's
+/// score, and are discarded with the connection. But a connection with many of them is useless, so it is closed to free
+/// its slot.
+///
+/// The only lapse that affects a subnet's score is an inbound handshake timeout (`PeerBook.disconnected`).
 struct Lapses: Sendable {
     /// When their points will have decayed to zero.
     private var clearAt: Instant?

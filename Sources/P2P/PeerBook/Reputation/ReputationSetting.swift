@@ -18,7 +18,7 @@ public enum ReputationSetting: String, CaseIterable, Hashable, Sendable {
     case subnetMaximum = "rangeMaximum"
     /// Limits on the share of peers that are ignored, or removed per time window, for subjective offences.
     case ignorePercent, removalPercent, removalWindowSeconds
-    /// The half-life of merits, and the cap on each usefulness criterion except bytes.
+    /// The half-life of merits, and the cap on a peer's points for each kind of merit.
     case meritHalfLifeSeconds, meritMaximum
 
     /// The default value.

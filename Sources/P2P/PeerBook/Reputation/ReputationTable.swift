@@ -9,8 +9,9 @@ public struct ReputationTable: Hashable, Sendable {
     public struct Rule: Hashable, Sendable {
         /// The points that one offence adds to the score.
         public var points: Int
-        /// Whether the offence is subjective rather than provable: it depends on this node's clock, view of the chain,
-        /// network link or limits. A subjective rule can remove only a limited share of peers per time window.
+        /// Whether the offence is subjective (a `judgement` in table files) rather than provable (a `fact`): it depends
+        /// on this node's clock, view of the chain, network link or limits. A subjective rule can remove only a limited
+        /// share of peers per time window.
         public var isSubjective: Bool
         /// The disconnect reason that is sent if the peer is disconnected for the offence.
         public let reason: DisconnectReason
@@ -53,8 +54,15 @@ public struct ReputationTable: Hashable, Sendable {
         set { settings[setting] = newValue }
     }
 
-    /// With the default thresholds, 100 points disconnect and 200 ban immediately. Offences that an honest peer can
-    /// commit on a bad link have few points, so they matter only if repeated within minutes.
+    /// Returns the default rule for an offence.
+    ///
+    /// With the default thresholds, a single offence of 100 points disconnects a peer, and one of 200 bans it. If the
+    /// offence is subjective, `RemovalQuota` may spare the peer; its score at a later review then decides. Repeating an
+    /// offence of up to 100 points normally leads to no ban, because the peer is disconnected below 200, and readmitted
+    /// only at 50.
+    ///
+    /// Offences that an honest peer can commit on a bad link have few points, so they matter only if repeated within
+    /// minutes.
     private static func rule(for offence: Offence) -> Rule {
         switch offence {
         // Provable violations: demonstrably false data, and bytes that no implementation accepts. The likely cause is a

@@ -9,15 +9,16 @@ struct Standing: Hashable, Sendable {
     /// The restrictions on a node. Each state has hysteresis: it ends at a much lower score than it begins.
     ///
     /// - **clear**: no restriction.
-    /// - **ignored**: its gossip is dropped, and its requests are throttled. Entered by `penalize`, at `ignoreAt`. Ends
-    ///   at `serveAgainAt`, or by `stopIgnoring`.
+    /// - **ignored**: its gossip is dropped, and its requests are throttled (by `NodeCore`, in
+    ///   `Connection.admitsWhileIgnored`). Entered by `penalize`, at `ignoreAt`. Ends at `serveAgainAt`, or by
+    ///   `stopIgnoring`.
     /// - **excluded**: it is disconnected, and neither dialed nor admitted. Entered by `exclude`, at `disconnectAt`. At
     ///   `readmitAt` it becomes ignored.
     /// - **banned**: like excluded, regardless of the score, and it counts towards a ban of its address. Entered by
     ///   `ban`, at `banAt`. At `Ban.until` it becomes clear.
     ///
-    /// `clear` ends all but a ban. Trusted peers are never restricted; static ones are disconnected, but neither
-    /// excluded nor banned.
+    /// `clear(now:)` ends every state except a ban. Trusted peers are never restricted; static ones are disconnected,
+    /// but neither excluded nor banned.
     enum State: Comparable, Sendable {
         case clear, ignored, excluded
         /// Stored in `Standing.ban`, because the number of bans and the last expiry outlive the state.

@@ -15,7 +15,7 @@ struct SlotHolder: Sendable {
     let kind: SlotKind
     /// When its session opened.
     let since: Instant
-    /// Trusted and static peers keep their slots.
+    /// Whether it is exempt from rotation: it is trusted or static, or `PeerLimits.rotatesPeers` is false.
     let isExempt: Bool
     /// Whether its gossip is dropped for its score.
     let isIgnored: Bool

@@ -29,7 +29,7 @@ struct Usefulness: Sendable {
 
     /// With fewer responses, the latency isn't significant.
     private static let minResponses = 3.0
-    /// Without a limit, an hour of responses at full speed would protect a slot for hours.
+    /// The cap on `bytes`, which is only displayed and doesn't affect a peer's rank.
     private static let maxBytes = Double(64 << 20)
 
     private var blocks = DecayingSum()
