@@ -11,7 +11,8 @@ extension ChainNodeConfiguration {
     /// - Parameters:
     ///   - directory: where to record the highest signed block. It must not be backed up or restored with the database.
     ///   - store: the node's database.
-    ///   - resumeAfter: as `--miner.resume-after`: the assurance that no node has a later block. It counts only if it is the head.
+    ///   - resumeAfter: as `--miner.resume-after`: the operator's assurance that no node has a block above this number.
+    ///     It is ignored unless it is the number of the local head.
     /// - Throws: if the file is damaged, can't be written, or is locked by another node with the same key.
     public mutating func keepSignedHeight(
         in directory: String, for store: any KeyValueStore, resumeAfter: UInt64? = nil

@@ -36,7 +36,7 @@ extension NodeService {
     }
 
     /// Reads data of the chain that is too large for a snapshot, such as the content of the pool. `body` blocks the
-    /// home loop, so it may take a few milliseconds at most.
+    /// node's event loop, so it may take a few milliseconds at most.
     ///
     /// - Throws: `notRunning` before `start`; `noSuchCapability` if the node has no chain.
     package func chain<R: Sendable>(_ body: @Sendable (EthNode) -> R) throws(NodeServiceError) -> R {

@@ -6,7 +6,7 @@ package import Primitives
 
 // The commands of a development chain. On any other chain, they throw `notRunning`.
 extension NodeService {
-    /// Adds a transaction to the pool whose sender needn't have signed it.
+    /// Adds a transaction to the pool, impersonating `sender`. It needs no valid signature.
     ///
     /// - Throws: as the method for signed ones.
     package func submit(

@@ -11,7 +11,8 @@ import Storage
 
 /// The files with the highest block that a validator may have signed. They are locked while the node runs.
 ///
-/// Each has the number on its first line, the path of the database on its second, and a copy of the number on its third.
+/// Each file has three lines: the block number padded to 20 digits, the path of the database, and `=` followed by a
+/// copy of the number, which detects damage. Earlier releases wrote no third line, so it is optional.
 package struct SignedHeightFiles: SignedHeightStore {
     private struct File: Sendable {
         let path: String
@@ -49,6 +50,7 @@ package struct SignedHeightFiles: SignedHeightStore {
         let validators = head.flatMap { try? configuration.rules.producers(after: $0, chain: chain) }
         name = Self.namePrefix + Hex.encode(id.bytes.prefix(6))
         isNewDatabase = storedGenesis == nil
+        // If the validators can't be determined, the node counts as the only one.
         isOnlyValidator = validators?.all.count ?? 1 == 1
         self.head = head?.number
         self.store = store
@@ -73,6 +75,7 @@ package struct SignedHeightFiles: SignedHeightStore {
 
     package static func parse(_ path: String) throws(SignedHeightError) -> (height: UInt64, database: String) {
         let lines = String(decoding: (try? InputFile.bytes(path, .key)) ?? [], as: UTF8.self).split(separator: "\n")
+        // The third line is checked only if it begins with `=`.
         guard lines.count >= 2, lines[0].count == digits, let height = UInt64(lines[0]),
             lines.dropFirst(2).prefix(1).allSatisfy({ !$0.hasPrefix("=") || $0.dropFirst() == lines[0] })
         else {
@@ -83,7 +86,7 @@ package struct SignedHeightFiles: SignedHeightStore {
         return (height, String(lines[1]))
     }
 
-    /// Resets the files whose height belongs to another database that still exists, and returns their content.
+    /// Resets the files whose height belongs to another database that still exists, and returns their former content.
     package mutating func forgetOtherDatabases(exists: (String) -> Bool) throws(FileError)
         -> [(height: UInt64, database: String)]
     {
