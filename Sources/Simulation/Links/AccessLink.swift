@@ -1,11 +1,11 @@
 import SansIO
 
-/// The line between a node and the network: its bandwidth, and when it is free again.
+/// The link between one node and the network, with a bandwidth and a FIFO queue in each direction.
 struct AccessLink: Sendable {
     /// The upload bandwidth, in bytes per second.
     var upload: Double
     var download: Double
-    /// When all queued uploads have left.
+    /// The time at which the upload queue will be empty.
     var uploadFree: Instant
     var downloadFree: Instant
 
@@ -20,18 +20,18 @@ struct AccessLink: Sendable {
         .nanoseconds(Int64(Double(bytes) / bytesPerSecond * 1e9))
     }
 
-    /// The bytes that wait to be sent.
+    /// The number of bytes in the upload queue.
     func uploadBacklog(_ now: Instant) -> Int { Int(max(0, (uploadFree - now).inSeconds) * upload) }
 
-    /// Queues bytes behind the waiting ones. Returns when the last of them has left.
+    /// Adds bytes to the upload queue, and returns the time at which the last of them leaves.
     mutating func send(_ bytes: Int, now: Instant) -> Instant {
         uploadFree = max(uploadFree, now) + Self.time(bytes, at: upload)
         return uploadFree
     }
 
-    /// Returns when bytes arrive, of which the last one would arrive now if nothing were queued before them.
+    /// Passes bytes through the download queue. `now` is when the last of them would arrive if the queue were empty.
     ///
-    /// - Returns: nil if they arrive now.
+    /// - Returns: their delayed arrival time; nil if they arrive now.
     mutating func receive(_ bytes: Int, now: Instant) -> Instant? {
         let duration = Self.time(bytes, at: download)
         if downloadFree + duration <= now {
@@ -42,6 +42,6 @@ struct AccessLink: Sendable {
         return downloadFree
     }
 
-    /// The bytes that wait to be received.
+    /// The number of bytes in the download queue.
     func downloadBacklog(_ now: Instant) -> Int { Int(max(0, (downloadFree - now).inSeconds) * download) }
 }

@@ -3,8 +3,8 @@ public import SansIO
 
 /// A queue of future events, ordered by time. The heap moves small entries; the events themselves stay in their slots.
 ///
-/// It is inlinable, so that each room compiles it for its own type of event, and public, because the compiler doesn't do that for
-/// what only the package sees.
+/// It is inlinable, so that each module specializes it for its own event type. It is public because the compiler
+/// doesn't specialize `package` declarations across modules.
 public struct EventQueue<Event> {
     @usableFromInline
     struct Entry: Comparable {

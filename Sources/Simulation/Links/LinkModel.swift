@@ -12,7 +12,7 @@ public struct LinkModel: Sendable {
 
     /// The delays between nodes.
     public var distance: Distance
-    /// Places in the table of regions, which the nodes take in turn; empty if regions are chosen by weight.
+    /// Indices into the region table, assigned to the nodes round-robin; empty if regions are chosen by weight.
     package var placement: [Int] = []
     /// The mean jitter, which is added to every one-way delay. Its distribution is exponential, so most of it is small.
     public var jitter: Duration = .zero
@@ -30,12 +30,11 @@ public struct LinkModel: Sendable {
     public var downloadBytesPerSecond: Double
     /// The access lines of the nodes, chosen by weight. If it is empty, all nodes have the bandwidths above.
     public var lines: [AccessLine] = []
-    /// The maximum number of bytes that wait for a busy link. Further datagrams are lost; a TCP connection isn't read
-    /// meanwhile.
+    /// The capacity of an access link's queue, in bytes. While it is full, datagrams are dropped and TCP senders wait.
     public var queueBytes = 4 << 20
-    /// The share of nodes behind a NAT. Other nodes reach them only after they have sent something to them.
+    /// The share of nodes behind a NAT. Such a node is reachable only after it has sent a packet out.
     public var natShare: Double = 0
-    /// The kinds of these NATs, which the nodes take in turn.
+    /// The kinds of these NATs, assigned to the nodes round-robin.
     package var natKinds: [NATKind] = [.lenient]
     /// How long a NAT keeps a mapping after its node has sent something (RFC 4787, REQ-5: at least two minutes).
     public var natMemory: Duration = .seconds(120)
@@ -43,8 +42,8 @@ public struct LinkModel: Sendable {
     public var connectTimeout: Duration = .seconds(15)
     /// The duration of a job on the virtual worker thread.
     public var jobDuration: Duration
-    /// Whether machines are as measured: a job takes the time of its signatures and writes in place of `jobDuration`, and TCP has a
-    /// congestion window, and headers that take bandwidth.
+    /// Whether to use the cost model calibrated on real machines. A job's duration then depends on its signatures and
+    /// writes instead of `jobDuration`, TCP has a congestion window, and packet headers use bandwidth.
     package var isMeasured = false
 
     /// Creates a model in which each pair of nodes has a random delay between two bounds.
@@ -71,7 +70,7 @@ public struct LinkModel: Sendable {
 }
 
 extension LinkModel {
-    /// Puts the nodes into these regions of `RegionTable.world`, in turn.
+    /// Assigns the nodes round-robin to the named regions of `RegionTable.world`.
     package mutating func place(in names: [String]) throws(Misstatement) {
         let known = RegionTable.world.regions.map(\.name)
         distance = .regions(.world)
@@ -81,7 +80,7 @@ extension LinkModel {
         }
     }
 
-    /// The regions of so many nodes by `placement`; empty without one.
+    /// The region name of each of the first `count` nodes; empty if there is no `placement`.
     package func regions(ofNodes count: Int) -> [String] {
         guard case .regions(let table) = distance, !placement.isEmpty else { return [] }
         return (0..<count).map { table.regions[placement[$0 % placement.count]].name }

@@ -1,25 +1,26 @@
 import SansIO
 
-/// What a NAT lets in, in the words of RFC 3489. All but the first keep TCP and UDP apart.
+/// The filtering behaviour of a NAT. All kinds but `lenient` are from RFC 3489, and track TCP and UDP separately.
 package enum NATKind: String, Sendable, CaseIterable {
-    /// Anything from a node to which its own has recently sent anything.
+    /// Admits any packet from a peer to which the node has recently sent any packet.
     case lenient
-    /// Anybody, once its node has sent something from the port.
+    /// Admits every peer, once the node has sent a packet from its listening port.
     case fullCone = "full-cone"
-    /// Any port of a node to which its own has sent something.
+    /// Admits any port of a peer to which the node has sent a packet.
     case addressRestricted = "address-restricted"
-    /// Only the port to which its node has sent something.
+    /// Admits only the peer's port to which the node has sent a packet.
     case portRestricted = "port-restricted"
-    /// The same, and each node sees its node at another port.
+    /// Like `portRestricted`, but each peer sees the node at a different external port.
     case symmetric
 }
 
-/// What a NAT looks at in a packet, beside the addresses.
+/// The protocol and ports of a packet, as far as they matter to a NAT.
 package struct PacketPorts: Sendable {
     var isTCP = false
-    /// Whether it comes from the port that its sender listens on.
+    /// Whether the source port is the sender's listening port.
     var isFromListener = true
-    /// Whether it goes to the port at which the sender can see the receiver. Only a symmetric NAT has others.
+    /// Whether the destination port is the one that the receiver's NAT maps for this sender. It can be false only if
+    /// that NAT is symmetric.
     var isAimed = true
 
     package static func datagram(isAimed: Bool = true) -> Self { Self(isAimed: isAimed) }
@@ -29,10 +30,10 @@ package struct PacketPorts: Sendable {
     }
 }
 
-/// The nodes whose packets a NAT lets through.
+/// The mappings of one node's NAT, which decide which inbound packets it admits.
 struct NATTable: Sendable {
     private struct Flow: Hashable {
-        /// Nil for any.
+        /// The remote node; nil matches any.
         var node: Int?
         var isTCP = false
     }

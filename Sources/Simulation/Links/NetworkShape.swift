@@ -18,7 +18,7 @@ package enum NetworkShape: Hashable, Sendable, CustomStringConvertible {
     /// Each node is connected to at least this many random nodes. The graph is connected.
     case random(Int)
 
-    /// The accepted texts, for error messages and help.
+    /// The accepted spellings, for error messages and help.
     package static let forms: String = "discovery, full, ring, line, star, sentries or random-K (such as random-8)"
 
     /// Parses one of `forms`; nil for anything else.

@@ -1,6 +1,6 @@
 import SansIO
 
-/// The earliest time at which anything can reach each node of a graph: no protocol on these links is faster.
+/// The lower bound on propagation time in a peer graph: no protocol on the same links can be faster.
 package enum PhysicalLimit {
     /// The delays of the shortest paths from one node to all others (Dijkstra's algorithm).
     ///

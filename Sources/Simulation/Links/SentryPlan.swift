@@ -1,8 +1,9 @@
 package import Faults
 
-/// The topology `sentries`: the first nodes are validators, each connected only to two of the others, which use discovery.
+/// The assignment of sentries to validators in the `sentries` topology.
 ///
-/// With at least three times as many nodes as validators, no sentry serves two validators.
+/// The first nodes are validators, and each connects only to its two sentries. All other nodes use discovery. With at
+/// least three times as many nodes as validators, no sentry serves two validators.
 package struct SentryPlan: Sendable {
     private let validatorCount: Int
     /// The sentries, and any further nodes.

@@ -3,13 +3,13 @@ package import SansIO
 
 /// The network between the nodes: decides whether and when packets arrive.
 package struct VirtualNetwork: Sendable {
-    /// The position of a node in the network, and its end of the links.
+    /// The network state of one node: its region, partition side, access link and NAT.
     ///
-    /// It is a reference, so that threads can serve different nodes: the methods that aren't `mutating` change only the place of the
-    /// node that they are called for. All that is drawn at random is `mutating`.
+    /// It is a class, so that threads can serve different nodes at once: a non-`mutating` method of the network changes
+    /// only the `Place` of the node that it is called for. Every method that draws random numbers is `mutating`.
     private final class Place: @unchecked Sendable {
         let region: Int
-        /// The side in partitions; see `setBlocked`.
+        /// The group of nodes that it belongs to in a partition; see `setBlocked`.
         var side = 0
         var link: AccessLink
         /// A copy of `link.download`, which the threads of other nodes may read.
@@ -29,7 +29,7 @@ package struct VirtualNetwork: Sendable {
     package static let maxSides = 64
 
     package var model: LinkModel
-    /// The faults of links, beside the model's.
+    /// The active link faults, which apply in addition to the model's delay and loss.
     package var disruptions: [Disruption] = []
     /// Whether a node is, or was, behind a NAT.
     package private(set) var hasNAT = false
@@ -107,19 +107,19 @@ package struct VirtualNetwork: Sendable {
 
     private func loss(_ from: Int, _ to: Int) -> Double { max(model.loss, fault(from, to).loss) }
 
-    /// When bytes have left the sender's access link, and the link's bottleneck if it has one.
+    /// Queues bytes for sending, and returns when they have passed the sender's access link and any bottleneck.
     package func leave(_ bytes: Int, from: Int, to: Int, now: Instant) -> Instant {
         let (left, fault) = (places[from].link.send(bytes, now: now), fault(from, to))
         return fault.bandwidth == nil
             ? left : places[from].bottlenecks[to, default: Bottleneck()].pass(bytes, fault, now: left)
     }
 
-    /// When the bottleneck of a link takes packets again; nil if it does now.
+    /// The time at which a link's bottleneck accepts packets again; nil if it accepts them now.
     package func linkFree(from: Int, to: Int, now: Instant) -> Instant? {
         places[from].bottlenecks[to]?.fullUntil(fault(from, to), now: now)
     }
 
-    /// The bytes per second of the slower access link between two nodes.
+    /// The lower of the sender's upload and the receiver's download bandwidth, in bytes per second.
     package func accessBandwidth(from: Int, to: Int) -> Double {
         min(places[from].link.upload, places[to].download)
     }
@@ -137,7 +137,7 @@ package struct VirtualNetwork: Sendable {
         }
     }
 
-    /// The time that nothing between two nodes undercuts.
+    /// The minimum one-way delay between any two nodes.
     package var leastDistance: Duration {
         switch model.distance {
         case .uniform(let least, _): least
@@ -145,7 +145,7 @@ package struct VirtualNetwork: Sendable {
         }
     }
 
-    /// The time that bytes take from one node to another on idle lines, without jitter and faults.
+    /// The time that bytes take from one node to another on idle links, without jitter and faults.
     package func leastDelay(of bytes: Int, from: Int, to: Int) -> Duration {
         AccessLink.time(bytes, at: places[from].link.upload) + distance(from, to)
     }
@@ -169,12 +169,13 @@ package struct VirtualNetwork: Sendable {
 
     // MARK: Datagrams
 
-    /// When the copies of a datagram reach the far access link: none if it is lost, two if it is duplicated.
+    /// Sends a datagram, and returns its arrival times at the receiver's access link: none if it is lost, two if it is
+    /// duplicated.
     package mutating func sendDatagram(_ bytes: Int, from: Int, to: Int, now: Instant) -> [Instant] {
         leave(datagram: bytes, from: from, to: to, now: now).map { carryDatagram(from: from, to: to, left: $0) } ?? []
     }
 
-    /// When a datagram has left its sender; nil if there is no room for it, or nothing at its port.
+    /// Queues a datagram, and returns when it leaves the sender; nil if a queue is full or `isAimed` is false.
     package func leave(datagram bytes: Int, from: Int, to: Int, isAimed: Bool = true, now: Instant) -> Instant? {
         places[from].nat?.sent(to: to, .datagram(isAimed: isAimed), now: now, memory: model.natMemory)
         guard isAimed, places[from].link.uploadBacklog(now) + bytes <= model.queueBytes,
@@ -183,7 +184,7 @@ package struct VirtualNetwork: Sendable {
         return leave(bytes, from: from, to: to, now: now)
     }
 
-    /// As `sendDatagram`, for one that has left its sender.
+    /// The second half of `sendDatagram`, for a datagram that leaves its sender at `left`.
     package mutating func carryDatagram(from: Int, to: Int, left: Instant) -> [Instant] {
         guard !isBlocked(from: from, to: to), !random.chance(loss(from, to)) else { return [] }
         var arrivals: [Instant] = []
@@ -195,7 +196,7 @@ package struct VirtualNetwork: Sendable {
         return arrivals
     }
 
-    /// What the far access link does with a packet that reaches it now.
+    /// Passes a packet through the receiver's access link, which delivers it now, delays it or drops it.
     package func receive(_ bytes: Int, at node: Int, isDatagram: Bool, now: Instant) -> Reception {
         if isDatagram, places[node].link.downloadBacklog(now) + bytes > model.queueBytes { return .lost }
         return places[node].link.receive(bytes, now: now).map { .later($0) } ?? .now
@@ -214,7 +215,7 @@ package struct VirtualNetwork: Sendable {
 
     // MARK: TCP
 
-    /// When a dial reaches the far end; nil if it never does.
+    /// Sends a SYN, and returns when it reaches the target; nil if it never does.
     package mutating func dial(from: Int, to: Int, _ ports: PacketPorts = .syn(), now: Instant) -> Instant? {
         places[from].nat?.sent(to: to, ports, now: now, memory: model.natMemory)
         guard !isBlocked(from: from, to: to), !isBlocked(from: to, to: from),
@@ -231,19 +232,19 @@ package struct VirtualNetwork: Sendable {
         return now + waited + delay(from, to)
     }
 
-    /// When a connection is writable again; nil if it is now.
+    /// The time at which a node's full upload queue has drained to half; nil if the queue isn't full.
     package func uploadFree(of node: Int, now: Instant) -> Instant? {
         let link = places[node].link
         guard link.uploadBacklog(now) >= model.queueBytes else { return nil }
         return link.uploadFree - AccessLink.time(model.queueBytes / 2, at: link.upload)
     }
 
-    /// When the last of a connection's bytes reaches the far access link.
+    /// Sends bytes over TCP, and returns when the last of them reaches the receiver's access link.
     package mutating func sendStream(_ bytes: Int, from: Int, to: Int, now: Instant) -> Instant {
         carryStream(bytes, from: from, to: to, left: leave(bytes, from: from, to: to, now: now))
     }
 
-    /// As `sendStream`, for bytes that have left their sender.
+    /// The second half of `sendStream`, for bytes that leave their sender at `left`.
     package mutating func carryStream(_ bytes: Int, from: Int, to: Int, left: Instant) -> Instant {
         left + delay(from, to) + retransmission(bytes, from, to)
     }
