@@ -42,7 +42,8 @@ struct ScheduledInput {
     let kind: Kind
 }
 
-/// The address of one incarnation of a node, and optionally of one of its connections.
+/// A reference to one incarnation of a node (see `SimulatedNode.incarnation`), and optionally to one of its
+/// connections.
 struct Remote: Equatable {
     let node: Int32
     let incarnation: Int32

@@ -12,7 +12,8 @@ extension Simulation {
     /// Puts a node behind a NAT; nil removes the NAT.
     package func setNAT(_ kind: NATKind?, of node: SimulatedNode) { network.setNAT(kind, of: node.index) }
 
-    /// Returns the node at an endpoint, and whether the port is the one that its NAT maps for the sender.
+    /// Returns the node at an endpoint. `isAimed` is false if the node's symmetric NAT maps another port for this
+    /// sender.
     func target(_ endpoint: Endpoint, from sender: SimulatedNode) -> (index: Int, isAimed: Bool)? {
         if network.hasNAT, let index = nodeByAddress[endpoint.ip], network.isBehindSymmetricNAT(index) {
             return (index, endpoint.port == Self.mappedPort(for: sender))
@@ -30,7 +31,9 @@ extension Simulation {
         UInt16(firstMappedPort + node.index % firstMappedPort)
     }
 
-    /// - Parameter attempt: the number of SYNs so far.
+    /// Performs a dial-back or a hole punch.
+    ///
+    /// - Parameter attempt: the number of SYNs sent so far.
     func perform(_ order: ReachOrder, attempt: Int, of node: SimulatedNode) {
         switch order {
         case .dialBack(let endpoint):

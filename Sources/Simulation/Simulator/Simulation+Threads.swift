@@ -18,8 +18,10 @@ extension Simulation {
         }
     }
 
-    /// The length of a window; nil if the run must be single-threaded. That is because a dial reads the remote NAT's state
-    /// immediately, multicast bypasses the links, and observers read the current state of nodes.
+    /// The length of a `Window`; nil if the run must be single-threaded.
+    ///
+    /// NATs, multicast and observers need a single thread: a dial reads the remote NAT's state immediately, multicast
+    /// bypasses the links, and observers read the current state of nodes.
     var lookahead: Duration? {
         guard !lanes.isEmpty, !network.hasNAT, !needsOneThread, observer == nil, inputObserver == nil else {
             return nil

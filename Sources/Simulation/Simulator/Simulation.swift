@@ -70,7 +70,7 @@ public final class Simulation {
     let lane: Lane
     /// The lanes of a parallel run; empty with one thread.
     var lanes: [Lane] = []
-    /// Whether any node uses local network discovery, NAT traversal or a `SocketProtocol`.
+    /// Whether the run uses local network discovery, NAT traversal, a `SocketProtocol` or a `DiscoveryCrowd`.
     var needsOneThread = false
 
     /// - Parameter start: the wall-clock time at the start. It is fixed by default, so that runs are comparable.
@@ -230,7 +230,7 @@ extension Simulation {
         network.setLink(of: node.index, upload: upload, download: download)
     }
 
-    /// Sets a node's side in partitions, 0 ..< 64. All nodes start on side 0.
+    /// Sets a node's side, 0 ..< 64. A side is a group of nodes that `block` can cut off. All nodes start on side 0.
     public func setSide(_ side: Int, of node: SimulatedNode) {
         precondition((0..<VirtualNetwork.maxSides).contains(side))
         network.setSide(side, of: node.index)

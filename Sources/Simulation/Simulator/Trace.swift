@@ -4,8 +4,8 @@ public import SansIO
 
 /// A running hash over all events of a simulation: two runs are identical if their traces are.
 ///
-/// After every `interval` events the trace stores a checkpoint. If two runs differ, the first different checkpoint
-/// shows in which interval; a run that records this interval then shows the event.
+/// After every `interval` events the trace stores a checkpoint. If two runs differ, the first differing checkpoint
+/// identifies the interval. Rerunning with `Simulation.record` for that interval then shows the event.
 public struct Trace: Sendable {
     /// The hash after `count` events.
     public struct Checkpoint: Sendable, Hashable {

@@ -3,14 +3,15 @@ import Gossip
 public import Primitives
 public import SansIO
 
-/// Delays blocks by being first. It pushes the true header of each block with the same short id for all transactions,
-/// so that no pool helps. When peers request the transactions, it sends the true ones, just late enough to have kept
-/// others waiting.
+/// Delays blocks by being the first to push each compact block, in a form that can't be reconstructed.
+///
+/// The header is genuine, but all transactions have the same short id, so the receiver's pool is of no use. When peers
+/// request the transactions, it sends the genuine ones shortly before the request would time out.
 public struct AmbiguousForms: Behaviour {
     /// It checks for due responses every 50 ms.
     public var period: Duration? { .milliseconds(50) }
 
-    /// Well below the timeout of a request (`BlockGossipLimits.transactionsTimeout`).
+    /// The delay of each response. It is well below the timeout, `BlockGossipLimits.transactionsTimeout`.
     private static let delay = Duration.milliseconds(550)
     /// The maximum number of delayed responses. Further ones are sent at once.
     private static let maxHeld = 4_096

@@ -22,7 +22,7 @@ public protocol Behaviour {
     /// The datagram to send instead of an outgoing one.
     mutating func outgoing(datagram: [UInt8], by node: SimulatedNode) -> [UInt8]
 
-    /// The node's own actions, once per `period`.
+    /// Returns the actions that the node takes on its own initiative. It is called once per `period`.
     ///
     /// - Parameter others: the UDP endpoints of all other nodes.
     mutating func deeds(
@@ -62,12 +62,12 @@ struct SharingPeer {
     let place: Int
     let name: CapabilityName
 
-    /// A message of a capability that has one version.
+    /// Returns the action that sends this peer a message, for a capability that has only one version.
     func deed(_ message: some CapabilityMessage) -> AdversaryAction {
         .message(OutboundMessage(message, capability: place), to: peer.connection)
     }
 
-    /// Any message except Status, whose form depends on the version.
+    /// Returns the action that sends this peer an `eth` message other than Status, whose form depends on the version.
     func deed(_ message: EthMessage) -> AdversaryAction {
         .message(OutboundMessage(message, version: name.version, capability: place), to: peer.connection)
     }

@@ -7,13 +7,13 @@ public import NodeRecord
 public import Primitives
 public import SansIO
 
-/// Surrounds victims with hostile nodes and keeps the chain from them (Marcus, Heilman and Goldberg 2018, eprint
-/// 2018/236; Henningsen et al. 2019; Wang et al. 2026, arXiv 2601.16560).
+/// An eclipse attacker: surrounds victims with hostile nodes, and withholds the chain from them (Marcus, Heilman and
+/// Goldberg 2018, eprint 2018/236; Henningsen et al. 2019; Wang et al. 2026, arXiv 2601.16560).
 ///
-/// When asked for nodes, it names only hostile ones. It pings its victims to get into their tables, and dials them all
-/// the time to take their inbound slots; so a restarted victim meets it first. In a session it joins the meshes and
-/// relays nothing. It claims to have only the genesis block, so nobody requests blocks from it, and it commits no
-/// offence.
+/// Its discovery responses list only hostile nodes. It pings its victims to enter their routing tables, and dials them
+/// constantly to occupy their inbound slots, so a restarted victim meets it first. Once connected, it joins the gossip
+/// meshes and relays nothing. It claims to have only the genesis block, so nobody requests blocks from it, and it
+/// commits no offence.
 public struct Eclipse: Behaviour {
     /// It pings and dials every second.
     public var period: Duration? { .seconds(1) }

@@ -10,13 +10,15 @@ import Topics
 
 /// A QBFT validator or Clique signer that signs unusual but well-formed messages, and sends them to only some peers.
 ///
-/// With QBFT, its choices depend on seed and height alone, so all receivers get one forgery.
+/// With QBFT, its choices depend only on the seed, the height and the message type, so all receivers get the same
+/// forgery.
 package struct FaultyValidator: Behaviour {
     private typealias Vote = (step: Tampering.Step, payload: [UInt8])
 
     private let key: PrivateKey
     private let seed: UInt64
-    /// The height of its last proposal. It withholds its commit there, so that the others have to carry their locks on.
+    /// The height of its last proposal. At that height it withholds its commit, so that the other validators must carry
+    /// their prepared block into the next round.
     private var proposed: UInt64?
     /// The number of messages that it has forged or withheld.
     package private(set) var faultCount: Int = 0
@@ -39,7 +41,7 @@ package struct FaultyValidator: Behaviour {
             let votes = forge(id, Array(bytes.dropFirst(2)), for: outgoing.connection, by: node)
         else { return [outgoing.message] }
         return votes.flatMap { step, payload -> [OutboundMessage] in
-            // More would exceed the connection's credit.
+            // A larger payload would exceed the connection's flow control credit for topic messages.
             guard payload.count < 128 << 10 else {
                 return node.message("istanbul", id: step.rawValue, payload, on: outgoing.connection)
             }
@@ -80,7 +82,8 @@ package struct FaultyValidator: Behaviour {
         return [(step, step == .roundChange ? Tampering.list([forged] + parts.dropFirst()) : forged)]
     }
 
-    /// Adds bytes as an access list, as a further element of the extra data, or as its content. Returns the new digest.
+    /// Pads a proposal, and returns its new digest. Depending on `form`, the padding poses as an access list or is
+    /// appended to the extra data, whose vanity field may change too.
     private func pad(proposal fields: inout [[UInt8]], round: UInt64, with padding: [UInt8], form: UInt64) -> Hash32? {
         guard let block = try? Block(rlp: fields[2]), var extra = block.header.bft else { return nil }
         var header = block.header

@@ -8,7 +8,7 @@ import Topics
 /// Produces false transactions, headers, manifests and hashes for dishonest nodes.
 struct Forgery {
     private var random: NodeRandom
-    /// Correctly signed, by a key that owns nothing. Created when needed, and reused.
+    /// Correctly signed transactions of an account without funds. They are created on demand, and reused.
     private var transactions: [Transaction] = []
     private let chain: ChainConfig
     private let key: PrivateKey
@@ -57,14 +57,15 @@ struct Forgery {
         var header = header
         header.stateRoot = hash()
         header.transactionsRoot = .emptyTrieRoot
-        // Half of all numbers are the x of a curve point, so half of these seals recover to some address.
+        // Half of all numbers are the x coordinate of a curve point, so half of these seals recover to some address.
         let seal = random.bytes(Signature.byteCount - 1) + [UInt8(random.next() & 1)]
         header.extraData = header.extraData.dropLast(Signature.byteCount) + seal
         return header
     }
 
-    /// Two complete transfers of a random payload with the same subject, signed by a key that is no publisher: one on
-    /// the same channel, and one on another chain's.
+    /// Returns two forged transfers, each a manifest with all pieces of a random payload for the same subject.
+    ///
+    /// Their signer isn't a publisher. One uses the original's channel, and the other that of another chain.
     mutating func transfers(imitating manifest: PieceManifest) -> [PiecesMessage] {
         let payload = random.bytes(manifest.layout.payloadBytes)
         let channels = [manifest.channel, PieceChannel(genesis: hash())]

@@ -7,26 +7,29 @@ public import Primitives
 public import SansIO
 import Topics
 
-/// Makes honest nodes look guilty to each other.
+/// Tries to trick honest nodes into penalizing each other.
 ///
-/// As soon as it gets a block, it sends some peers a false compact form of it, before honest peers can: with another
-/// number of transactions, with the same short id at all indices, or with short ids of other transactions. A peer that
-/// believes it might request indices from honest nodes that their forms don't have. When asked for the missing
-/// transactions, it sends no response, an empty one, or other transactions. Meanwhile a second, true form of the same
-/// block with half of the transactions prefilled crosses the pending responses. It also announces honest transactions
-/// with false sizes and types, and swaps the responses to requests. Ahead of each manifest it sends its own for the same
-/// block, with matching pieces, which a peer must neither accept nor forward.
+/// As soon as it receives a block, it races honest peers with a forged compact block. The forgery has the wrong
+/// transaction count, the same short id at every index, or the short ids of other transactions. A victim that trusts it
+/// might request indices from honest nodes that the real block doesn't have.
 ///
-/// It tells each lie to few peers at a time, and so keeps most of its sessions for the next one.
+/// Requests for the missing transactions get no response, an empty one, or the wrong transactions. While those
+/// responses are pending, it sends a second, genuine compact block with half of the transactions prefilled.
+///
+/// It also announces honest transactions with false sizes and types, and swaps the responses to requests. Before each
+/// `PieceManifest` it sends its own for the same block, with matching pieces, which a peer must neither accept nor
+/// forward.
+///
+/// Each lie goes to only a few peers, so that it keeps most of its sessions for the next one.
 public struct Framer: Behaviour {
     /// It acts every 25 ms.
     public var period: Duration? { .milliseconds(25) }
 
-    /// The number of peers that get a false form of a block.
+    /// The number of peers that get a forged compact block.
     private static let victims = 3
-    /// The number of peers that get a true form after another one.
+    /// The number of peers that get the second, genuine compact block.
     private static let crossed = 4
-    /// One of this many other announcements and responses is false.
+    /// One in this many of its other announcements and responses is falsified.
     private static let rarity: UInt64 = 8
     private static let maxBlocks = 8
 
@@ -79,7 +82,7 @@ public struct Framer: Behaviour {
         }
     }
 
-    /// A response with false transactions: too many, duplicates, or the right number of others.
+    /// Returns the transactions for a forged compact block: the right number of wrong ones, duplicates, or too many.
     private mutating func falseTransactions(_ count: Int) -> [Transaction] {
         switch random.next() % 4 {
         case 0: forgery.transactions(max(1, count))
@@ -106,7 +109,7 @@ public struct Framer: Behaviour {
         .blockTransactions(requestID: id, EncodedList(transactions))
     }
 
-    /// Once its own chain has the block, it knows the true transactions.
+    /// Sends the genuine compact block, once the node has imported the block and so knows its transactions.
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {

@@ -6,8 +6,10 @@ public import Primitives
 public import SansIO
 import Trie
 
-/// Sends large unsealed blocks with timestamps in the future: soon, in an hour, or never. If a node kept early blocks
-/// until they are due, its memory would fill up, without room for honest blocks from a clock that is ahead.
+/// Sends large blocks with forged seals and timestamps in the future: soon, in an hour, or never.
+///
+/// A node that queued such blocks until they are due would fill its memory, and have no capacity left for honest blocks
+/// from a proposer whose clock is ahead.
 public struct FutureBlocks: Behaviour {
     /// It sends every second.
     public var period: Duration? { .seconds(1) }

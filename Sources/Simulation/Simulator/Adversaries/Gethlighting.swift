@@ -6,15 +6,17 @@ public import SansIO
 import Sync
 import Topics
 
-/// Delays a node's chain with half of its peers, few messages, and no offence that leads to a ban (Heo et al., NDSS
-/// 2023: 25 of a node's 50 peers).
+/// Delays a victim's chain by occupying half of its peer slots, with few messages and no offence that leads to a ban
+/// (Heo et al., NDSS 2023: 25 of a node's 50 peers).
 ///
-/// It announces blocks and transactions instead of sending them. It responds to each request just before the timeout:
-/// with the true content for blocks and bodies, with an empty response for headers and transactions, where that is a
-/// small offence or none. Half of these nodes respond just before the victim would ask another peer as well, so that
-/// they are asked again. The other half respond just before the timeout becomes an offence, so that they block the
-/// victim for longest. They read both times from the node's own limits. Nobody else is asked meanwhile. They also claim
-/// the longest chain, so that downloads are tried from them first.
+/// It announces blocks and transactions instead of sending them, and delays every response. Requests for blocks and
+/// bodies get the genuine content. Requests for headers and transactions get an empty response, which is at most a
+/// minor offence.
+///
+/// Half of the attackers respond just before the victim would also try another peer, so that they alone get the next
+/// request too. The other half respond just before the timeout becomes an offence, which blocks the victim for longest.
+/// Both times come from the node's default limits. The attackers also claim the longest chain, so that the victim tries
+/// to download from them first.
 public struct Gethlighting: Behaviour {
     /// It checks for due responses every 100 ms.
     public var period: Duration? { .milliseconds(100) }
@@ -68,7 +70,7 @@ public struct Gethlighting: Behaviour {
         return due.map { .message($0.message, to: $0.connection) }
     }
 
-    /// A useless response, if that is no offence; otherwise the true one.
+    /// Returns an empty response in place of headers and pooled transactions, and any other response unchanged.
     private func useless(_ outgoing: OutgoingMessage) -> OutboundMessage {
         switch outgoing.eth {
         case .blockHeaders(let id, _)?:
@@ -82,7 +84,7 @@ public struct Gethlighting: Behaviour {
     /// A round trip between the most distant nodes.
     private static let way = Duration.milliseconds(500)
 
-    /// How long the requesting peer waits for such a response, minus the travel time.
+    /// How long to delay a response: the requester's timeout minus a round trip. Nil for a message that isn't delayed.
     private func patience(_ outgoing: OutgoingMessage) -> Duration? {
         let (sync, blocks) = (DownloadLimits.standard, BlockGossipLimits())
         let limit: Duration? =

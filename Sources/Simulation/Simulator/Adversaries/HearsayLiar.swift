@@ -8,8 +8,8 @@ public import Primitives
 public import SansIO
 import Topics
 
-/// Spreads false addresses of honest nodes: in the contacts of prunes, and in responses of discovery. It relays
-/// everything else, so that peers trust it.
+/// Spreads false addresses of honest nodes, in the peer exchange of Prune messages and in discovery responses. It
+/// relays everything else, so that peers trust it.
 public struct HearsayLiar: Behaviour {
     /// It sends false prunes every second.
     public var period: Duration? { .seconds(1) }
@@ -69,7 +69,7 @@ public struct HearsayLiar: Behaviour {
         }
     }
 
-    /// The address of the liar itself, whose node id differs, or one of its ports where nobody listens.
+    /// Returns a false address: the liar's own, where the node ID won't match, or a closed port of its host.
     private mutating func falsePlace(_ node: SimulatedNode) -> Endpoint {
         let isOwn = Bool.random(using: &random)
         return isOwn

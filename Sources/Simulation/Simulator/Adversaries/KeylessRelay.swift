@@ -9,7 +9,9 @@ import RLP
 package import SansIO
 import Topics
 
-/// A node without a validator key that races, replays and withholds messages, and alters the bytes that no signature covers.
+/// A node without a validator key that tampers with the messages that it relays.
+///
+/// It forwards them ahead of honest nodes, replays and withholds them, and alters the bytes that no signature covers.
 package struct KeylessRelay: Behaviour {
     private static let maxPadding: Int = 32 << 10
     /// The order of secp256k1.
@@ -42,7 +44,7 @@ package struct KeylessRelay: Behaviour {
         recorded = recorded.suffix(15) + [bytes]
         var altered = bytes
         switch random.next() % 4 {
-        // The step of a later repetition.
+        // The first byte is the rebroadcast step (`QBFT.validatorTopic`), so the copy poses as a later rebroadcast.
         case 0: altered[0] = UInt8(truncatingIfNeeded: random.next())
         case 1: altered += [0x80]
         default: break
@@ -67,7 +69,7 @@ package struct KeylessRelay: Behaviour {
         return outgoing.isContent && random.chance(0.2) ? [] : [outgoing.message]
     }
 
-    /// Replays votes, and sends so many votes of a stranger that its peers stop checking its messages.
+    /// Replays votes, and sends so many votes of a non-validator that its peers stop verifying its messages.
     package mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
@@ -93,7 +95,7 @@ package struct KeylessRelay: Behaviour {
         node.peers(sharing: "topics").map { $0.deed(Topics2Message.topic(0, .publish(bytes, isValidated: false))) }
     }
 
-    /// Returns a Clique block with the second valid form of its signature, and so with another hash.
+    /// Returns a Clique block with a malleated signature (s negated), which changes its hash but not its signer.
     private static func withOtherSeal(_ block: Block) -> Block? {
         var header = block.header
         guard !header.hashOmitsSeals, let seal = Signature(header.extraData.suffix(Signature.byteCount)) else {

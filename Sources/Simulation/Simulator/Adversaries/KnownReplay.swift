@@ -7,19 +7,20 @@ public import Primitives
 public import SansIO
 import Topics
 
-/// Sends blocks again that are already in everybody's chain, with true headers and false bodies: as NewBlock, as
-/// compact blocks, and in responses. A node that takes the known header as proof would relay the false body, and its
-/// neighbours would blame it. With each manifest, it replays earlier ones.
+/// Replays blocks that every node already has, with genuine headers and forged bodies.
+///
+/// It sends them as NewBlock, as compact blocks, and in responses. A node that skipped validation for a known header
+/// would relay the forged body, and be penalized by its peers. With each manifest, it also replays earlier ones.
 public struct KnownReplay: Behaviour {
     /// It sends every 250 ms.
     public var period: Duration? { .milliseconds(250) }
 
-    /// How far below the head the blocks are.
+    /// The maximum depth of a replayed block below the head.
     private static let depth: UInt64 = 30
     private static let victims = 3
     private static let maxManifests: Int = 16
 
-    /// The first manifests that it relayed, which expire in time, and the latest ones.
+    /// The manifests to replay: the first ones that it relayed, which eventually expire, and the latest ones.
     private var manifests: [PieceManifest] = []
     private var forgery: Forgery
     private var random: NodeRandom

@@ -42,7 +42,8 @@ public struct OutgoingMessage: Sendable {
         capability == PiecesCapability.name ? PiecesMessage.Kind(rawValue: message.id) : nil
     }
 
-    /// Whether it delivers content that others wait for.
+    /// Whether the message carries a payload, such as a block or transactions, as opposed to announcing or requesting
+    /// one.
     var isContent: Bool {
         if let piecesKind { return piecesKind == .piece }
         return ethID?.isContent ?? blocksID?.isContent ?? topicsID.map { $0 == .publish } ?? false
@@ -148,7 +149,7 @@ public struct IncomingMessage: Sendable {
 }
 
 extension EthMessageID {
-    /// Whether it delivers content that others wait for.
+    /// Whether the message carries blocks or transactions, or is a response.
     var isContent: Bool {
         switch self {
         case .transactions, .newBlock: true

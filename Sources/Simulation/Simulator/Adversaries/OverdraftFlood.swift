@@ -5,8 +5,11 @@ import EthWire
 public import Primitives
 public import SansIO
 
-/// Fills the pools of its peers with transactions of which each can be paid for, but not several ("latent overdraft", arXiv
-/// 2312.02642). Each takes all that its sender has. When one is mined, the others of its sender are void, and have cost nothing.
+/// Fills its peers' pools with transactions that are affordable one by one, but not together ("latent overdraft", arXiv
+/// 2312.02642).
+///
+/// Each spends its sender's whole balance. Once one is mined, the sender's others become invalid without having cost
+/// anything.
 public struct OverdraftFlood: Behaviour {
     /// It sends every 500 ms.
     public var period: Duration? { .milliseconds(500) }
@@ -20,7 +23,7 @@ public struct OverdraftFlood: Behaviour {
     private var next = 0
 
     /// - Parameters:
-    ///   - accounts: accounts with this balance.
+    ///   - accounts: accounts that each hold `balance`.
     ///   - each: the number of transactions of each account.
     public init(accounts: [PrivateKey], balance: UInt256, each: Int, chainID: UInt64) {
         let all = balance &- Self.price &* 21_000

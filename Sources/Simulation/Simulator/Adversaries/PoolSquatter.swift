@@ -5,9 +5,11 @@ import EthWire
 public import Primitives
 public import SansIO
 
-/// Fills the pools of its peers without ever paying (DETER, Li et al., CCS 2021). It has a few rich accounts. The first
-/// transaction of each has a price that no block accepts; behind it are as many as a pool accepts from one sender, with
-/// prices above everybody else's. It resends missing ones all the time.
+/// Fills its peers' pools with transactions that are never mined, and so cost nothing (DETER, Li et al., CCS 2021).
+///
+/// It has a few rich accounts. The first transaction of each is priced too low for any block. The following ones, as
+/// many as a pool accepts from one sender, outbid all honest transactions. It resends them all in a loop, in case some
+/// were evicted.
 public struct PoolSquatter: Behaviour {
     /// It sends every 500 ms.
     public var period: Duration? { .milliseconds(500) }

@@ -5,9 +5,10 @@ import EthWire
 public import Primitives
 public import SansIO
 
-/// Displaces others from the pools of its peers, and then takes its offer back (arXiv 2312.02642). Each of its accounts sends a row
-/// of transactions at a high price. Then it replaces the first one by one that takes all that the sender has, so that the others
-/// would be void.
+/// Evicts honest transactions from its peers' pools, and then invalidates its own (arXiv 2312.02642).
+///
+/// Each account sends a sequence of high-priced transactions. It then replaces the first with one that spends the whole
+/// balance, which makes the rest unaffordable.
 public struct ReplacementFlood: Behaviour {
     /// It sends every 500 ms.
     public var period: Duration? { .milliseconds(500) }
@@ -19,7 +20,7 @@ public struct ReplacementFlood: Behaviour {
     private var turn = 0
 
     /// - Parameters:
-    ///   - accounts: accounts with this balance.
+    ///   - accounts: accounts that each hold `balance`.
     ///   - each: the number of transactions of each account.
     public init(accounts: [PrivateKey], balance: UInt256, each: Int, chainID: UInt64) {
         self.accounts = accounts
@@ -34,7 +35,7 @@ public struct ReplacementFlood: Behaviour {
         guard !accounts.isEmpty else { return [] }
         let key = accounts[turn / 2 % accounts.count]
         let receiver = accounts[(turn / 2 + 1) % accounts.count]
-        // After a round of all accounts it goes on with later nonces.
+        // After each pass over all accounts, it continues with higher nonces.
         let first = UInt64(turn / 2 / accounts.count * each)
         let isReplacement = turn % 2 == 1
         turn += 1

@@ -7,13 +7,13 @@ public import SansIO
 /// Alternates between perfect behaviour, which earns it protected slots and good positions in the meshes, and relaying
 /// nothing. All the attacker's nodes switch at the same moments.
 ///
-/// During an attack it announces what it never delivers. It knows the rules of reputation (docs/reference/reputation.md), and
-/// behaves well wherever one more offence would have a consequence.
+/// During an attack it announces content that it never delivers. It knows the reputation rules
+/// (docs/reference/reputation.md), and behaves well towards any peer that would ignore it after one more offence.
 public struct ScoreGaming: Behaviour {
     private let calm: Duration
     private let attack: Duration
     private let start: Instant
-    /// The points that each peer has against it, by its own estimate.
+    /// Its estimate of the penalty points that each peer has recorded against it.
     private var debts: [ConnectionID: Debt] = [:]
 
     /// Points that decay like those of `ReputationTable`.
@@ -25,7 +25,7 @@ public struct ScoreGaming: Behaviour {
     /// From this score on, a peer ignores it.
     private static let ceiling = Double(ReputationTable.standard[.ignoreAt])
     private static let secondsPerPoint = Double(ReputationTable.standard[.pointSeconds])
-    /// The higher price of the two: an unanswered request, or a broken promise.
+    /// The penalty points for an unanswered request or a broken promise, whichever is higher.
     private static let price = Double(
         max(ReputationTable.standard[.requestTimeout].points, ReputationTable.standard[.brokenPromise].points))
     /// The maximum number of connections whose points are remembered.
@@ -41,7 +41,7 @@ public struct ScoreGaming: Behaviour {
     public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
         guard isAttacking(outgoing.now) else { return [outgoing.message] }
         switch outgoing.ethID {
-        // Not pushing is no offence. The request that follows is answered or not.
+        // Announcing instead of pushing is no offence. Whether to respond is decided when the request arrives.
         case .transactions?: return outgoing.announcement.map { [$0] } ?? []
         case .newBlock?: return []
         case let id? where id.isContent: return incur(outgoing) ? [] : [outgoing.message]
@@ -58,7 +58,7 @@ public struct ScoreGaming: Behaviour {
         return elapsed >= 0 && elapsed % max(1, round) >= calm.nanoseconds
     }
 
-    /// Whether it can withhold one more thing from a peer. If so, the offence is added to the estimate.
+    /// Returns whether it can withhold one more message without being ignored. If so, adds the penalty to its estimate.
     private mutating func incur(_ outgoing: OutgoingMessage) -> Bool {
         func remaining(_ debt: Debt) -> Double {
             max(0, debt.points - (outgoing.now - debt.since).inSeconds / Self.secondsPerPoint)

@@ -2,7 +2,7 @@ public import DevP2P
 import RLP
 public import SansIO
 
-/// Changes something in each response of `snap` that it sends: a byte of any field, the end of the message, or all of it.
+/// Corrupts every `snap` response that it sends: it changes a byte of a field, truncates the message, or drops it.
 public struct StateLiar: Behaviour {
     private var random: NodeRandom
 
@@ -28,7 +28,7 @@ public struct StateLiar: Behaviour {
         return [OutboundMessage(capability: message.capability, id: message.id, compressing: payload)]
     }
 
-    /// The places of all strings in a message.
+    /// The byte ranges of all RLP strings in a message.
     private static func fields(_ reader: inout RLPReader) throws(RLPError) -> [Range<Int>] {
         var fields: [Range<Int>] = []
         while let isList = reader.nextIsList {

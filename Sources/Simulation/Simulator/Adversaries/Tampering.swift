@@ -11,7 +11,7 @@ enum Tampering {
         case prepare, commit, roundChange
     }
 
-    /// The limits of a small message, a pushed header, a topic message and a response.
+    /// The size limits of a small message, a pushed header, a topic message and a response.
     private static let limits: [Int] = [32 << 10, 101 << 10, 1 << 20, 1 << 20, 2 << 20]
 
     /// Returns a few bytes, or enough to take a message just below or past a size limit.

@@ -7,10 +7,11 @@ public import Primitives
 public import SansIO
 import Storage
 
-/// Sends unsealed blocks: on top of the head as soon as there is a new one, beside it, and on old parents, which are
-/// expensive to check. It also claims to be far ahead. When asked for headers it appends a forged one to the true ones,
-/// and never delivers its body: a node that has accepted the true headers would wait for that body, and seal nothing
-/// meanwhile.
+/// Sends blocks with forged seals, and tries to make its victims wait for a block that doesn't exist.
+///
+/// It sends a child of each new head immediately, siblings of the head, and children of old blocks, which are expensive
+/// to check. It also claims to be far ahead. It appends a forged header to its header responses, and never delivers the
+/// body: a node that has accepted the genuine headers could wait for that body, and seal nothing meanwhile.
 public struct UnminableHead: Behaviour {
     /// It acts every 100 ms.
     public var period: Duration? { .milliseconds(100) }
@@ -81,7 +82,7 @@ public struct UnminableHead: Behaviour {
         BlockRange(earliest: earliest, latest: latest &+ Self.lead, latestHash: forgery.hash())
     }
 
-    /// Announces a block by all protocols that the peers share.
+    /// Announces a block over all protocols that the peers share.
     private mutating func announce(_ header: Header, _ sum: UInt256, _ node: SimulatedNode) -> [AdversaryAction] {
         let block = Self.empty(header)
         let byEth = node.peers(sharing: "eth").flatMap { peer -> [AdversaryAction] in

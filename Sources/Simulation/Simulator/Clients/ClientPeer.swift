@@ -8,14 +8,14 @@ import SansIO
 import Storage
 import Sync
 
-/// The event of a simulated client whose peer has broken one of its flood rules.
+/// The event that a simulated client emits when a peer exceeds one of its request or rate limits (flood rules).
 package struct FloodViolation: Sendable {
     package let rule: String
 }
 
 /// The `eth` capability of another client. It serves a chain that the simulation builds, and so executes nothing.
 ///
-/// Its pool is assumed to know every transaction already, which is the worst case for the flood rule.
+/// Its pool is assumed to know every transaction already, which is the worst case for `ClientProfile.floodLimit`.
 struct ClientPeer: Capability {
     typealias Message = EthMessage
     typealias Event = FloodViolation

@@ -14,7 +14,7 @@ package struct ClientProfile: Sendable {
 
     /// The first part of its client ID.
     package let name: String
-    /// As `EthConfiguration.newestEth`.
+    /// The newest `eth` version that it offers.
     var newestEth: UInt64 = 71
     package var snap: Snap = .served
     var maxHeaders: Int = 1_024

@@ -8,13 +8,13 @@ import Sync
 package struct ClientServer: Sendable {
     package let profile: ClientProfile
     let chain: ChainStore
-    /// It has pruned the bodies and receipts below this block.
+    /// The oldest block whose body and receipts it hasn't pruned.
     package var earliest: UInt64 = 0
     /// Its head, if it has stopped following the chain.
     package var staleHead: UInt64?
     /// Blocks within its announced range whose bodies and receipts it lacks.
     package var holes: Set<UInt64> = []
-    /// The least that a body or receipt counts towards the size limit, so that small simulated blocks reach it.
+    /// The minimum size at which a body or receipt is counted, so that small simulated blocks reach the size limit.
     package var minItemBytes: Int = 0
 
     package init(_ profile: ClientProfile, chain: ChainStore) {

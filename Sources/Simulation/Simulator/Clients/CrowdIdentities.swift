@@ -54,7 +54,8 @@ package final class CrowdIdentities: Sendable {
         }
     }
 
-    /// The 16 nodes that a node with a full routing table has in the target's bucket, or around it if the bucket has fewer.
+    /// Returns the 16 nodes of a discv4 response, assuming a full routing table. They are from the target's bucket, or
+    /// also from nearby buckets if that has fewer.
     func neighbours(of index: Int, near target: NodeID) -> [Int] {
         let target = target.hash.prefix64
         for bits in (0...(prefixes[index] ^ target).leadingZeroBitCount + 1).reversed() {

@@ -6,14 +6,16 @@ import NodeRecord
 import Primitives
 package import SansIO
 
-/// A public discovery network around one simulated node. Its nodes only respond, with round trips of 20 to 300 ms and 1% loss.
+/// A lightweight model of a public discovery network around one simulated node.
+///
+/// Its nodes have no `NodeCore` and only respond to requests, with round trips of 20 to 300 ms and 1% loss.
 package struct DiscoveryCrowd {
-    /// The rate that Starling allows one sender.
+    /// The number of datagrams per second that Starling accepts from one sender.
     package static let floodLimit: Int = 20
     private static let otherChain = ForkID(hash: 0x0102_0304, next: 0)
 
     let identities: CrowdIdentities
-    /// The fork IDs of the nodes that aren't on some other chain.
+    /// The fork IDs by node index. A node without an entry advertises an unrelated chain.
     package var forkIDs: [Int: ForkID] = [:]
     /// The nodes that are gone, but remain in routing tables.
     package var dead: Set<Int> = []
@@ -25,7 +27,7 @@ package struct DiscoveryCrowd {
     package private(set) var isFlooded: Bool = false
     private var recent: (second: UInt64, counts: [Int: Int]) = (0, [:])
     private var sessions: [Int: CrowdSessionV5] = [:]
-    /// The nodes that have the simulated node's endpoint proof.
+    /// The nodes for which the simulated node has completed the discv4 endpoint proof.
     private var bonded: Set<Int> = []
     private var random: NodeRandom
 

@@ -98,13 +98,16 @@ extension Lane {
         flush(id, connection, of: node)
     }
 
-    /// 20 Mbit/s, in bytes per second. On faster links a batch of messages is one write, which saves events.
+    /// The bandwidth below which a batch of messages is split into several writes: 20 Mbit/s, in bytes per second. On
+    /// faster links a batch is one write, which saves events.
     private static let slowBandwidth: Double = 2_500_000
-    /// The time on a slow link after which a write ends with its current message.
+    /// The transmission time of one write on a slow link. A write is extended to the end of its last message.
     private static let writeSeconds: Double = 0.005
 
-    /// Sends a batch of messages. A write arrives whole, so on a slow link the batch takes several. Otherwise its first
-    /// message would wait for its last, and a sliding window would degrade to stop-and-wait.
+    /// Sends a batch of messages, in several writes if the link is slow.
+    ///
+    /// A write arrives all at once. With a single write, the first message would wait for the last, and a sliding
+    /// window would degrade to stop-and-wait.
     func send(
         messages: [OutboundMessage], on id: ConnectionID, _ connection: VirtualConnection, of node: SimulatedNode
     ) {

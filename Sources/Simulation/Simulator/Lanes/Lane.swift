@@ -4,10 +4,11 @@ import Primitives
 import Reach
 import SansIO
 
-/// Runs nodes on one thread. It mutates only the current node; any change to shared state is an `Effect`.
+/// An execution context that runs a subset of the nodes on one thread.
 ///
-/// Outside a window, the simulation performs each effect immediately. Inside one, effects are buffered, and the simulation
-/// performs those of all lanes afterwards, in single-threaded order.
+/// A lane mutates only the node that it is running; any change to shared state is an `Effect`. In a single-threaded
+/// run, the simulation performs each effect immediately. In a parallel run, each lane buffers its effects in a
+/// `Window`, and the simulation afterwards performs (commits) those of all lanes in single-threaded order.
 final class Lane {
     /// An operation on shared state: the network, the event queue, the trace or an observer.
     enum Effect {
@@ -39,10 +40,11 @@ final class Lane {
         self.shared = shared
     }
 
-    /// Calls `body` with the results that the nodes of this lane share.
+    /// Calls `body` with this lane's cache of pure function results, such as recovered keys.
     func withSharedResults(_ body: () -> Void) { SharedResults.current.withValue(shared, operation: body) }
 
-    /// Advances the clock and dispatches an input. Drops it if it is for an earlier incarnation, and defers it if the node is paused.
+    /// Advances the clock and dispatches an input. The input is dropped if the node has crashed since it was scheduled,
+    /// and deferred if the node is paused.
     func deliver(_ input: ScheduledInput, at moment: Instant) {
         now = max(now, moment)
         let node = simulation.nodes[Int(input.node)]

@@ -1,7 +1,9 @@
 import Links
 import SansIO
 
-/// One lane's inputs and buffered effects for an interval that is too short for any node to affect another.
+/// One lane's inputs and buffered effects for a short interval of virtual time.
+///
+/// The interval is no longer than the minimum link latency, so no node can affect another within it.
 final class Window {
     /// The position of an input among simultaneous ones, across all lanes.
     enum Rank {
@@ -22,7 +24,7 @@ final class Window {
 
     /// The first moment after the window.
     let end: Instant
-    /// From the simulation's queue, in order.
+    /// The inputs taken from the simulation's queue, in order.
     var queued: [(at: Instant, rank: Int, input: ScheduledInput)] = []
     var effects: [Lane.Effect] = []
     private var local = EventQueue<(number: Int, input: ScheduledInput)>()
@@ -56,7 +58,7 @@ final class Window {
             deliver(input, at: at, .queued(rank))
         }
         deliverLocal(before: end)
-        // Frees the bytes on this thread.
+        // Frees the payloads here, so that deallocation runs in parallel too.
         queued = []
     }
 

@@ -1,4 +1,4 @@
-/// How often a `SimulatedDisk` fails: probabilities for each write.
+/// The fault probabilities of a `SimulatedDisk`, per write.
 ///
 ///     let disk = SimulatedDisk(seed: 7)
 ///     try simulation.add(configuration, store: disk)

@@ -3,6 +3,7 @@ public import SansIO
 
 /// The clock of a node, which may have an offset and a drift.
 public struct NodeClock: Sendable {
+    /// The simulation time from which the drift accumulates.
     private var anchor: Instant
     /// The offset at the anchor.
     private var offset: Duration = .zero
@@ -39,7 +40,7 @@ public struct NodeClock: Sendable {
         self.partsPerMillion = partsPerMillion
     }
 
-    /// Sets the offset. Only forwards, or while the node is down: time never runs backwards in a running node.
+    /// Sets the offset. While the node is running, the offset may only grow, because its time must never run backwards.
     mutating func setOffset(_ offset: Duration, now: Instant) {
         self.offset = offset
         anchor = now

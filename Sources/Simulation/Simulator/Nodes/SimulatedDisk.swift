@@ -4,8 +4,8 @@ import Synchronization
 
 /// An in-memory store that fails like RocksDB on a real disk.
 ///
-/// RocksDB appends each batch to a log, one for all tables. So after a power cut the disk has every batch up to some point
-/// after the last durable one. A batch that is written in part is dropped as a whole.
+/// RocksDB appends each batch to one write-ahead log for all tables. After a power cut the disk therefore has a prefix
+/// of the batches, which includes the last durable one. A partly written batch is dropped entirely.
 public final class SimulatedDisk: KeyValueStore {
     fileprivate typealias Undo = (column: Column, key: [UInt8], value: [UInt8]?)
 

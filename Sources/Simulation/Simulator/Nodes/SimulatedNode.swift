@@ -41,7 +41,7 @@ public final class SimulatedNode {
     package private(set) var messageCount: UInt64 = 0
     /// The number of transactions in these messages, duplicates included.
     package private(set) var transactionCount: UInt64 = 0
-    /// Returns the total virtual time of modelled computation. A job takes as much longer as this grows while it runs.
+    /// Returns the node's total modelled computation time. Any increase during a job is added to the job's duration.
     package var computeTime: (() -> Duration)?
     /// The store, if it can fail.
     let disk: SimulatedDisk?
@@ -51,7 +51,7 @@ public final class SimulatedNode {
     var deferredInputs: [(kind: ScheduledInput.Kind, at: Instant)] = []
     let seal: any PacketSealV4
     let hosts: [any HostConfiguration]
-    /// The number of crashes so far.
+    /// The number of crashes so far. An incarnation is the node's lifetime from one start to the next crash.
     var incarnation: Int32 = 0
     var behaviourGeneration = 0
     var random: NodeRandom
@@ -59,7 +59,7 @@ public final class SimulatedNode {
     /// Nil until the node's `SocketProtocol` has its first effect.
     var sockets: VirtualSockets?
     private var acceptedCount: UInt64 = 0
-    /// In the simulation's time.
+    /// The wake-up that is already scheduled for `core.deadline`, in simulation time.
     var scheduledDeadline: Instant?
     /// The remote ends of closed connections that still have bytes in flight, with the arrival time of the last ones.
     var draining: [(far: Remote, arrival: Instant)] = []
@@ -89,7 +89,7 @@ public final class SimulatedNode {
         return chain
     }
 
-    /// Returns the address of the node's current incarnation.
+    /// Returns a `Remote` for the node's current incarnation.
     func remote(_ connection: ConnectionID = ConnectionID(rawValue: 0)) -> Remote {
         Remote(node: Int32(index), incarnation: incarnation, connection: connection)
     }

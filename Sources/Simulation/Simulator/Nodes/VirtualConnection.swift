@@ -7,20 +7,21 @@ import SansIO
 final class VirtualConnection {
     var machine: PeerConnection
     let remote: Remote
-    /// The arrival time of the last bytes sent, which later ones can't overtake. Lanes must not access it.
+    /// The arrival time of the last bytes sent, which later ones can't overtake. Only `Simulation.perform` uses it: in
+    /// a parallel run, it is out of date while a `Lane` runs the node.
     var lastArrival: Instant
     var window = CongestionWindow()
     /// The deadline that is already scheduled.
     var scheduled: Instant?
-    /// Whether it waits for the uplink.
+    /// Whether writing is suspended until the upload queue has capacity.
     var isWaiting = false
     /// Whether the node has paused reading from it.
     var isPaused = false
-    /// The number of bytes sent since the last acknowledgement, which a partition may block.
+    /// The number of bytes sent while a partition blocks the peer's acknowledgements.
     var unacknowledged = 0
-    /// The received bytes in the queue of the node's downlink.
+    /// The number of received bytes that are still in the node's download queue.
     var queuedBytes: Int = 0
-    /// Whether the peer's FIN waits behind them.
+    /// Whether the peer's FIN has arrived. It is handled once `queuedBytes` is 0.
     var isRemoteClosed: Bool = false
 
     init(_ machine: consuming PeerConnection, remote: Remote, lastArrival: Instant) {
