@@ -1,9 +1,9 @@
 package import Faults
 import SansIO
 
-/// A condition, and when it must hold: `height >= 20 && agree && peers >= 3 within 30s`.
+/// A parsed assertion: a condition and a time limit, such as `height >= 20 && agree && peers >= 3 within 30s`.
 package struct Assertion: Hashable, Sendable {
-    /// As it was written.
+    /// The source text.
     package let text: String
     let condition: Condition
     /// The time after `within` or `for`; 0 without either.

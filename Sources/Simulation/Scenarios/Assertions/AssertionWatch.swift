@@ -1,21 +1,22 @@
 package import Faults
 
-/// Follows one assertion through surveys until it is decided.
+/// Evaluates one assertion on successive `Survey` polls until it has passed or failed.
 package struct AssertionWatch: Sendable {
     private let assertion: Assertion
     private let roster: Roster
     private let start: Double
     private var base: UInt64?
-    /// The number of surveys, and of those in which all nodes concerned have responded.
+    /// The number of polls, and the number in which the condition could be evaluated.
     private var polls: (all: Int, complete: Int) = (0, 0)
-    /// The time of the last survey, and the duration of the incomplete ones. A survey of a hung node lasts until its timeout.
+    /// The time of the last poll, and the total time for which the condition was unknown. Both time and count matter,
+    /// because polling a hung node lasts until a timeout.
     private var seconds: (last: Double, unknown: Double)
-    /// Inconclusive until it is decided, with the latest values.
+    /// The result, with the latest observed values. It is inconclusive until the assertion is decided.
     package private(set) var verdict: Report.Verdict
 
     /// - Parameters:
-    ///   - start: when its time begins, on the clock of `observe`.
-    ///   - place: its file and line.
+    ///   - start: the time at which the assertion begins, on the clock of `observe`.
+    ///   - place: the assertion's file and line.
     package init(_ assertion: Assertion, _ roster: Roster, from start: Double = 0, place: String? = nil) {
         (self.assertion, self.roster, self.start) = (assertion, roster, start)
         seconds = (start, 0)
@@ -40,7 +41,8 @@ package struct AssertionWatch: Sendable {
         if assertion.seconds > 0 { verdict.found += ", after \(Text.short((second - start).rounded())) s" }
         guard assertion.isLasting, verdict.holds else { return }
         verdict.found += "; true in \(polls.complete) of \(polls.all) polls"
-        // The condition is unknown while a node is silent.
+        // The condition is unknown while a node is silent. That must last for under half of the polls, and at most half
+        // of the time.
         guard 2 * polls.complete <= polls.all || 2 * seconds.unknown > second - start else { return }
         verdict.found += ", and unknown for \(Text.short(seconds.unknown.rounded())) s"
         verdict.outcome = .fails

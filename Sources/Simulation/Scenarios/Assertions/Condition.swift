@@ -3,7 +3,7 @@ import Primitives
 
 /// A statement about a network at one moment.
 indirect enum Condition: Hashable, Sendable {
-    /// It holds at each of the nodes; nil stands for all that should run.
+    /// A comparison that must be true at each of the nodes; nil selects all nodes that should be running.
     case compare(Quantity, of: Set<Int>?, Relation, Int)
     /// The nodes have the same block at the height of the lowest head among them.
     case agree(Set<Int>?)
@@ -36,9 +36,9 @@ indirect enum Condition: Hashable, Sendable {
     }
 
     struct Finding {
-        /// Nil if a node that it depends on doesn't answer.
+        /// The truth value; nil if it is unknown, for example because a node doesn't respond.
         var holds: Bool?
-        /// The values that decide it.
+        /// The observed values that decide the result.
         let text: String
     }
 
@@ -86,7 +86,7 @@ indirect enum Condition: Hashable, Sendable {
         }
     }
 
-    /// The nodes that answer can refute a condition, but only all together can prove it.
+    /// Applies a test to the nodes that respond. Any of them can make it false, but it is true only if all respond.
     private static func judge(
         _ nodes: Set<Int>?, in survey: Survey, _ roster: Roster, _ test: ([Int: Survey.Reading]) -> Finding
     ) -> Finding {
@@ -112,6 +112,7 @@ indirect enum Condition: Hashable, Sendable {
         return Finding(holds: false, text: "different blocks \(height) at " + sides.joined(separator: " | "))
     }
 
+    /// Combines findings in three-valued logic. `decisive` is the value that short-circuits: true for `||`.
     private static func join(_ findings: [Finding], decisive: Bool) -> Finding {
         let holds = [decisive, nil].first { value in findings.contains { $0.holds == value } } ?? .some(!decisive)
         var seen = Set<String>()

@@ -1,6 +1,6 @@
 package import Primitives
 
-/// What all nodes of a network say at one moment, by their indices.
+/// The result of one poll of all nodes of a network, by node index.
 package struct Survey: Sendable {
     package struct Reading: Sendable {
         package let height: UInt64
@@ -8,7 +8,7 @@ package struct Survey: Sendable {
         package let final: UInt64?
         package let peers: Int
         package let pool: Int
-        /// Its blocks at the heights of `Survey.heads`.
+        /// The node's canonical block hashes at the heights of `Survey.heads`.
         package var hashes: [UInt64: Hash32] = [:]
 
         package init(height: UInt64, final: UInt64?, peers: Int, pool: Int) {
@@ -17,7 +17,8 @@ package struct Survey: Sendable {
     }
 
     package var readings: [Int: Reading] = [:]
-    /// The nodes that should answer and don't. Those that were stopped or paused on purpose are in neither list.
+    /// The nodes that should respond but don't. Nodes that were stopped or paused on purpose are neither here nor in
+    /// `readings`.
     package var silent: Set<Int> = []
     /// Whether a node was stopped or paused on purpose.
     package var hasAbsentNodes: Bool = false

@@ -3,13 +3,15 @@ import EthNode
 import Primitives
 package import SansIO
 
-/// A sans-IO model of the beacon chain, with a consensus client for each node. The cluster performs its calls over the Engine
-/// API, and the simulator in virtual time. `Body` is the driver's form of a payload.
+/// A sans-IO model of the beacon chain, with a consensus client for each node.
+///
+/// A cluster performs its calls over the Engine API, and the simulator performs them in virtual time. `Body` is the
+/// caller's representation of an execution payload.
 ///
 /// There are no attestations. A block justifies a checkpoint if its proposer can reach two thirds of the validators, and their
 /// nodes have executed that checkpoint. This finalizes the previous one.
 ///
-/// It stores nothing: it starts from the best head among the execution clients. Times are Unix times.
+/// It persists nothing, and starts from the best head among the execution clients. Times are Unix times.
 package struct BeaconChain<Body: Sendable>: Sendable {
     package struct Call: Sendable {
         let id: Int
@@ -33,7 +35,7 @@ package struct BeaconChain<Body: Sendable>: Sendable {
     private var tree: BeaconTree<Body> = .init()
     /// The newest checkpoints of any branch; nil before the first proposal.
     private var newest: Checkpoints?
-    /// The last slot that has a proposer assigned.
+    /// The last slot that has been assigned a proposer.
     private var slot: UInt64 = 0
     /// The number of slots since `newest` has changed.
     private var unjustifiedSlots: UInt64 = 0
@@ -47,7 +49,7 @@ package struct BeaconChain<Body: Sendable>: Sendable {
         startedAt = now
     }
 
-    /// When `takeCalls` is due without another input.
+    /// The time at which to call `takeCalls` again if no other input arrives.
     package var deadline: Instant {
         let start = schedule.start(of: slot)
         let next = start > now ? start : schedule.start(of: slot + 1) + schedule.buildTime * -1

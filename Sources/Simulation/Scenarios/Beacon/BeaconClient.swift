@@ -3,7 +3,7 @@ import EthNode
 import Primitives
 import SansIO
 
-/// The simulated consensus client of one node. It moves its execution client to its head, one call at a time.
+/// The simulated consensus client of one node. It syncs the execution client to its own head, one call at a time.
 struct BeaconClient<Body: Sendable>: Sendable {
     typealias Block = BeaconBlock<Body>
 
@@ -44,9 +44,9 @@ struct BeaconClient<Body: Sendable>: Sendable {
         let attributes: PayloadAttributes
     }
 
-    /// The state of the execution client. It is discarded after a restart or an error.
+    /// The client's knowledge of its execution client. It is discarded after a restart or an error.
     struct Session: Sendable {
-        /// The last block that it was sent, or its own head; nil if it must sync from its peers.
+        /// The last block sent to the execution client, or its head on connecting; nil if it must sync from its peers.
         var delivered: Block?
         /// The head of the last fork choice update; nil if another is due.
         var chosen: Hash32?
@@ -68,7 +68,7 @@ struct BeaconClient<Body: Sendable>: Sendable {
     var session: Session?
     var call: (id: Int, operation: Operation)?
     var retryAt: Instant?
-    /// The slot in which it is to propose.
+    /// The slot in which this client is due to propose, if any.
     var duty: UInt64?
     /// The last error that was logged, so that retries don't repeat it.
     var lastError: BeaconEvent?

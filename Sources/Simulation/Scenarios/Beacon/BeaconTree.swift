@@ -10,14 +10,15 @@ struct BeaconBlock<Body: Sendable>: Sendable {
     var checkpoints: Checkpoints
     /// Nil for an anchor: a head that a node already had when the beacon chain started.
     var payload: (parent: Hash32, body: Body, bytes: Int)?
-    /// The number of validators that each proposer of its chain could reach, summed. It replaces the weight of attestations.
+    /// A substitute for attestation weight: the number of validators that the proposer could reach, summed over this
+    /// block and its ancestors.
     var weight: Int = 0
 
     var forkchoice: ForkchoiceState {
         ForkchoiceState(head: id.hash, safe: checkpoints.safe.hash, finalized: checkpoints.finalized.hash)
     }
 
-    /// The fork choice rule. Safe blocks form one chain, so a node never leaves its own.
+    /// The fork choice rule. All safe blocks lie on one chain, so a node never reorganizes below its safe block.
     func isBetter(than other: BeaconBlock?) -> Bool {
         guard let other else { return true }
         return (checkpoints.safe.number, weight, id.number, id.hash)

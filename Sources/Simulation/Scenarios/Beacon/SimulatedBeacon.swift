@@ -8,7 +8,8 @@ import Simulator
 
 /// Drives a `BeaconChain` in the simulator.
 final class SimulatedBeacon {
-    /// The interval at which calls in progress are continued. Polling between runs keeps the trace the same on any number of threads.
+    /// The interval at which pending calls are polled. Polling between `Simulation.run` calls keeps the trace
+    /// independent of the number of threads.
     private static let pollInterval: Duration = .milliseconds(5)
 
     private let simulation: Simulation

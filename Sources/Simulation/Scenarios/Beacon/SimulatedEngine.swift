@@ -10,7 +10,8 @@ import Simulator
 import Storage
 import Synchronization
 
-/// The Engine API of one incarnation of a simulated node: the procedures of the real server, without JSON and HTTP.
+/// The Engine API of a simulated node, from one start to the next crash. It runs the real server's procedures, without
+/// JSON and HTTP.
 struct SimulatedEngine {
     typealias Call = BeaconChain<HandedBlock>.Call
     typealias Response = BeaconResponse<HandedBlock>

@@ -5,22 +5,24 @@ import SansIO
 
 /// The network and the load of a random playbook.
 ///
-/// Friendly networks hide faults. So most nodes aren't validators, users submit to those nodes, addresses are public,
-/// and many draws have a sparse topology, small and unequal pools, more load than blocks can hold, or a hard fork.
+/// Benign networks hide bugs. So most nodes aren't validators, users submit to those nodes, and addresses are public.
+/// Many seeds also draw a sparse topology, small and unequal pools, more load than fits into blocks, or a hard fork.
 struct ChaosNetwork: Sendable {
     let nodes: Int
     let signers: Int
-    /// The first of the nodes that users submit to. They are the last ones, so a line has them at its far end.
+    /// The first of the nodes that users submit to. They have the highest indices, so they are at the far end of a line
+    /// topology.
     private let firstGateway: Int
     private let consensus: String
     private let topology: String
     private let poolSlots: [Int]?
     private let gasLimit: Int
     private let perSecond: Int
-    /// The first fork, and the one that activates during the first storm.
+    /// The fork of the genesis block, and the one that activates during the first storm (see `ChaosPlaybook`).
     private let forks: (first: String, next: String?)
 
-    /// A nil argument is drawn: 5 to 13 nodes, or any topology but sentries.
+    /// Draws a network. If `nodes` is nil it has 5 to 13, and if `topology` is nil it has a random one without
+    /// sentries.
     init(consensus: String, nodes: Int?, topology: NetworkShape?, _ random: inout NodeRandom) {
         let wanted: Int = consensus == Clique.title ? random.one(of: 1, 1, 3, 4, 5) : random.one(of: 4, 4, 5)
         let drawn: Int = max(5, 2 * wanted + 1) + .random(in: 0...2, using: &random)
@@ -39,13 +41,15 @@ struct ChaosNetwork: Sendable {
         forks = random.one(of: ("london", nil), ("osaka", nil), ("cancun", "prague"), ("prague", "osaka"))
     }
 
-    /// The node that may lose its disk; nil if there is none. It must not be one that has accepted transactions. A
-    /// validator that forgets its votes is a faulty one, so it takes four to tolerate that.
+    /// The node whose disk may be wiped; nil if there is none.
+    ///
+    /// It must not be one that accepts users' transactions. A validator that forgets its votes counts as faulty, so one
+    /// is chosen only if there are at least four.
     var wipeable: Int? {
         signers >= 4 && signers <= firstGateway ? signers - 1 : signers < firstGateway ? signers : nil
     }
 
-    /// The members of the playbook file.
+    /// Returns the lines of the playbook file that describe the network and the load.
     ///
     /// - Parameters:
     ///   - load: the first and the last second of the load.

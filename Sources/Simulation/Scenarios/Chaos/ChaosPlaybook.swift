@@ -2,22 +2,24 @@ import Faults
 package import Links
 import SansIO
 
-/// A playbook that is drawn from a seed: storms of faults, each followed by a calm in which the network must recover.
+/// A random playbook, generated from a seed.
 ///
-/// Every fault is one that processes can have too. Nothing is expected during a storm but safety.
+/// It alternates *storms*, periods with several faults, and *calms*, fault-free periods in which the network must
+/// recover. During a storm only safety is checked. Every fault can also be injected into real processes.
 package struct ChaosPlaybook: Sendable {
     package let seed: UInt64
     private let head: [String]
-    /// A line of the file each.
+    /// The faults, each as one line of the file.
     package private(set) var faults: [String] = []
     private var expectations: [String] = []
 
     private static let prelude = 8
-    /// The length of most storms. One seed in five has storms of minutes.
+    /// The duration of most storms, in seconds. One seed in five has storms of two to four minutes.
     private static let storm = 25
-    /// Connections that a storm has broken time out in 30 s, and a node that wasn't reached is dialed after as long again.
+    /// The duration of a calm, in seconds. Broken connections time out in 30 s, and a failed dial is retried 30 s
+    /// later.
     private static let calm = 90
-    /// The further time after the last calm in which blocks work off the backlog, and the base fee falls again.
+    /// The seconds after the last calm in which the backlog is mined and the base fee falls again.
     private static let drain: Int = 210
     /// The minimum length of a playbook, in seconds.
     package static let minSeconds = prelude + storm + calm
@@ -46,7 +48,8 @@ package struct ChaosPlaybook: Sendable {
             ] + network.lines(load: 4...healed, forkAt: Self.prelude + .random(in: 0..<storm, using: &random))
             + ["limits: { progress: 0.1 }"]
         for (number, start) in zip(1..., starts) {
-            // A wiped node fetches the whole chain again. Only in storms 1, 2, 4, 8 …, or a day's work would grow with its square.
+            // A wiped node downloads the whole chain again. Wipes are limited to storms 1, 2, 4, 8 …, so that the work
+            // of a long run doesn't grow quadratically.
             let wiped: Int? = number.nonzeroBitCount == 1 ? network.wipeable : nil
             for _ in 0..<Int.random(in: 2...6, using: &random) {
                 let at = Int.random(in: 0..<storm - 2, using: &random)
@@ -80,7 +83,7 @@ package struct ChaosPlaybook: Sendable {
 
     package var fileName: String { "chaos-\(seed).json5" }
 
-    /// The file.
+    /// The content of the playbook file.
     package var text: String {
         func list(_ name: String, _ lines: [String]) -> String {
             "\(name): [\n" + lines.map { "        \($0),\n" }.joined() + "    ]"
@@ -93,7 +96,8 @@ package struct ChaosPlaybook: Sendable {
         try ScenarioFile.parse(Array(text.utf8), file: fileName)
     }
 
-    /// Leaves out faults, in halves and then in smaller parts, until none can go without `fails` becoming false (delta debugging).
+    /// Returns a minimal playbook for which `fails` is still true, by removing ever smaller groups of faults (delta
+    /// debugging).
     package func shrunk(while fails: (ChaosPlaybook) async -> Bool) async -> ChaosPlaybook {
         var (best, size) = (self, max(1, faults.count / 2))
         while true {

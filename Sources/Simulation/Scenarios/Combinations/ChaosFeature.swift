@@ -25,14 +25,14 @@ package enum ChaosFeature: String, CaseIterable, Sendable {
         [.clique, .qbft], [.sentries, .star], [.allowlist, .invitations],
     ]
 
-    /// The features that an environment supports. The simulator has no QUIC, and can't interrupt a job. A process can't
-    /// be made to misbehave.
+    /// The features that the simulator or real processes support. The simulator has no QUIC and can't interrupt a job,
+    /// and a real process can't be made to misbehave.
     package static func available(onProcesses: Bool) -> [ChaosFeature] {
         let missing: [ChaosFeature] = onProcesses ? [.faultyValidator, .keylessRelay] : [.quic, .endlessTransaction]
         return allCases.filter { !missing.contains($0) }
     }
 
-    /// Returns why no network can have exactly these features, apart from a missing consensus; nil if one can.
+    /// Returns why these features can't be combined; nil if they can. It doesn't check that a consensus is included.
     static func conflict(in features: Set<ChaosFeature>) -> String? {
         if let group = exclusiveGroups.first(where: features.isSuperset) {
             return group.map(\.rawValue).joined(separator: " and ") + " are mutually exclusive"

@@ -9,7 +9,7 @@ package struct Combination: Hashable, Sendable, CustomStringConvertible {
     package let seed: UInt64
     package private(set) var features: Set<ChaosFeature>
 
-    /// Draws the features. A seed has the same ones in both environments, as far as they are available.
+    /// Draws the features. A seed has the same ones in the simulator and on processes, except for unsupported ones.
     package init(seed: UInt64, onProcesses: Bool) {
         let (number, row) = (seed &- 1).quotientAndRemainder(dividingBy: Self.batchSize)
         var random = NodeRandom(seed: number, stream: 0x7061_6972)
@@ -45,7 +45,8 @@ package struct Combination: Hashable, Sendable, CustomStringConvertible {
         ChaosFeature.allCases.filter(features.contains).map(\.rawValue).joined(separator: ",")
     }
 
-    /// Draws random rows, and then adds each missing pair to one of them. Returns nil if a pair fits into none.
+    /// Draws a batch of feature sets (rows) that covers every compatible pair. It starts with random rows, and adds
+    /// each missing pair to one of them. Returns nil if a pair fits into none.
     private static func drawBatch(_ random: inout NodeRandom) -> [Set<ChaosFeature>]? {
         var rows: [Set<ChaosFeature>] = []
         // Every third row has no fault, because some invariants apply only then.
@@ -73,7 +74,7 @@ package struct Combination: Hashable, Sendable, CustomStringConvertible {
         return rows
     }
 
-    /// Removes features one at a time, until none can go without `fails` becoming false.
+    /// Returns a minimal combination for which `fails` is still true, by removing one feature at a time.
     package func minimized(while fails: (Combination) async -> Bool) async -> Combination {
         var best = self
         var tried: Set<Combination> = [self]

@@ -28,7 +28,8 @@ package struct CombinationLoad {
 
     mutating func transfer() -> Transaction { next(from: 0, gas: 21_000, to: Self.senders[1], data: []) }
 
-    /// Returns the backlog: 24 expensive contract creations, and 8 MB of incompressible call data, as far as the features ask for them.
+    /// Returns the initial backlog: 24 expensive contract creations with `slowExecution`, and 8 MB of incompressible
+    /// call data with `largeBlocks`.
     mutating func backlog() -> [Transaction] {
         var random = NodeRandom(seed: network.combination.seed, stream: 0x6c6f_6164)
         var transactions = computation(count: 24)
@@ -41,14 +42,15 @@ package struct CombinationLoad {
         return transactions
     }
 
-    /// Returns expensive contract creations; none without `slowExecution`. In the simulator, three fill the time for a block.
+    /// Returns expensive contract creations; none without `slowExecution`. In the simulator, three use up the time
+    /// limit for building a block.
     mutating func computation(count: Int) -> [Transaction] {
         guard network.has(.slowExecution) else { return [] }
         let code = onProcesses ? Self.busyCode : Self.simulatedBusyCode
         return (0..<count).map { _ in next(from: 1, gas: 6_000_000, to: nil, data: code) }
     }
 
-    /// A loop with half of a block's gas, from an account of its own.
+    /// A transaction that loops until it has used half of the block gas limit. It has a sender of its own.
     var endless: Transaction {
         sign(
             by: DevAccounts.key(Self.keys.count), nonce: 0, gas: network.genesis.gasLimit / 2, to: nil,

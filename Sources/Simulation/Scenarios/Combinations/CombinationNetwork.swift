@@ -10,13 +10,13 @@ package import StarlingAdmission
 
 /// The nodes and the genesis of a `Combination`, for the simulator and for processes.
 ///
-/// The nodes are, in order: four validators, a candidate if there are votes, the nodes without a validator key, a keyless relay
-/// if there is one, and the newcomers.
+/// The nodes are, in order: four validators, a validator candidate (with `votes`), the nodes without a validator key, a
+/// `KeylessRelay` (with `keylessRelay`), and the newcomers, which start late and must sync.
 package struct CombinationNetwork: Sendable {
     package struct Node: Sendable {
         package let key: PrivateKey
         package let validatorKey: PrivateKey?
-        /// Whether its static peers are sentries.
+        /// Whether it is a validator behind sentries, which are then its static peers.
         package var isHidden: Bool = false
         package var staticPeers: [Int] = []
         package var privatePeers: [Int] = []
@@ -26,12 +26,12 @@ package struct CombinationNetwork: Sendable {
 
     /// The number of blocks that a pruning node keeps.
     package static let history: UInt64 = 128
-    /// In bytes per second.
+    /// The upload limit of the `uploadLimit` feature, in bytes per second.
     package static let uploadLimit: Int64 = 1_000_000
-    /// 10 Mbit/s, in bytes per second.
+    /// The bandwidth of the `slowLinks` feature: 10 Mbit/s, in bytes per second.
     package static let slowBandwidth: Double = 1_250_000
     static let validatorCount: Int = 4
-    /// The smallest majority. It votes to replace `retiree` with `candidate`.
+    /// The smallest majority of the validators. They vote to replace `retiree` with `candidate`.
     static let voters: Range<Int> = 0..<3
     static let retiree: Int = 3
     static let candidate: Int = 4
@@ -56,7 +56,7 @@ package struct CombinationNetwork: Sendable {
         self.combination = combination
         founder = PrivateKey.generate(using: &random)
         let drawnPeriod: Int = random.one(of: 2, 2, 4)
-        // Pruning needs many blocks, and execution is slow if it outlasts the period.
+        // Both features need a short period: pruning to get many blocks, and slow execution to outlast the period.
         period = features.isDisjoint(with: [.pruning, .slowExecution]) ? drawnPeriod : 1
         firstRelay = Self.validatorCount + (features.contains(.votes) ? 1 : 0)
         gateway = firstRelay + (features.contains(.sentries) ? 3 : 1)

@@ -1,7 +1,8 @@
 /// Decides which seeds of a campaign run at the same time.
 ///
-/// On processes, most seeds mainly wait, but one with `slowExecution` keeps every node computing. Several of those would starve
-/// each other until their rounds time out, so they have a lower limit, and other seeds overtake them.
+/// On processes, most seeds are mainly idle, but one with `slowExecution` keeps every node's CPU busy. Several of those
+/// would starve each other until their rounds time out. They therefore have a lower concurrency limit, and other seeds
+/// may overtake them.
 package struct CombinationQueue<Source: IteratorProtocol<Combination>> {
     private static var maxPostponed: Int { 64 }
 

@@ -29,7 +29,7 @@ package struct CombinationRun {
 
     package enum Restoration: Sendable {
         case backup, emptyDirectory
-        /// A backup on another machine, which has nothing else but the keys.
+        /// Restores a backup on another machine, which has only the node's keys.
         case backupElsewhere
     }
 
@@ -42,17 +42,17 @@ package struct CombinationRun {
         case joining
         /// No transactions, so that an empty-block period takes effect.
         case idle
-        /// Until all nodes have had the same head, with a last transaction.
+        /// Until all honest nodes have had the same head, on a chain that includes one last transaction.
         case convergence
         case finished
     }
 
     private static let maxSeconds: Int = 1_800
-    /// How long the chain stalls before the operator steps in.
+    /// The seconds for which the chain must have stalled before the operator intervenes.
     private static let operatorSeconds: Int = 40
-    /// The interval between transfers, unless each block needs one.
+    /// The seconds between transfers, except with an empty-block period, where each block needs one.
     private static let transferSeconds: Int = 4
-    /// Longer than the minute after which nodes suspect a stall.
+    /// The duration of the idle phase. It exceeds the minute after which nodes suspect a stall.
     private static let idleSeconds: Int = 80
     /// The height at which every node has pruned some blocks.
     private static let prunedHeight: UInt64 = CombinationNetwork.history + 40
@@ -74,6 +74,7 @@ package struct CombinationRun {
     private var backlogMinedAt: UInt64?
     /// The voters that have voted since their last start. Votes don't survive a restart.
     private var voted: Set<Int> = []
+    /// The nodes that have had each block as their head, or as its parent, during the convergence phase.
     private var holders: [Hash32: Set<Int>] = [:]
     /// The last known height of each node.
     private var heights: [Int: UInt64] = [:]
@@ -88,7 +89,7 @@ package struct CombinationRun {
     }
 
     package var violations: [CombinationViolation] { watch.violations }
-    /// How much the run has observed.
+    /// The size of the run so far, for reports.
     package var extent: String {
         "\(heights.count) nodes, \(heights.values.max() ?? 0) blocks, \(load.nonces.reduce(0, +)) transactions"
     }
@@ -160,7 +161,8 @@ package struct CombinationRun {
         }
     }
 
-    /// Follows the runbook when restored validators have halted the chain: those that have the newest block of all nodes may sign again.
+    /// Applies the operator's runbook if restored validators have halted the chain: those that have the network's
+    /// highest block may sign again.
     private mutating func resumeValidators(_ sample: CombinationSample) {
         guard watch.stalledSeconds >= Self.operatorSeconds, state.disruptions.isEmpty, let newest = heights.values.max()
         else { return }
@@ -207,7 +209,7 @@ package struct CombinationRun {
             return false
         }
         guard !stages.isEmpty else { return true }
-        // The voters are the smallest majority, so none of them may fail for good before the votes have passed.
+        // The voters are the smallest majority, so none of them may fail permanently before the votes have passed.
         if case .misbehave = stages[0].actions.first, !watch.haveVotesPassed { return false }
         if state.restoredAt.isEmpty { stages.insert(contentsOf: stages[0].retries, at: 0) }
         let stage = stages.removeFirst()
@@ -221,7 +223,7 @@ package struct CombinationRun {
             switch fault {
             case .disrupt(let disruptions): state.disruptions = disruptions
             case .misbehave(let node): state.faulty.insert(node)
-            // No software can bring back a block whose last copy is deleted.
+            // Skips the restore if the node is ahead of the gateway, because it might delete the only copy of a block.
             case .restore(let node, _) where heights[node] ?? 0 > heights[network.gateway] ?? 0: continue
             case .restore(let node, _): state.restoredAt[node] = heights.values.max()
             case .start, .submit, .vote, .setPeer, .setBan, .backUp, .resume: break

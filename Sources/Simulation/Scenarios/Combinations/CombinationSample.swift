@@ -35,9 +35,10 @@ package struct CombinationSample: Sendable {
             padding = header.extraData.count - extra.rlp.count
         }
 
-        /// Whether the node asks its operator for permission to sign.
+        /// Whether the validator has suspended signing until its operator restarts it with `--miner.resume-after`.
         var isSuspended: Bool { healthProblems.contains { $0.contains(Standstill.resumeOption) } }
 
+        /// Whether the node's chain has reached these nonces, one for each of `CombinationLoad.senders`.
         func hasMined(_ wanted: [UInt64]) -> Bool { nonces.elementsEqual(wanted, by: >=) }
     }
 

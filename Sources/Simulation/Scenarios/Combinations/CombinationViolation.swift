@@ -16,7 +16,8 @@ package struct CombinationViolation: Equatable, Sendable, CustomStringConvertibl
         case warnings = "a run without faults logs no warning"
         case rounds = "without faults, a backlog is mined in round 0"
 
-        /// Whether a violation ends the run. After the others it continues, so that they hide nothing.
+        /// Whether a violation ends the run. After any other violation the run continues, so that later ones are found
+        /// too.
         var isFatal: Bool { ![.penalties, .missedAlarm, .falseAlarm, .warnings, .rounds].contains(self) }
     }
 

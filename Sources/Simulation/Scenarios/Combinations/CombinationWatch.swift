@@ -3,8 +3,10 @@ import EthNode
 import Faults
 import Primitives
 
-/// Tells a `Judge` when the nodes of a `Combination` must make progress, and checks what their operator sees. It derives what to expect
-/// from the configuration and the faults, not from the connections that the nodes happen to have.
+/// Checks the invariants of a `Combination`, using only what an operator can see.
+///
+/// It decides when progress is due, and passes that to a `Judge`. Its expectations follow from the configuration and
+/// the faults, not from the connections that the nodes happen to have.
 struct CombinationWatch {
     typealias Invariant = CombinationViolation.Invariant
     typealias Reading = CombinationSample.Reading
@@ -21,7 +23,8 @@ struct CombinationWatch {
         var submitted: [UInt64] = []
         /// The nodes that misbehave, or have done so. Nothing is expected of them.
         var faulty: Set<Int> = []
-        /// The height of the chain when each node was restored. The node can't know that it is current before there is a later block.
+        /// The chain height at which each node was restored. The node can't know that it is up to date until it sees a
+        /// later block.
         var restoredAt: [Int: UInt64] = [:]
 
         var honest: [Int] { (0..<started).filter { !faulty.contains($0) } }
@@ -34,7 +37,7 @@ struct CombinationWatch {
     }
 
     private static let maxVoteBlocks: Int = 60
-    /// The seconds in which `/health` must notice a stall (its own limit is 60), and a recovery.
+    /// The seconds within which `/health` must report a stall (the node's own threshold is 60), and a recovery.
     private static let alarmSeconds: Int = 80
     private static let recoverySeconds: Int = 30
 
@@ -50,7 +53,7 @@ struct CombinationWatch {
     private(set) var synced: Set<Int> = []
     /// The nodes that are connected to a quorum of validators by any path.
     private(set) var connected: [Int] = []
-    /// For how long a block has been due.
+    /// The number of seconds for which a block has been due without one being produced.
     private(set) var stalledSeconds: Int = 0
     private(set) var haveVotesPassed: Bool = false
 
@@ -99,7 +102,7 @@ struct CombinationWatch {
         evidence[.inclusion] = judge.liveness.violations[.inclusion]
     }
 
-    /// Returns for how long a condition has held while a value stayed the same: in seconds, or on another clock.
+    /// Returns how long `condition` has been true while `value` has stayed the same, in seconds or in units of `clock`.
     private mutating func age(_ timer: Timer, of value: UInt64? = 0, while condition: Bool, clock: Int? = nil) -> Int {
         timers.age(timer, of: value, while: condition, at: clock ?? now)
     }
@@ -137,7 +140,7 @@ struct CombinationWatch {
         }
     }
 
-    /// Once the backlog is mined, one of its blocks or a tenth of them may have needed a round change.
+    /// Checks that, without faults, at most one or a tenth of the backlog's blocks needed a round change.
     private mutating func checkRounds(_ sample: CombinationSample, _ state: Circumstances) {
         guard !state.hadFault else { return }
         guard !state.hasBacklog else {
@@ -208,7 +211,7 @@ struct CombinationWatch {
     }
 
     private mutating func checkWarning(_ text: String, of node: Int, _ state: Circumstances) {
-        // In a key rotation, this is true of the new key before the vote, and of the old key after it.
+        // In a key rotation, this warning is correct for the new key before the vote, and for the old key after it.
         let isRotated =
             network.has(.votes)
             && (node == CombinationNetwork.candidate || node == CombinationNetwork.retiree && state.hasVoted)

@@ -1,14 +1,14 @@
 import Faults
 import SansIO
 
-/// One step in the faults of a `Combination`. Stages follow each other, starting while the backlog is mined.
+/// One step in the fault sequence of a `Combination`. Stages run one after another, starting during the backlog.
 struct FaultStage {
     let actions: [CombinationRun.Action]
-    /// The minimum duration.
+    /// The minimum duration, in seconds.
     let seconds: Int
-    /// Whether it also lasts until the chain has advanced, provided that a quorum is connected.
+    /// Whether the stage also waits for new blocks, provided that a quorum is connected.
     var awaitsBlocks: Bool = false
-    /// The number of blocks that it then waits for.
+    /// The number of blocks that `awaitsBlocks` waits for.
     var blocks: UInt64 = 3
     /// The stages to repeat before this one, as long as no node has been restored.
     var retries: [FaultStage] = []
@@ -23,7 +23,7 @@ struct FaultStage {
         let outage: Int = random.one(of: 3, 20, 100)
         let lost: Set<Int> = [victims[0], victims[1], network.firstRelay]
 
-        /// Takes the quorum away, and then restores just enough for it.
+        /// Returns stages that break the quorum, then leave exactly a quorum available, and finally end the fault.
         func disrupt(_ effect: Disruption.Effect, then groups: [Set<Int>]) -> [FaultStage] {
             [
                 FaultStage(actions: [.disrupt([Disruption("outage", effect, [lost])])], seconds: outage),
@@ -52,7 +52,7 @@ struct FaultStage {
                 [FaultStage(actions: [.submit(load.endless, mayBeRefused: true)], seconds: 10, awaitsBlocks: true)]
             ),
         ]
-        // The faulty validator comes last, because it never returns. It isn't the hub, and no vote retires it.
+        // The faulty validator comes last, because it never recovers. It is neither the star's hub nor the `retiree`.
         let faulty: Int = random.one(of: 1, 2)
         let misbehaviour = [
             FaultStage(actions: [.misbehave(node: faulty)], seconds: 0, awaitsBlocks: true, blocks: 16),
@@ -62,7 +62,8 @@ struct FaultStage {
             + (network.has(.faultyValidator) ? misbehaviour : [])
     }
 
-    /// Restores any set of validators, and starts them in any order. They may reach only each other at first.
+    /// Returns stages that back up and restore a random set of validators, and restart them in random order. At first
+    /// they may be able to reach only each other.
     private static func restores(_ random: inout NodeRandom) -> [FaultStage] {
         let order = (0..<CombinationNetwork.validatorCount).shuffled(using: &random)
         let nodes = order.prefix(random.one(of: 1, 2, 3, 3, 4, 4))
@@ -81,7 +82,7 @@ struct FaultStage {
             let seconds: Int = count == nodes.count ? 50 : random.one(of: 0, 4)
             stages.append(FaultStage(actions: [.disrupt(cut + stop(nodes.dropFirst(count)))], seconds: seconds))
         }
-        // It takes a sample to see that the quorum is back.
+        // Leaves time for a sample that shows that the quorum is back.
         stages.append(FaultStage(actions: [.disrupt([])], seconds: 5))
         return stages + [
             FaultStage(actions: [], seconds: 0, awaitsBlocks: true, retries: Array(stages.dropFirst(nodes.count)))

@@ -10,7 +10,7 @@ extension Scenario {
     private enum Addresses: String, CaseIterable { case `public`, `private` }
     private enum Mix: String, CaseIterable { case mixed, uniform }
 
-    /// Limits that are set for equal transactions: the others would miss them by their size alone.
+    /// The limits that assume a uniform load. The large transactions of a mixed load would exceed them by size alone.
     private static let uniformLimits: [String] = [
         "reach_seconds", "delivery_seconds", "included_share", "block_seconds_p95", "block_duplicates",
         "transaction_duplicates", "bytes_per_second", "peak_bytes_per_second",
@@ -49,7 +49,7 @@ extension Scenario {
         if let hardFork, hardFork.fork <= fork { throw next.error("must be later than \(fork.name)") }
     }
 
-    /// Call this when `given` and the adversaries are known.
+    /// Reads the `transactions` section. Call this after `given` and `adversaries` are set.
     func readLoad(_ field: ScenarioField) throws(ScenarioError) -> Load {
         let members: [String: ScenarioField] = try field.members([
             "per_second", "data_bytes", "random_data", "accounts", "from", "until", "mix", "nodes",

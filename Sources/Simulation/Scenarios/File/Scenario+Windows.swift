@@ -1,5 +1,5 @@
 extension Scenario {
-    /// The time during which a fault is present; without an end if nothing ends it.
+    /// The time during which a fault is active. The upper bound is infinite if nothing ends the fault.
     struct Window {
         let fault: Fault
         let time: ClosedRange<Double>
@@ -13,20 +13,19 @@ extension Scenario {
         }.sorted { $0.time.lowerBound < $1.time.lowerBound }
     }
 
-    /// When another fault ends this one, which has no duration of its own.
+    /// The time at which a later `heal` or `restart` ends a fault that has no duration of its own.
     private func undone(_ fault: Fault) -> Double? {
         guard fault.kind != .heal, fault.kind != .restart else { return fault.at }
         guard let remedy = fault.kind.remedy, fault.kind != .churn else { return nil }
         return faults.filter { $0.kind == remedy && $0.at > fault.at }.map(\.at).min()
     }
 
-    /// The times in which peers may have to find each other again: there is a fault, or there was one up to
-    /// `recovery` seconds before. Churn doesn't count.
+    /// The periods in which peers may have to reconnect: each fault except churn, plus `recovery` seconds after it.
     func disturbances(recovery: Double) -> [ClosedRange<Double>] {
         windows.filter { $0.fault.kind != .churn }.map { $0.time.lowerBound...$0.time.upperBound + recovery }
     }
 
-    /// The first moment from `moment` on after which `seconds` seconds are undisturbed; nil if a fault lasts to the
+    /// The start of the first undisturbed period of `seconds` seconds at or after `moment`; nil if a fault lasts to the
     /// end.
     func quiet(from moment: Double, for seconds: Double, recovery: Double) -> Double? {
         var moment = moment

@@ -8,10 +8,10 @@ import Reach
 public import Simulator
 package import Trials
 
-/// A network with its load, its faults and adversaries, and the limits that a run must keep. Times are seconds from the
-/// start.
+/// A test network with its load, faults and adversaries, and the limits that a run must meet. Times are seconds from
+/// the start.
 public struct Scenario: Sendable {
-    /// The name of the scenario: that of its file.
+    /// The name of the scenario, which is its file name without the extension.
     public var name: String
     /// A description in one sentence.
     public var about: String
@@ -29,7 +29,7 @@ public struct Scenario: Sendable {
         get { poolSlotsByNode.first }
         set { poolSlotsByNode = newValue.map { [$0] } ?? [] }
     }
-    /// Pool sizes that the nodes take in turn; empty for the default.
+    /// Pool sizes, assigned to the nodes round-robin; empty for the default.
     package var poolSlotsByNode: [Int] = []
     /// Which nodes are connected.
     package var topology: NetworkShape = .discovery
@@ -37,7 +37,8 @@ public struct Scenario: Sendable {
     package var hasPublicAddresses: Bool = true
     /// `NodeConfiguration.timeoutScale` of all nodes.
     package var timeoutScale: Int = 1
-    /// If set, nodes need invitations. Each honest node is its own sponsor, and all adversaries share one.
+    /// `AdmissionRules.sponsorSlots`. If it is set, nodes need invitations: the founder invites each honest node
+    /// directly, and all adversaries share the slots of one invited key.
     var sponsorSlots: Int?
     /// The gas limit of blocks.
     package var gasLimit: UInt64 = 30_000_000
@@ -51,11 +52,11 @@ public struct Scenario: Sendable {
     public var links: LinkModel
     /// The versions of discovery that all nodes speak.
     public var discovery = DiscoveryVersions.v4
-    /// What all nodes do about NATs; nil for nothing.
+    /// The NAT traversal options of all nodes; nil disables NAT traversal.
     var reach: ReachOptions?
-    /// The number of signers, which are the first nodes.
+    /// The number of validators, which are the first nodes.
     public var signers: Int
-    /// The consensus: Clique, unless a program chooses another.
+    /// The consensus plugin. The default is Clique.
     public var consensus: any ConsensusPlugin.Type = Clique.self
     /// The interval between blocks, in seconds.
     public var period: Int
@@ -65,17 +66,17 @@ public struct Scenario: Sendable {
     public var faults: [Fault]
     /// The misbehaving nodes, by their behaviour.
     public var adversaries: [Adversary]
-    /// The nodes that take the state from the others; nil for none.
+    /// The nodes that join late and sync from the others; nil for none.
     public var newcomers: Newcomers?
     /// When all faults end, and the network has to recover; nil for never.
     public var healAt: Double?
-    /// The limits that the checkers apply.
+    /// The thresholds of the invariant checks.
     public var limits: Limits
-    /// What the file says must hold.
+    /// The assertions of the file's `expect` section.
     var expectations: [Expectation] = []
-    /// Whether a run ends before `seconds`, once faults and load are over and all holds.
+    /// Whether a run ends before `seconds` once the faults and the load are over and all checks pass.
     var endsEarly = false
-    /// The consensus that the file names. The program, which knows its plugins, sets `consensus` by it.
+    /// The consensus name in the file. The CLI looks it up among its plugins, and sets `consensus`.
     package var consensusName: String?
     /// Creates the consensus engines in place of `consensus`, to connect them to an external plugin.
     package var contender: Contender?
@@ -89,7 +90,8 @@ public struct Scenario: Sendable {
         let place: String
     }
 
-    /// The transactions of users: from accounts with balance, through nodes that no fault stops.
+    /// The transactions that users send from funded accounts. They are submitted to *gateway* nodes, which random
+    /// faults spare.
     public struct Load: Sendable {
         /// The number of transactions per second.
         public var perSecond: Double
@@ -115,7 +117,7 @@ public struct Scenario: Sendable {
         public enum Kind: String, Sendable, CaseIterable {
             /// The processes of some nodes die.
             case crash
-            /// Some nodes lose power, and with it a part of their unsynced writes, or all of them.
+            /// Some nodes lose power, and with it some or all of their unsynced writes.
             case power
             /// All stopped nodes start again.
             case restart
@@ -129,22 +131,22 @@ public struct Scenario: Sendable {
             case drift
             /// Disks are full.
             case disk
-            /// Writes to disks fail at random, and some of them end the node.
+            /// Disk writes fail at random, and some failures crash the node.
             case writes
             /// Nodes leave and come back all the time.
             case churn
-            /// Each of some nodes reaches nobody.
+            /// Some nodes are each cut off from all other nodes.
             case isolate
             /// Links have a delay, jitter, loss or a limited bandwidth.
             case link
-            /// The processes of some nodes stand still, and keep their connections.
+            /// The processes of some nodes are suspended, and keep their connections.
             case pause
-            /// The processes of some nodes die, and all but their keys is lost.
+            /// The processes of some nodes die, and lose all data except their keys.
             case wipe
-            /// Clocks show a wrong time of day.
+            /// Clocks have a fixed offset.
             case skew
 
-            /// The kind that ends faults of this one.
+            /// The kind of fault that ends faults of this kind.
             var remedy: Kind? {
                 switch self {
                 case .partition, .isolate: .heal
@@ -176,10 +178,10 @@ public struct Scenario: Sendable {
         public var room = 0
         /// For `writes`: how often they fail.
         public var writes = DiskFaults()
-        /// The nodes that it names, in place of a share.
+        /// The groups of nodes that the file names explicitly; empty if `share` selects the nodes.
         var groups: [Set<Int>] = []
         var link = LinkFault.sound
-        /// In seconds.
+        /// For `skew`: the clock offset, in seconds.
         var skew = 0.0
     }
 
@@ -215,7 +217,7 @@ public struct Scenario: Sendable {
                 }
             }
 
-            /// Whether it keeps its peers, however they behave.
+            /// Whether the adversary never penalizes its peers, so that it keeps its connections.
             var isTolerant: Bool {
                 switch self {
                 case .framer, .knownReplay, .hearsayLiar, .poolSquatter, .unminableHead, .futureBlocks, .overdraftFlood,
@@ -232,22 +234,23 @@ public struct Scenario: Sendable {
         public var share: Double
         /// When they start to misbehave.
         public var at: Double
-        /// The number of address ranges (/24) that they share; nil for no such limit. If it is given, all nodes have
-        /// public addresses, and each honest node has a range of its own, because limits on address ranges don't apply
-        /// in local networks.
+        /// The number of /24 subnets that the adversaries share; nil for no such limit. If it is set, all nodes have
+        /// public addresses, because subnet limits don't apply to private ones. Each honest node then has a subnet of
+        /// its own.
         public var ranges: Int?
     }
 
-    /// The last nodes, which start when the others have a chain. They don't execute its blocks, but take a recent state from peers
-    /// (`--sync snap`), and execute those after it.
+    /// The nodes that join late, when the others already have a chain. They have the highest indices.
+    ///
+    /// They download a recent state from peers (`--sync snap`), and execute only the blocks after it.
     public struct Newcomers: Sendable {
         /// The number of nodes.
         public var nodes: Int
         /// When they start.
         public var at: Double
-        /// The number of accounts of the genesis block that nobody uses, so that there is a state to fetch.
+        /// The number of unused accounts in the genesis block, which provide a state to download.
         public var accounts: Int
-        /// The number of slots of each tenth of these accounts.
+        /// The number of storage slots of every tenth of these accounts.
         public var slots: Int
         /// Whether their peers respond like other clients (`ClientProfile`), except for validators.
         var hasOtherClients: Bool = true
@@ -255,21 +258,21 @@ public struct Scenario: Sendable {
         var hasObstacles: Bool = false
     }
 
-    /// The limits that a run must keep; nil where none applies.
+    /// The limits that a run must meet. A nil limit isn't checked.
     public struct Limits: Sendable {
         /// The share of the running nodes that every transaction must reach within `reachSeconds`.
         public var reachShare = 0.99
         /// See `reachShare`, in seconds.
         public var reachSeconds: Double?
-        /// The share of all pairs of a transaction or block and an honest running node that must be delivered within
+        /// The share of transaction and block deliveries to honest running nodes that must happen within
         /// `deliverySeconds`.
         public var deliveryShare = 0.99
         /// See `deliveryShare`, in seconds.
         public var deliverySeconds: Double?
-        /// The share of the users' transactions that must be in a block soon, where adversaries flood the pools.
+        /// The share of the users' transactions that must be mined while adversaries flood the pools. Those sent in the
+        /// last five block periods don't count.
         public var includedShare: Double?
-        /// How soon after nodes crash, leave or come back new transactions and blocks must reach `deliveryShare` again,
-        /// in seconds.
+        /// The seconds within which delivery must return to `deliveryShare` after nodes crash, leave or come back.
         public var recoverySeconds: Double?
         /// The 95th percentile of the time that blocks take to reach a node, in seconds.
         public var blockSeconds: Double?
@@ -285,10 +288,10 @@ public struct Scenario: Sendable {
         public var bans: Int? = 0
         /// The number of blocks that a node may be behind the highest one at the end.
         public var lag: Int? = 2
-        /// How long a node may be further behind than `lag` without a break, in seconds, once it has been up for a
-        /// while.
+        /// The longest continuous time for which a node may be more than `lag` blocks behind, in seconds. Its first 20
+        /// s after a start don't count.
         public var offlineSeconds: Double?
-        /// The share of the possible blocks that must be produced from `healAt`, or from the first block, to the end.
+        /// The share of the possible blocks that must be produced between `livesFrom` and the end.
         public var progress: Double? = 0.5
         /// The maximum depth of a reorganization, in blocks.
         public var reorganization: Int?
@@ -296,17 +299,18 @@ public struct Scenario: Sendable {
         var lost: Int?
     }
 
-    /// When the phase begins in which the network must make progress.
+    /// The time from which liveness is checked: the network must make progress from then on.
     public var livesFrom: Double { healAt ?? startWithin }
 
     package var roster: Roster { Roster(nodes: nodes, signers: signers, regions: links.regions(ofNodes: nodes)) }
 
-    /// Whether the file names nodes, so that it is for this number of them.
+    /// Whether the file refers to specific nodes, so that the number of nodes can't be changed.
     package var namesNodes: Bool {
         !expectations.isEmpty || load?.nodes != nil || faults.contains { !$0.groups.isEmpty }
     }
 
-    /// The nodes that users send transactions to; never none. A node that will lose its disk can't keep what it acknowledges.
+    /// The nodes that users submit transactions to; never empty. Nodes that will be wiped are excluded, because they
+    /// would lose the transactions that they have accepted.
     package var gateways: [Int] {
         let wiped = Set(faults.filter { $0.kind == .wipe }.flatMap { $0.groups.joined() })
         let kept = (0..<nodes).filter { !wiped.contains($0) }
@@ -332,8 +336,10 @@ public struct Scenario: Sendable {
     /// The first nodes are signers.
     func isSigner(_ node: Int) -> Bool { node < signers }
 
-    /// Unless the load names its nodes, a fifth of the other nodes, up to ten, accept users' transactions. They follow the
-    /// signers, and only a fault that names them stops them.
+    /// Whether users submit transactions to a node.
+    ///
+    /// Unless the load names its nodes, these are the first fifth of the non-validators, at most ten. Only a fault that
+    /// names a gateway stops it.
     func isGateway(_ node: Int) -> Bool {
         if let named = load?.nodes { return named.contains(node) }
         let others = nodes - signers

@@ -4,6 +4,6 @@ import Primitives
 public struct ScenarioError: Error, Sendable, Hashable, CustomStringConvertible {
     public let description: String
 
-    /// - Parameter description: the sentence. Hidden characters, which may come from the file, are written as numbers.
+    /// - Parameter description: the message. Invisible characters, which may come from the file, are escaped.
     public init(_ description: String) { self.description = description.visible }
 }

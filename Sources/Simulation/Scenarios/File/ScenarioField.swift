@@ -60,14 +60,14 @@ struct ScenarioField {
             uniqueKeysWithValues: members.map { ($0.name, ScenarioField(place: prefix + $0.name, value: $0.value)) })
     }
 
-    /// Nodes as `Roster` reads them: a text, a number, or a list of these.
+    /// Returns a node selection in the syntax of `Roster`. The value may be a string, a number, or a list of these.
     func nodes() throws(ScenarioError) -> String {
         if let double { return Self.short(double) }
         guard case .array = value else { return try string() }
         return try list().map { field throws(ScenarioError) in try field.nodes() }.joined(separator: ",")
     }
 
-    /// Gives an error of `body` this value's position.
+    /// Calls `body`, and adds this value's position to any error.
     func checking<Value>(_ body: () throws(Misstatement) -> Value) throws(ScenarioError) -> Value {
         do { return try body() } catch { throw self.error("is invalid: \(error)") }
     }

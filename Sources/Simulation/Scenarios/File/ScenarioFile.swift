@@ -234,7 +234,7 @@ public enum ScenarioFile {
         return fault
     }
 
-    /// The nodes that a fault names: one group by `nodes`, or several by `between`.
+    /// The nodes that a fault names: one group with the key `nodes`, or several with `between`.
     private static func groups(
         of fault: Scenario.Fault, _ members: [String: ScenarioField], _ roster: Roster
     ) throws(ScenarioError) -> [Set<Int>] {

@@ -2,12 +2,14 @@ import Files
 import Foundation
 import StarlingAssets
 
-/// Finds scenarios by name: in the folder `STARLING_SCENARIOS`, or else in `Testnet/scenarios` at or above the current
-/// folder or the program's folder, or else among the scenarios and playbooks that are embedded in the program.
+/// Finds scenarios by name, in the scenario directory or among those embedded in the binary.
+///
+/// The directory is the value of the environment variable `STARLING_SCENARIOS`. Without it, `Testnet/scenarios` is
+/// searched for at and above the current directory, and then the binary's directory.
 public enum ScenarioFolder {
     /// Reads the scenario with a name or a path.
     public static func scenario(_ nameOrPath: String) throws(ScenarioError) -> Scenario {
-        // Files whose name isn't UTF-8, and the standard input, are known to the reader only.
+        // `FileManager` can't find standard input or a file whose name isn't UTF-8, so those are left to the reader.
         let isFile =
             nameOrPath == "-" || !FileName.isExact(nameOrPath) || FileManager.default.fileExists(atPath: nameOrPath)
         if isFile, !isFolder(nameOrPath) {
@@ -24,7 +26,7 @@ public enum ScenarioFolder {
                 + (try names() + playbooks).joined(separator: ", "))
     }
 
-    /// The names of all scenarios, in the folder and in the program.
+    /// The names of all scenarios, both in the scenario directory and embedded in the binary.
     public static func names() throws(ScenarioError) -> [String] {
         var names = Set(embeddedNames)
         if let folder {

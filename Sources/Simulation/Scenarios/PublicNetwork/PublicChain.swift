@@ -17,7 +17,7 @@ struct PublicChain {
         var random = NodeRandom(seed: UInt64($0), stream: 0x7075_626c)
         return PrivateKey.generate(using: &random)
     }
-    /// More transactions than Nethermind's flood limit, with a tip for which no block includes them.
+    /// More transactions than Nethermind's flood limit, with a tip so low that no block includes them.
     static let cheapTransactions: [Transaction] = keys.dropFirst().flatMap { key in
         (0..<64).map { transfer($0, from: key, tip: 1) }
     }

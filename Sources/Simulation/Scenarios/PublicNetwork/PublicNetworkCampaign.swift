@@ -8,23 +8,23 @@ package struct PublicNetworkCampaign: Sendable {
     package struct Result: Hashable, Sendable {
         package let seed: UInt64
         package var firstPeer: Duration?
-        /// When the first peer connected that is synced and serves the state.
+        /// The time at which the first synced peer that serves the state connected.
         package var firstUsefulPeer: Duration?
         /// The end of the slot in which the node first executed the head.
         package var head: Duration?
         /// The number of node records that discovery has received.
         package var records: Int = 0
-        /// Those of the first minute. Later the rate falls, as fewer nodes of the network are new.
+        /// The number of records received in the first minute. Later the rate falls, as fewer nodes are new.
         package var firstMinuteRecords: Int = 0
         /// The discovery packets that the node sent in the first minute.
         package var firstMinutePackets: Int = 0
         /// The client of each session.
         package var peers: [String] = []
-        /// Why the node isn't at the head in the end.
+        /// Why the node isn't at the head when the run ends; nil if it is.
         package var stall: String?
         /// All peers are honest, so any penalty or ban is a violation.
         package var penalties: [String] = []
-        /// The flood rules that the node has broken.
+        /// The other clients' request and rate limits that the node has exceeded.
         package var floods: [String] = []
 
         package var violation: String? { penalties.first ?? floods.first ?? stall }

@@ -20,7 +20,7 @@ import Sync
 /// a pool of cheap transactions.
 final class PublicNetworkRun {
     private static let timeLimit: Duration = .seconds(8 * 3_600)
-    /// Enough for several rebroadcasts in full.
+    /// The number of slots for which the node follows the head. It is enough for several complete rebroadcasts.
     private static let slotsAtHead: Int = 8
     /// go-ethereum and reth refuse a second connection from an address within this time.
     private static let inboundThrottle: Duration = .seconds(30)
@@ -71,7 +71,8 @@ final class PublicNetworkRun {
         return result
     }
 
-    /// Gives the node a new block, as its consensus client. Returns whether it has executed that by the end of the slot.
+    /// Acts as the node's consensus client for one slot. Returns whether the node has executed the slot's block by its
+    /// end.
     private func playSlot(_ node: SimulatedNode) throws -> Bool {
         let block = try chain.grow(now: simulation.now)
         let command = EthCommand.follow(block.hash, [HandedBlock(block)], ReplyTo { _ in })
@@ -106,7 +107,8 @@ final class PublicNetworkRun {
 
     // MARK: The network
 
-    /// Puts 1 in 1,000 live nodes on the chain, and gives a tenth of those free slots. Returns the bootnodes.
+    /// Builds the network, and returns its bootnodes. One in 1,000 live nodes is on the chain, and a tenth of those
+    /// have free peer slots.
     private func addNetwork(_ identities: CrowdIdentities, liveCount: Int) throws -> [NodeContact] {
         var crowd = DiscoveryCrowd(identities, random: random.fork())
         let order = identities.keys.indices.shuffled(using: &random)

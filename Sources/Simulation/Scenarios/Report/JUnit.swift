@@ -1,6 +1,6 @@
 import Primitives
 
-/// Verdicts in the XML that servers for continuous integration read.
+/// Formats verdicts as JUnit XML, for continuous integration servers.
 package enum JUnit {
     package static func text(_ verdicts: [Report.Verdict], suite: String, seconds: Double) -> String {
         let cases = verdicts.map { verdict in

@@ -30,7 +30,7 @@ public struct Plot {
     let lines: [Line]
     var windows: [Window] = []
     var yFormat: (Double) -> String = Text.short
-    /// The minimum for the end of the vertical axis.
+    /// The vertical axis extends at least to this value.
     var yEnd = 0.0
 
     private static let width = 560.0
@@ -111,7 +111,7 @@ public struct Plot {
 
     private func f(_ number: Double) -> String { String(format: "%.1f", number) }
 
-    /// The next round number.
+    /// Rounds the end of an axis up to a round number.
     private static func niceEnd(_ value: Double) -> Double {
         guard value > 0, value.isFinite else { return 1 }
         let power = pow(10, floor(log10(value)))

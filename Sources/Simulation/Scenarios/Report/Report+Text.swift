@@ -106,20 +106,20 @@ extension Report.Verdict {
         "users' transactions get into blocks": "honest transactions are mined",
     ]
 
-    /// The text that people see instead of the name.
+    /// The display text of the check.
     package var label: String { Self.label(for: name) }
 
     package static func label(for name: String) -> String { labels[name] ?? name }
 
-    /// The place and a colon, if the check has a place.
+    /// The file and line followed by a colon; empty if the check isn't from a file.
     var placePrefix: String { place.map { $0 + ": " } ?? "" }
 
     var title: String { placePrefix + label }
 
-    /// What was judged and found.
+    /// The check, its measured value and its limit.
     package var text: String { "\(title): \(found)" + (limit.isEmpty ? "" : " (limit \(limit))") }
 
-    /// The same after the outcome.
+    /// `text`, prefixed with the outcome.
     package var line: String { "\(outcome.mark) \(text)" }
 }
 

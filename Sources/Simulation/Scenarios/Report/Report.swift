@@ -49,7 +49,7 @@ public struct Report: Codable, Sendable {
     public var offences: [String: Int]
     /// The offences that honest nodes reported of honest nodes.
     public var offencesAmongHonest: [String: Int]
-    /// The number of pairs of peers by the score at the end: 0, up to 50, up to 100, above 100.
+    /// The number of peer connections by final penalty score: 0, up to 50, up to 100, above 100.
     public var scores: [Int]
     /// The number of nodes by region.
     public var regions: [String: Int]
@@ -63,11 +63,11 @@ public struct Report: Codable, Sendable {
     public var samples: [Sample]
     /// The times of the faults.
     public var faults: [Window]
-    /// The verdicts of all checkers.
+    /// The results of all invariant checks and assertions.
     public var verdicts: [Verdict]
     /// Delivery under the scenario's limit; nil if the scenario has none.
     public var delivery: Delivery?
-    /// What a flood of transactions has cost and done; nil without adversaries that have accounts.
+    /// The cost and effect of a transaction flood; nil without adversaries that have funded accounts.
     public var flood: Flood?
     /// Recovery of delivery after disruptions; nil if the scenario has no limit for it.
     public var recovery: Recovery?
@@ -84,9 +84,9 @@ public struct Report: Codable, Sendable {
 
     /// How fast messages reached the nodes that were up. Times are in seconds.
     public struct Spread: Codable, Sendable {
-        /// The number of messages judged.
+        /// The number of messages measured.
         public var count = 0
-        /// The share of the pairs of a message and a node that were delivered by the end of the run.
+        /// The share of the expected deliveries, one per message and node, that happened by the end of the run.
         public var reached = 0.0
         /// The median time.
         public var p50 = 0.0
@@ -100,8 +100,9 @@ public struct Report: Codable, Sendable {
         public var curve: [[Double]] = []
     }
 
-    /// How many pairs of a message, that is a transaction or a block of the chain, and an honest running node were
-    /// delivered in time.
+    /// The timely deliveries of transactions and canonical blocks.
+    ///
+    /// A *pair* is one expected delivery: a message, and an honest running node that should receive it.
     public struct Delivery: Codable, Sendable {
         /// The time limit, in seconds.
         public var seconds: Double
@@ -109,14 +110,14 @@ public struct Report: Codable, Sendable {
         public var pairs = 0
         /// The number of pairs delivered in time.
         public var delivered = 0
-        /// The lowest share within ten seconds.
+        /// The lowest share of timely deliveries in any ten-second interval.
         public var worst = 1.0
         /// The node with the lowest share; nil if there are no pairs.
         public var worstNode: Int?
         /// The share of that node.
         public var worstNodeShare = 1.0
 
-        /// The name of the checker.
+        /// The name of the invariant check.
         var checker: String { "blocks and transactions reach the nodes in \(Text.short(seconds)) s" }
 
         /// The share of pairs delivered in time; 0 if there are none.
@@ -138,11 +139,11 @@ public struct Report: Codable, Sendable {
         public var includedShare: Double { users > 0 ? Double(included) / Double(users) : 0 }
     }
 
-    /// How soon after nodes crashed, left or came back new messages reached all running nodes again.
+    /// How soon new messages reached the running nodes again after nodes crashed, left or came back.
     public struct Recovery: Codable, Sendable {
-        /// The number of moments at which that happened.
+        /// The number of times at which nodes crashed, left or came back.
         public var disruptions: Int
-        /// The number of pairs judged.
+        /// The number of expected deliveries; see `Delivery`.
         public var pairs: Int
         /// The longest time after a disruption for which there were pairs, in whole seconds.
         public var longest: Int
@@ -151,7 +152,7 @@ public struct Report: Codable, Sendable {
         public var seconds: Int
     }
 
-    /// The spread of a number over the honest nodes.
+    /// The minimum, median and maximum of a value over the honest nodes.
     public struct Range: Codable, Sendable {
         /// The minimum.
         public var least = 0.0
@@ -201,23 +202,23 @@ public struct Report: Codable, Sendable {
         public var to: Double
     }
 
-    /// The verdict of one checker.
+    /// The result of one invariant check or assertion.
     public struct Verdict: Codable, Sendable {
-        /// What a checker is about.
+        /// The class of property that is checked.
         public enum Kind: String, Codable, Sendable {
             case safety
             case liveness
         }
 
-        /// The result of a checker.
+        /// Whether a check passed.
         public enum Outcome: String, Codable, Sendable {
             case holds
             case fails
-            /// There was nothing to judge.
+            /// The run provided too little data for the check.
             case inconclusive
         }
 
-        /// What must hold, as a sentence.
+        /// The invariant, as a sentence.
         public var name: String
         /// Whether it is about safety or liveness.
         public var kind: Kind
@@ -227,15 +228,17 @@ public struct Report: Codable, Sendable {
         public var found: String
         /// The limit for it.
         public var limit: String
-        /// The file and line of an expectation; nil for the checkers of every run.
+        /// The file and line of an assertion; nil for a built-in check.
         public var place: String?
 
-        /// Whether the checker's condition holds.
+        /// Whether the check passed.
         public var holds: Bool { outcome == .holds }
     }
 
-    /// The exit code of `simulate`: 0 if everything holds, 1 if an expectation of the file is broken, 3 if safety is violated, 4 if
-    /// only liveness is, 5 if nothing is violated but a checker had nothing to judge.
+    /// The exit code of `starling simulate`.
+    ///
+    /// It is 0 if all checks pass, 1 if an assertion of the file fails, 3 if safety is violated, 4 if only liveness is
+    /// violated, and 5 if nothing fails but a check is inconclusive.
     public var exitCode: Int32 { verdicts.exitCode }
 }
 

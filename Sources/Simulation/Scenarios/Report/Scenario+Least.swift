@@ -1,4 +1,4 @@
-// The minimum duration of a run for each checker to have something to judge.
+// The minimum duration of a run, in seconds, for each invariant check to be conclusive.
 extension Scenario {
     /// The minimum number of due blocks for a meaningful share.
     private static let leastBlocks = 10.0
@@ -10,22 +10,25 @@ extension Scenario {
     /// The node that starts last needs time to catch up.
     var leastForLag: Double { startWithin + ScenarioRun.settled }
 
-    /// The blocks on top of one that make it final, where the consensus declares none so. Half of Clique's signers make one block
-    /// each by themselves; if these are in turn, they outweigh twice as many that aren't.
+    /// The number of descendants that make a block final if the consensus has no finality.
+    ///
+    /// Half of Clique's signers can seal one block each on their own. If those blocks are in turn, they outweigh twice
+    /// as many out-of-turn blocks.
     var finalDepth: UInt64 { UInt64(signers / 2 * 2 + 1) }
 
     var leastForAgreement: Double {
         startWithin + Double(period) * (Double(finalDepth) + Self.leastBlocks)
     }
 
-    /// Time for a block to reach a settled node in a quiet phase; nil if faults last to the end.
+    /// The time for a block to reach a node that has been up for `ScenarioRun.settled` seconds, during an undisturbed
+    /// period; nil if faults last to the end.
     var leastForBlocks: Double? {
         let window = limits.reachSeconds ?? ScenarioRun.window
         return quiet(from: ScenarioRun.settled, for: window, recovery: ScenarioRun.recovery)
             .map { $0 + window + Double(period) }
     }
 
-    /// The same for a transaction. Users stop sending some time before the end.
+    /// Like `leastForBlocks`, for a transaction. It allows for the load ending before the run does.
     var leastForReach: Double? {
         guard let load, let window = limits.reachSeconds else { return nil }
         let moment = quiet(from: max(ScenarioRun.settled, load.from), for: window, recovery: ScenarioRun.recovery)
@@ -36,7 +39,7 @@ extension Scenario {
         ScenarioRun.settled + Double(period) + (limits.deliverySeconds ?? 0)
     }
 
-    /// The last scheduled stop or return of nodes, and the time to recover from it; nil if there is none.
+    /// The time of the last scheduled stop or restart, plus the time to recover from it; nil if there is none.
     var leastForRecovery: Double? {
         guard let limit = limits.recoverySeconds, let window = limits.deliverySeconds else {
             return nil

@@ -2,7 +2,7 @@ import Primitives
 import SansIO
 import Simulator
 
-// Delivery of messages, that is of transactions and blocks of the chain, to the nodes that should get them.
+// Measures the delivery of transactions and canonical blocks to the nodes that should receive them.
 extension ScenarioRun {
     /// Delivery over the whole run, including faults and attacks. A node counts from `settled` seconds after its start
     /// until it stops.
@@ -33,8 +33,10 @@ extension ScenarioRun {
         return delivery
     }
 
-    /// Delivery by the time since the last disruption. The nodes that are up then should get each message. A message
-    /// that was under way at the next disruption counts for neither.
+    /// Measures delivery as a function of the time since nodes last stopped or started.
+    ///
+    /// Each message is expected at the nodes that are up when it is sent. A message that is still propagating at the
+    /// next such disruption isn't counted.
     func recovery(_ canonical: Set<Hash32>) -> Report.Recovery? {
         let limits = scenario.limits
         guard limits.recoverySeconds != nil, let window = limits.deliverySeconds else { return nil }

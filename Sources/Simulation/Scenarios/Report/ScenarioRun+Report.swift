@@ -10,7 +10,7 @@ import Simulator
 import Storage
 
 extension ScenarioRun {
-    /// How long a node must have been up before a message is sent for the message to be expected at it, in seconds.
+    /// The seconds for which a node must have been up before it is expected to receive new messages.
     static let settled = 20.0
     /// How long peers need to find each other after a partition or a burst of loss, in seconds.
     static let recovery = 40.0
@@ -92,7 +92,8 @@ extension ScenarioRun {
         disturbances.contains { $0.overlaps(time) }
     }
 
-    /// The number of transactions that can be judged, and of those that reached enough nodes in time.
+    /// Counts the transactions that were sent in undisturbed periods, and those of them that reached enough nodes in
+    /// time.
     func reach() -> (judged: Int, reached: Int) {
         guard let limit = scenario.limits.reachSeconds else { return (0, 0) }
         var judged = 0
@@ -135,7 +136,7 @@ extension ScenarioRun {
 
     // MARK: Nodes
 
-    /// The blocks in the chain of the first honest node.
+    /// The canonical block hashes of the node with the highest head.
     private func canonical(_ nodes: [SimulatedNode]) -> Set<Hash32> {
         guard let node = nodes.max(by: { $0.chain.status.head.number < $1.chain.status.head.number }) else { return [] }
         let chain = ChainStore(node.store)

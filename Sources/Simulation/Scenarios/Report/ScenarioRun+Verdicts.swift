@@ -7,7 +7,7 @@ import Primitives
 import Simulator
 import Storage
 
-// The checkers, which apply to every run. They observe the run from outside; no node knows of them.
+// The built-in invariant checks. They observe the run from outside, without the nodes' knowledge.
 extension ScenarioRun {
     typealias Verdict = Report.Verdict
 
@@ -60,7 +60,7 @@ extension ScenarioRun {
         return verdicts
     }
 
-    /// Nodes start again from what their disks have kept, and nothing is missing in it.
+    /// Checks that nodes restart from their databases after disk faults, and that their states are intact.
     private func disks(_ running: [SimulatedNode]) -> [Verdict] {
         let failures = simulation.startFailures.sorted { $0.key < $1.key }
         let failed = failures.first.map { "\(failures.count) failed, the first: \(Roster.name($0.key)), \($0.value)" }
@@ -98,8 +98,10 @@ extension ScenarioRun {
         return verdicts + offline() + newcomers(running) + delivered(report)
     }
 
-    /// Newcomers have the state of the head. What they have from peers goes back to a recent block, not to the genesis block; but a
-    /// short chain may be executed before a node knows how long it is.
+    /// Checks that every newcomer has the state of the head.
+    ///
+    /// The number that downloaded it is only reported, because a node may execute a short chain before it learns the
+    /// chain's length.
     private func newcomers(_ running: [SimulatedNode]) -> [Verdict] {
         guard let newcomers = scenario.newcomers else { return [] }
         let highest = running.map(\.chain.status.head.number).max() ?? 0
@@ -171,7 +173,7 @@ extension ScenarioRun {
             hearsay.first.map { "\(hearsay.count) dials, the first: \($0)" } ?? "none", "0")
     }
 
-    /// No table contains the node itself, a duplicate, or an overfull bucket.
+    /// Checks that no discovery table contains the node itself, a duplicate, or an overfull bucket.
     private func tables(_ running: [SimulatedNode]) -> Verdict {
         let broken = running.filter { node in
             guard let table = node.core.discoveryTable else { return false }

@@ -14,7 +14,7 @@ enum Text {
         return percent == percent.rounded() ? "\(Int(percent)) %" : String(format: "%.1f %%", percent)
     }
 
-    /// A share close to 1. It is rounded down, so that 100 % means all.
+    /// Formats a share close to 1 as a percentage. It is rounded down, so that 100 % means all.
     static func finePercent(_ share: Double) -> String {
         let percent = (share * 10_000).rounded(.down) / 100
         return percent == percent.rounded() ? "\(Int(percent)) %" : String(format: "%.2f %%", percent)

@@ -3,8 +3,9 @@ import KeyValue
 package import Primitives
 import Storage
 
-/// Compares the chains of running nodes at every final height: up to the block that the consensus has declared final. Where it
-/// declares none, a block counts as final once some are on top of it.
+/// The safety check that all nodes have the same finalized blocks.
+///
+/// If the consensus has no finality, a block counts as final once it has `depth` descendants.
 package struct Agreement {
     /// Two nodes with different blocks at one height.
     struct Conflict: Hashable {
@@ -14,7 +15,7 @@ package struct Agreement {
         let at: Double
     }
 
-    /// The number of blocks on top of a block that make it final, if the consensus declares none so.
+    /// The number of descendants that make a block final if the consensus has no finality.
     private let depth: UInt64
     private let names: [String]
     /// The final blocks by height, each with the node that had it first.
@@ -23,7 +24,8 @@ package struct Agreement {
     private var compared: [Int]
     private(set) var conflict: Conflict?
 
-    /// How many blocks are compared again after a change. A difference further down shows in their hashes too.
+    /// The number of blocks to compare again after a reorganization or restart. A deeper difference changes their
+    /// hashes too.
     private static let recheck = 256
 
     init(_ roster: Roster, depth: UInt64) {
@@ -31,13 +33,14 @@ package struct Agreement {
         compared = [Int](repeating: 0, count: names.count)
     }
 
-    /// The final heights of a node that `note` needs next. The last one is repeated, in case it was replaced.
+    /// The heights of a node's final blocks to pass to `note` next. The last compared height is included, in case its
+    /// block was replaced.
     package func wanted(of node: Int, head: UInt64, final: UInt64?) -> Range<UInt64> {
         let end = final.map { $0 + 1 } ?? head + 1 - min(depth, head + 1)
         return max(1, min(UInt64(compared[node]), end)) - 1..<end
     }
 
-    /// Compares a final block of a node. Its heights come in ascending order.
+    /// Compares a node's final block with the other nodes' at that height. Call it in ascending order of height.
     package mutating func note(_ hash: Hash32, height: UInt64, of node: Int, at second: Double) {
         let first = blocks[height] ?? (hash: hash, node: node)
         blocks[height] = first
@@ -55,7 +58,7 @@ package struct Agreement {
         }
     }
 
-    /// A node has reorganized its chain, or restarted on what its disk has kept.
+    /// Marks a node's recent blocks for another comparison, after a reorganization or a restart.
     mutating func changed(_ node: Int) { compared[node] = max(0, compared[node] - Self.recheck) }
 
     /// The number of these nodes that were compared beyond the genesis block, and the highest height compared.

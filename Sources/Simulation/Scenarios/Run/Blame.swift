@@ -4,9 +4,10 @@ package import PeerBook
 import Primitives
 import SansIO
 
-/// The charges of honest nodes against honest nodes. There must be none.
+/// Records the penalties that honest nodes impose on each other, of which there must be none.
 package struct Blame {
     package struct Case: Codable, Hashable, Sendable {
+        /// A `fact` is a provable protocol violation, and a `judgement` is a subjective offence.
         enum Kind: String, Codable {
             case fact, judgement, endedSession, ban
         }
@@ -23,11 +24,11 @@ package struct Blame {
         let of: Int
     }
 
-    /// The number of charges by offence.
+    /// The number of penalties by offence.
     private(set) var charges: [String: Int] = [:]
     private(set) var facts = 0
     private(set) var firstFact: Case?
-    /// The number of offences that aren't provable.
+    /// The number of subjective offences, which aren't provable.
     private(set) var judgements: Int = 0
     private(set) var firstJudgement: Case?
     /// The number of sessions that ended because of an offence.
@@ -40,9 +41,9 @@ package struct Blame {
 
     package init() {}
 
-    /// Evaluates a decision of an honest node about an honest one.
+    /// Evaluates an event in the peer book of the honest node `by` that concerns the honest node `of`.
     ///
-    /// - Returns: what is wrong with it.
+    /// - Returns: the violation, if the event is one.
     @discardableResult
     package mutating func note(_ event: PeerEvent, by: Int, of: Int, _ table: ReputationTable, at second: Double)
         -> Case?
@@ -80,7 +81,7 @@ package struct Blame {
         }
     }
 
-    /// The offence that ended a session; nil for a dead or slow line, which is nobody's fault.
+    /// The offence that ended a session; nil for a dead or slow link, which is nobody's fault.
     private func offence(behind cause: CloseCause, of pair: Pair) -> Offence? {
         switch cause {
         case .protocolError: cause.offence

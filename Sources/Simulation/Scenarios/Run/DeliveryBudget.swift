@@ -7,13 +7,13 @@ public struct DeliveryBudget: Sendable {
     public struct Attempt: Sendable {
         /// The number of hostile nodes.
         public let attackers: Int
-        /// The share of delivered pairs of a message and an honest node, over all seeds.
+        /// The share of timely deliveries to honest nodes, over all seeds.
         public let delivered: Double
         /// The share with the worst seed.
         public let worst: Double
-        /// The share of the node with the lowest one, with any of the seeds. This decides.
+        /// The lowest share of any node with any seed. The attempt passes or fails by this value.
         public let worstNode: Double
-        /// The other checkers that failed, with the number of seeds.
+        /// The other invariant checks that failed, each with its number of failing seeds.
         public let failed: [String: Int]
     }
 
@@ -25,10 +25,10 @@ public struct DeliveryBudget: Sendable {
     public let seeds: Int
     /// The attempts, by ascending number of hostile nodes.
     public let attempts: [Attempt]
-    /// The highest number of hostile nodes with which enough is delivered to every honest node; nil if there is none
-    /// within the bounds.
+    /// The highest number of hostile nodes at which every honest node still gets its `deliveryShare`; nil if there is
+    /// none within the bounds.
     public let holds: Int?
-    /// The lowest number with which it isn't; nil if there is none within the bounds.
+    /// The lowest number of hostile nodes at which some honest node doesn't; nil if there is none within the bounds.
     public let fails: Int?
 
     /// Searches by bisection, to a precision of a tenth of the honest nodes. The honest nodes, their resources and
@@ -118,6 +118,6 @@ extension Scenario {
 }
 
 extension Scenario.Adversary {
-    /// The number of these adversaries among `nodes` nodes. The product may be slightly above the exact whole number.
+    /// The number of these adversaries among `nodes` nodes, rounded up. The epsilon absorbs floating-point error.
     func count(of nodes: Int) -> Int { Int((share * Double(nodes) - 1e-9).rounded(.up)) }
 }

@@ -2,13 +2,13 @@ package import Faults
 import SansIO
 import Simulator
 
-/// Turns the faults of a scenario into the disruptions that are in force, for the simulator and for processes.
+/// Converts a scenario's faults into the list of active `Disruption` values over time, for the simulator and clusters.
 package struct Director {
-    /// A moment at which faults change. Numbers are places in `Scenario.faults`.
+    /// A scheduled change of the active faults. The first value is an index into `Scenario.faults`.
     package enum Cue {
         case begin(Int)
         case end(Int)
-        /// A node returns that has left by churn.
+        /// A node that churn has stopped restarts.
         case comeBack(Int, node: Int)
         case heal
     }
@@ -45,10 +45,10 @@ package struct Director {
         return cues + (scenario.healAt.map { [($0, .heal)] } ?? [])
     }
 
-    /// Changes `disruptions`.
+    /// Applies a cue to `disruptions`.
     ///
-    /// - Parameter running: whether each node runs, of those that have started.
-    /// - Returns: further cues.
+    /// - Parameter running: whether each node that has started so far is running.
+    /// - Returns: further cues to schedule, with their times.
     package mutating func follow(_ cue: Cue, at now: Double, running: [Bool]) -> [(Double, Cue)] {
         switch cue {
         case .begin(let index): return begin(index, now, running)
@@ -101,7 +101,8 @@ package struct Director {
         return Set((0..<count).map { _ in candidates.remove(at: .random(in: 0..<candidates.count, using: &random)) })
     }
 
-    /// One node leaves, and the next one is scheduled: at random intervals with the given average per hour.
+    /// Stops one node for churn, and returns the cues for its restart and for the next departure.
+    /// Departures come at random intervals, at an average rate of `perHour` per node.
     private mutating func leave(_ index: Int, _ now: Double, _ running: [Bool]) -> [(Double, Cue)] {
         let fault = scenario.faults[index]
         let end = fault.lasts.map { fault.at + $0 } ?? scenario.healAt ?? scenario.seconds
@@ -116,7 +117,7 @@ package struct Director {
 }
 
 extension Scenario.Fault {
-    /// Nil for the kinds that aren't one state of nodes or links.
+    /// The effect on nodes or links; nil for kinds that don't correspond to a single `Disruption`.
     var effect: Disruption.Effect? {
         switch kind {
         case .crash: .crash

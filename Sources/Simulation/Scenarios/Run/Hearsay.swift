@@ -2,8 +2,10 @@ import Faults
 import PeerBook
 import Primitives
 
-/// Checks that hearsay doesn't replace known addresses: an honest node that was reached at an address must not be
-/// dialed at another one because a peer says so. Nodes never move in a simulation.
+/// Checks that unverified peer addresses never replace verified ones.
+///
+/// Once a node has connected to an honest peer at one address, it must not dial that peer at another address that a
+/// third node reports. Nodes never move in a simulation.
 struct Hearsay {
     private struct Pair: Hashable {
         let by: Int
@@ -17,13 +19,15 @@ struct Hearsay {
         let at: Double
     }
 
-    /// Pairs in which one node has dialed the other at its true address. A restarted node may have forgotten it.
+    /// Pairs in which one node has connected to the other at its true address. A restart clears a node's entries,
+    /// because it may have forgotten the address.
     private var proved: Set<Pair> = []
     private var dialed: [Pair: Endpoint] = [:]
     private(set) var count = 0
     private(set) var first: Case?
 
-    /// Evaluates a decision of an honest node about an honest one, whose address is `endpoint`.
+    /// Evaluates a peer book event of the honest node `by` about the honest node `of`, whose true address is
+    /// `endpoint`.
     mutating func note(_ event: PeerEvent, by: Int, of: Int, at endpoint: Endpoint, _ second: Double) {
         let pair = Pair(by: by, of: of)
         switch event {

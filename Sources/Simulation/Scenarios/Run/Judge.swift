@@ -1,6 +1,7 @@
 import Faults
 
-/// The invariants of every scenario, playbook and chaos profile: honest nodes have one chain, extend it, and don't penalize each other.
+/// The invariant checks that scenarios, playbooks and chaos profiles share: honest nodes agree on one chain, extend it,
+/// and don't penalize each other.
 package struct Judge {
     typealias Verdict = Report.Verdict
 
@@ -8,12 +9,14 @@ package struct Judge {
     package var blame: Blame = .init()
     var liveness: Liveness = .init()
 
-    /// - Parameter depth: the number of descendants that make a block final, if the consensus declares none so.
+    /// - Parameter depth: the number of descendants that make a block final if the consensus has no finality.
     init(_ roster: Roster, depth: UInt64) { agreement = Agreement(roster, depth: depth) }
 
-    /// Checks that honest nodes have the same final blocks. It is inconclusive unless two of `nodes`, or the only one, were compared.
+    /// Checks that honest nodes have the same final blocks.
     ///
-    /// - Parameter excuse: the reason to report in that case.
+    /// The result is inconclusive unless at least two of `nodes` were compared, or one if there is only one.
+    ///
+    /// - Parameter excuse: the reason to report for an inconclusive result.
     func oneChain(among nodes: [Int], excuse: String? = nil) -> Verdict {
         let name = "all chains agree"
         if let conflict = agreement.conflict { return .safe(name, false, "\(conflict)", "no conflict") }
@@ -46,7 +49,7 @@ extension Report.Verdict {
         Self(name: name, kind: .safety, outcome: holds ? .holds : .fails, found: found, limit: limit)
     }
 
-    /// Returns the verdict, which can't pass without observations.
+    /// Turns a passing verdict into an inconclusive one if `count`, the number of observations, is 0.
     func needing(_ count: Int, _ subject: String) -> Self {
         guard holds, count == 0 else { return self }
         return Self(name: name, kind: kind, outcome: .inconclusive, found: "no \(subject) to check", limit: limit)

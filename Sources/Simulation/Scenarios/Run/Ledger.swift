@@ -31,9 +31,9 @@ final class Ledger: Sendable {
     private struct State {
         var order: [Hash32] = []
         var items: [Hash32: Item] = [:]
-        /// The nodes that have a message before its sender has it.
+        /// The nodes that received a message before `begin` was called for it.
         var early: [Hash32: [Int]] = [:]
-        /// The number of distinct transactions that each node has received.
+        /// The number of distinct messages that each node has received.
         var first: [UInt64]
 
         mutating func note(_ hash: Hash32, at node: Int, _ now: Instant) {
@@ -45,8 +45,8 @@ final class Ledger: Sendable {
     private let nodes: Int
     private let keepsEarly: Bool
 
-    /// - Parameter keepsEarly: whether a message may arrive before `begin`, as a block on which many agree: its author may be
-    ///   the last to have all votes.
+    /// - Parameter keepsEarly: whether to record arrivals that precede `begin`. A BFT block can have those, because its
+    ///   proposer may be the last to collect all votes.
     init(nodes: Int, keepsEarly: Bool = false) {
         self.nodes = nodes
         self.keepsEarly = keepsEarly
@@ -79,7 +79,7 @@ final class Ledger: Sendable {
     func distinct(at node: Int) -> UInt64 { state.withLock { $0.first[node] } }
 }
 
-/// Wraps a node's executor, and tells the ledger which transactions the node has seen.
+/// Wraps a node's executor, and reports each transaction that the node sees to the `Ledger`.
 struct ObservedExecutor: BlockExecutor {
     let executor: any BlockExecutor
     let ledger: Ledger

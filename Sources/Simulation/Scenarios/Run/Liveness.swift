@@ -17,7 +17,8 @@ struct Liveness {
 
     /// The seconds without progress that are tolerated: one minute to reconnect, and one for QBFT's longest round.
     static let patience: Int = 120
-    /// The seconds for a transaction or a newcomer. It exceeds `patience`, so that a halt is reported as one.
+    /// The seconds tolerated for mining a transaction or syncing a newcomer. It exceeds `patience`, so that a halted
+    /// chain is reported as a `progress` violation first.
     static let longPatience: Int = 180
 
     /// The factor for `patience` in a network with slow blocks or long timeouts.

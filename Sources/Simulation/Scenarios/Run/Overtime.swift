@@ -2,12 +2,14 @@ import EthNode
 import Simulator
 import Storage
 
-/// The time after the end of a run in which its remaining transactions must be mined.
+/// An extension of a run past its end, in which the remaining transactions must be mined.
 ///
-/// It applies if the file sets no `lost` limit. Then a run needn't reserve time for its backlog, and is still checked.
+/// It applies if the file sets no `lost` limit. A scenario then needn't reserve time for its backlog, but inclusion is
+/// still checked.
 package struct Overtime {
     private var liveness: Liveness = .init()
-    /// The highest number of mined transactions so far. Reorganizations and resubmissions are no progress.
+    /// The highest number of mined transactions so far, so that reorganizations and resubmissions don't count as
+    /// progress.
     private var mostMined: Int = 0
     private var firstBacklog: Int?
 

@@ -23,7 +23,8 @@ struct ScenarioNetwork {
     /// The number of accounts of a spamming node.
     private static let spamAccounts = 32
     static let bootnodeCount = 4
-    /// Enough to fill a pool, which accepts a quarter of its size from one sender.
+    /// The number of accounts of a `PoolSquatter`. Four fill a pool, which accepts a quarter of its size from one
+    /// sender.
     private static let squatterAccounts = 4
 
     let scenario: Scenario
@@ -80,7 +81,7 @@ struct ScenarioNetwork {
         bootnodes = zip(keys, endpoints).dropFirst(hidden).prefix(Self.bootnodeCount).map(NodeContact.init)
     }
 
-    /// Accounts that nobody uses. Each tenth is a contract with slots.
+    /// Returns the unused accounts that newcomers must download. Every tenth is a contract with storage.
     private static func unused(_ newcomers: Scenario.Newcomers?) -> [GenesisAllocation] {
         guard let newcomers else { return [] }
         func number(_ number: Int) -> Hash32 {

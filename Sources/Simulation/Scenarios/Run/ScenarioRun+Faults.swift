@@ -10,7 +10,8 @@ import Simulator
 extension Scenario {
     /// Lets half of the disks fail at random, until `healAt` or a minute before the end.
     ///
-    /// - Parameter share: the share of the writes that fail. A tenth as many end the node, half of these by a power cut.
+    /// - Parameter share: the share of the writes that fail. A tenth as many crash the node, half of these by a power
+    ///   cut.
     public mutating func addDiskFaults(_ share: Double) {
         let end = healAt ?? max(startWithin, seconds - 60)
         healAt = end
@@ -105,9 +106,9 @@ extension ScenarioRun {
         }
     }
 
-    /// Puts the director's disruptions in force.
+    /// Applies the director's current disruptions to the simulation.
     ///
-    /// - Parameter startingAll: whether nodes start too that their disks have ended.
+    /// - Parameter startingAll: whether to also restart the nodes that a disk failure has crashed.
     func enforce(startingAll: Bool = false) throws(ScenarioError) {
         let stopped = simulation.nodes.filter { !$0.isRunning }
         do throws(NodeError) {

@@ -7,12 +7,13 @@ import SansIO
 import Simulator
 import Storage
 
-// Floods of transactions by accounts with money.
+// Measures transaction floods by adversaries with funded accounts.
 extension ScenarioRun {
     /// The number of blocks in which a transaction of a user should be included.
     private static let patience = 5.0
 
-    /// What the flood has cost its senders, and what has become of the users' transactions; nil without such adversaries.
+    /// Returns the fees that the attackers have paid, and how many users' transactions were mined; nil without funded
+    /// adversaries.
     func flood(_ running: [SimulatedNode]) -> Report.Flood? {
         let senders = network.roles.keys.sorted().flatMap(network.spamAccounts).map(\.publicKey.address)
         guard !senders.isEmpty,
@@ -24,7 +25,7 @@ extension ScenarioRun {
         var paid = UInt256.zero
         for sender in senders {
             guard let account = try? state.account(sender) else { continue }
-            // They send their money to each other, so only the sum tells.
+            // The attackers transfer funds to each other, so only the sum over all accounts equals the fees.
             paid = paid &+ PoolSquatter.balance &- account.balance
             flood.mined += Int(clamping: account.nonce)
         }

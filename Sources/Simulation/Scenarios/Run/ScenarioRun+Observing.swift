@@ -36,7 +36,7 @@ extension ScenarioRun {
         }
     }
 
-    /// A node has started again, on what its disk has kept.
+    /// Records that a node has restarted from its database.
     private func started(_ index: Int) {
         uptimes[index].append(elapsed...Double.infinity)
         checks.judge.agreement.changed(index)

@@ -82,7 +82,7 @@ public final class ScenarioRun {
         observe()
     }
 
-    /// Lets nodes run on so many threads, unless disks may fail. The trace is the same.
+    /// Sets the number of threads, which doesn't affect the trace. A scenario with disk faults always uses one.
     package func use(threads: Int) {
         simulation.threads = scenario.faults.contains { $0.kind == .disk || $0.kind == .writes } ? 1 : threads
     }
@@ -184,7 +184,7 @@ public final class ScenarioRun {
         if let rate = obstacles.bandwidth { simulation.setLink(of: node, upload: rate, download: rate) }
     }
 
-    /// Lets the users act, and schedules their next action of that kind.
+    /// Lets the users send a new transaction (`isTurn`) or retry and poll, and schedules the next such action.
     func serveUsers(isTurn: Bool) {
         let now: Double = elapsed
         if isTurn { users?.takeTurn(in: simulation, at: now) } else { users?.tick(in: simulation, at: now) }

@@ -1,6 +1,7 @@
 package import Faults
 
-/// Tells a `Judge` when the nodes of a scenario must make progress, and checks the limits and expectations of its file.
+/// Checks a run against the limits and assertions of its scenario file, and decides for its `Judge` when progress is
+/// due.
 package struct ScenarioWatch {
     package typealias Verdict = Report.Verdict
 
@@ -17,7 +18,7 @@ package struct ScenarioWatch {
     private let earliestEnd: Double
     private let faultTimes: [ClosedRange<Double>]
 
-    /// - Parameter roster: with other clients, if any take part.
+    /// - Parameter roster: the names of all nodes, including those of other execution clients that take part.
     package init(_ scenario: Scenario, _ roster: Roster) {
         self.scenario = scenario
         let ends = scenario.windows.map(\.time.upperBound) + [scenario.leastForInclusion]
@@ -30,7 +31,7 @@ package struct ScenarioWatch {
         watches = scenario.expectations.map { AssertionWatch($0.assertion, roster, from: $0.at, place: $0.place) }
     }
 
-    /// Takes the state of the honest nodes, about once a second.
+    /// Evaluates a poll of the honest nodes. Call it about once a second.
     package mutating func observe(_ survey: Survey, at second: Double) {
         last = survey
         elapsed = second
@@ -110,8 +111,10 @@ package struct ScenarioWatch {
         ]
     }
 
-    /// Judges what has become of the accepted transactions. None may vanish in any run; with the limit `lost`, they
-    /// must also be mined or replaced by the end, unless they were dropped for a true reason. See also `Overtime`.
+    /// Checks the outcomes of the accepted transactions.
+    ///
+    /// In every run, none may vanish or be dropped for a false reason. With the limit `lost`, all that weren't dropped
+    /// must also be mined or replaced by the end. See also `Overtime`.
     package func inclusion(_ audit: TransactionAudit) -> [Verdict] {
         guard scenario.load != nil else { return [] }
         let vanished: String? = audit.vanished.first.map {
@@ -135,11 +138,11 @@ package struct ScenarioWatch {
         ]
     }
 
-    /// A verdict that needs a minimum duration.
+    /// Returns a liveness verdict, which is inconclusive if the run was too short.
     ///
     /// - Parameters:
     ///   - least: the minimum duration of the run; nil if no duration would be enough.
-    ///   - found: the measured value; nil if there was nothing to judge.
+    ///   - found: the measured value; nil if there were no samples.
     func live(_ name: String, least: Double?, found: String?, limit: String, _ holds: () -> Bool) -> Verdict {
         if let found, elapsed >= least ?? 0 {
             return Verdict(

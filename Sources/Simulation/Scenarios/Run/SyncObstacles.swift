@@ -1,7 +1,9 @@
 import SansIO
 import Simulator
 
-/// The obstacles that a seed puts between newcomers and the head. The validators stay honest, so the newcomers must get there.
+/// Random handicaps for syncing newcomers: an outage, small responses, a slow link and faulty peers.
+///
+/// The validators stay honest, so the newcomers must still reach the head.
 struct SyncObstacles {
     private(set) var outage: PartialOutage?
     /// Nil if the outage never ends.

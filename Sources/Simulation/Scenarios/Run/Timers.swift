@@ -1,8 +1,8 @@
-/// Measures for how long conditions have held without progress.
+/// Measures how long conditions have been true without progress.
 struct Timers<Key: Hashable> {
     private var running: [Key: (value: UInt64, since: Int)] = [:]
 
-    /// Returns for how long a condition has held while a value stayed the same, in the unit of `time`.
+    /// Returns how long `condition` has been true while `value` has stayed the same, in the unit of `time`.
     mutating func age(_ key: Key, of value: UInt64? = 0, while condition: Bool, at time: Int) -> Int {
         guard condition, let value else {
             reset(key)

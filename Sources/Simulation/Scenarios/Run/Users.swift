@@ -10,7 +10,8 @@ import Simulator
 import Storage
 import Synchronization
 
-/// Connects a `Workload` to simulated nodes. It also stands in for their transaction journals, which are files in a process.
+/// Connects a `Workload` to simulated nodes. It also emulates their transaction journals, which real nodes keep in
+/// files.
 struct Users {
     /// The interval between calls of `tick`, in seconds.
     static let tickSeconds: Double = 0.25
@@ -21,9 +22,9 @@ struct Users {
         var outcomes: OutcomeHistory = OutcomeHistory()
         /// The size of the journal at which it is compacted.
         var compactAt: Int = 4_096
-        /// The parts of the journal that the node has yet to take since its last start.
+        /// The parts of the journal that are still to be resubmitted after the node's restart.
         var restoring: [[PooledTransaction]] = []
-        /// The batches that wait for their replies, by account; `Users.restorer` for a part of the journal.
+        /// The submitted batches that await replies, by account. The key `Users.restorer` is for a part of the journal.
         var sent: [Int: [PooledTransaction]] = [:]
         var replies: Replies = Replies()
     }
@@ -50,7 +51,7 @@ struct Users {
         for node in workload.nodes { submit(to: node, in: simulation, at: now) }
     }
 
-    /// Retries refused transactions, and asks for the status of unmined ones.
+    /// Retries refused transactions, and polls the status of unmined ones.
     mutating func tick(in simulation: Simulation, at now: Double) {
         let isPollDue: Bool = now >= nextPoll
         if isPollDue { nextPoll = now + Workload.pollSeconds }
@@ -61,7 +62,7 @@ struct Users {
         }
     }
 
-    /// A node has stopped or started. Batches without a reply stay unanswered, and the journal is loaded again.
+    /// Handles a node's stop or start: pending batches count as unanswered, and the journal is reloaded.
     mutating func lifeChanged(of node: Int, at now: Double) {
         takeReplies(of: node, at: now)
         guard var gateway = gateways.removeValue(forKey: node) else { return }
@@ -79,13 +80,13 @@ struct Users {
     }
 
     mutating func note(_ report: LocalTransactionReport, of node: Int, at now: Double) {
-        // The reply that has accepted a transaction precedes its outcome.
+        // A transaction's acceptance must be recorded before its outcome.
         takeReplies(of: node, at: now)
         record(report.revived, at: node)
         for outcome in report.outcomes { gateways[node]?.outcomes[outcome.hash] = outcome.status }
     }
 
-    /// Compares what was accepted with the chain of one node, and asks the gateways about the rest.
+    /// Compares the accepted transactions with the chain of `best`, and looks up the unmined ones at their gateways.
     func audit(at best: SimulatedNode, in simulation: Simulation) -> TransactionAudit {
         var audit: TransactionAudit = workload.audit(nonces: Self.nonces(of: workload.senders, at: best))
         for (place, item) in audit.unmined.enumerated() {
@@ -97,7 +98,7 @@ struct Users {
         return audit
     }
 
-    /// Returns a node if it takes calls now.
+    /// Returns a node if it is running and has finished restoring its journal.
     private func available(_ index: Int, in simulation: Simulation) -> SimulatedNode? {
         guard let node = running(index, in: simulation), gateways[index]?.restoring.isEmpty ?? true else { return nil }
         return node
@@ -154,7 +155,8 @@ struct Users {
         }
     }
 
-    /// Removes and returns the inputs for nodes. Their events come back to this value, so its caller hands them over.
+    /// Removes and returns the inputs for nodes. The caller must deliver them, because the resulting events mutate this
+    /// value, which would be an overlapping access.
     mutating func takeInputs() -> [(node: SimulatedNode, input: NodeInput)] {
         defer { inputs = [] }
         return inputs
@@ -178,7 +180,7 @@ struct Users {
         gateways[node.index] = gateway
     }
 
-    /// As `starling_transactionStatus`.
+    /// Returns the status that `starling_transactionStatus` would report.
     private func status(of hash: Hash32, at node: SimulatedNode) -> TransactionStatus? {
         if let location = try? ChainStore(node.store).transactionLocation(hash) {
             return .mined(block: location.number)

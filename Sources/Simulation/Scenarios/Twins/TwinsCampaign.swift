@@ -7,12 +7,14 @@ import Storage
 import Synchronization
 package import Trials
 
-/// Runs many cases of the agreement between validators, some of whom run twice (`TwinsCase`), and checks each of them: no two
-/// honest validators have different final blocks, and once no more messages are lost, there are new blocks.
+/// Tests a round-based consensus with many Twins cases (`TwinsCase`).
+///
+/// Each case checks safety and liveness: no two honest validators finalize different blocks, and the chain grows once
+/// message loss ends.
 public struct TwinsCampaign: Sendable {
-    /// A case in which a checker has found a mistake.
+    /// A case that violates an invariant.
     public struct Failure: Hashable, Sendable, CustomStringConvertible {
-        /// The kinds of mistakes.
+        /// The violated invariant.
         public enum Kind: String, Hashable, Sendable {
             case safety = "two final blocks of one height"
             case liveness = "no new block although no more messages are lost"
@@ -28,23 +30,23 @@ public struct TwinsCampaign: Sendable {
 
         /// The number of the case, counted from 1.
         public let number: Int
-        /// What is wrong.
+        /// The violated invariant.
         public let kind: Kind
-        /// How it came about.
+        /// The twins and message losses that caused the violation.
         public let twins: TwinsCase
 
-        /// One sentence for people.
+        /// A one-sentence description.
         public var description: String { "case \(number): \(kind.text); \(twins)" }
     }
 
     /// The number of validators.
     public let validators: Int
-    /// The cases that are run before random ones: all with one loss, and those with two that decide most.
+    /// The cases that run before random ones: all with at most one loss, and the most promising ones with two.
     public let systematic: [TwinsCase]
     private let cases: TwinsCases
     private let message: any RoundMessage.Type
     package let committee: Committee
-    /// Called with the network of each case before it runs, for tests that plant a mistake.
+    /// Called with the network of each case before it runs, so that tests can inject a bug.
     package var prepare: @Sendable (TrialNetwork) -> Void = { _ in }
 
     /// How long the first block may take while messages are lost, and how long the next ones may take afterwards.
@@ -52,7 +54,7 @@ public struct TwinsCampaign: Sendable {
     private static let healedTime = Duration.seconds(120)
     private static let batch = 64
 
-    /// - Throws: if the messages of the consensus don't tell their round.
+    /// - Throws: if the consensus's messages don't conform to `RoundMessage`.
     public init(_ consensus: any ConsensusPlugin.Type, validators: Int) throws(ScenarioError) {
         guard let message = Self.message(of: consensus) as? any RoundMessage.Type else {
             throw ScenarioError(
@@ -72,8 +74,8 @@ public struct TwinsCampaign: Sendable {
     /// - Parameters:
     ///   - count: the number of cases.
     ///   - seed: the seed of the random cases.
-    ///   - progress: called now and then with the number of cases that are done.
-    /// - Returns: the first failure; nil if all checkers hold.
+    ///   - progress: called periodically with the number of completed cases.
+    /// - Returns: the first failure; nil if all cases pass.
     public func run(
         _ count: Int, seed: UInt64 = 1, progress: (Int) -> Void = { _ in }
     ) throws(ScenarioError) -> Failure? {
@@ -97,8 +99,8 @@ public struct TwinsCampaign: Sendable {
         return nil
     }
 
-    /// The drivers of a case, at its beginning; the caller ends them. Only direct messages pass, so the instances decide by their
-    /// votes alone.
+    /// Creates and starts the network of a case; the caller must call `end` on it. Only direct consensus messages are
+    /// delivered, so instances can't learn a decision from a relayed block.
     package func network(_ twins: TwinsCase) -> TrialNetwork {
         let network = TrialNetwork(committee, faulty: twins.doubled, doubled: twins.doubled)
         network.fate = { [message] sent, receiver in
@@ -117,7 +119,7 @@ public struct TwinsCampaign: Sendable {
 
     /// Runs one case.
     ///
-    /// - Returns: nil if all checkers hold.
+    /// - Returns: the violated invariant; nil if the case passes.
     package func judge(_ twins: TwinsCase) -> Failure.Kind? {
         let network = network(twins)
         defer { network.end() }

@@ -1,18 +1,18 @@
 import SansIO
 
-/// A way in which the agreement on a block can go wrong: some validators run twice, and some messages are lost.
+/// A test case for the consensus on one block: some validators run as twins, and some messages are lost.
 ///
-/// Two instances with one key are how a faulty validator behaves in the worst case: it makes two proposals, votes for both,
-/// and forgets what it has promised. So nothing has to be written for each attack (Bano and others, *Twins: BFT Systems Made
+/// Twins are two instances with one key. Together they act as a Byzantine validator: it makes two proposals, votes for
+/// both, and forgets its locks. No attack therefore needs code of its own (Bano and others, *Twins: BFT Systems Made
 /// Robust*, 2020).
 public struct TwinsCase: Hashable, Sendable {
     /// The loss of the messages of one step in one round.
     public struct Loss: Hashable, Sendable {
-        /// Who misses the messages.
+        /// How `instances` determines which messages are lost.
         public enum Kind: Hashable, Sendable {
-            /// All other instances.
+            /// Only `instances` receive the messages.
             case heardOnlyBy
-            /// The instances on each side miss those of the other side.
+            /// The messages don't pass between `instances` and the others, in either direction.
             case split
         }
 
@@ -20,9 +20,9 @@ public struct TwinsCase: Hashable, Sendable {
         public let round: UInt64
         /// The id of the messages.
         public let step: UInt8
-        /// Who misses the messages.
+        /// How `instances` determines which messages are lost.
         public let kind: Kind
-        /// A set of instances: a bit for each.
+        /// A bit set of instance indices.
         public let instances: UInt32
 
         func loses(from sender: Int, to receiver: Int) -> Bool {
@@ -31,15 +31,15 @@ public struct TwinsCase: Hashable, Sendable {
         }
     }
 
-    /// The validators that run twice, as indices in the order of their addresses. Their second instances come after the
-    /// first ones of all validators.
+    /// The validators that have twins, as indices in address order. The twins' instance indices follow those of all
+    /// validators.
     public let doubled: [Int]
     /// The lost messages.
     public let losses: [Loss]
 }
 
 extension TwinsCase: CustomStringConvertible {
-    /// What happens, for people.
+    /// A readable description of the twins and the losses.
     public var description: String {
         func list(_ loss: Loss) -> String {
             (0..<32).filter { loss.instances >> UInt32($0) & 1 == 1 }.map(String.init).joined(separator: ",")
@@ -64,13 +64,13 @@ struct TwinsCases: Sendable {
             + pairs.flatMap { pair in doubled.map { TwinsCase(doubled: $0, losses: pair) } }
     }
 
-    /// As many validators run twice as may be faulty: neighbours in the order in which they propose, so that each is the
-    /// proposer of each round in some case.
+    /// The choices of validators with twins. Each has the maximum tolerated number, adjacent in proposer order, so that
+    /// every round has a faulty proposer in some case.
     private let doubled: [[Int]]
     private let single: [TwinsCase.Loss]
-    /// The losses at which one instance alone hears something, or one alone doesn't.
+    /// The losses in which exactly one instance receives the messages, or exactly one misses them.
     private let lonely: [TwinsCase.Loss]
-    /// Two of these in successive steps, the last steps of a round first: they decide.
+    /// Pairs of `lonely` losses in successive steps. A round's last steps come first, because they decide the block.
     private let pairs: [[TwinsCase.Loss]]
 
     /// - Parameters:

@@ -10,19 +10,19 @@ package struct TransactionAudit: Sendable {
         package let node: Int
     }
 
-    /// Replacements count too.
+    /// The number of accepted transactions, including replacements.
     package internal(set) var accepted: Int = 0
     /// The number of nonces that the chain has used.
     var mined: Int = 0
-    /// The number that their nodes have reported as dropped.
+    /// The number of transactions that their nodes have reported as dropped.
     package internal(set) var dropped: Int = 0
-    /// Those of them whose reason isn't true, each with that reason.
+    /// The dropped transactions whose reported reason is false, each with that reason.
     var falseReasons: [String] = []
-    /// Neither mined nor replaced nor dropped, by account and nonce.
+    /// The transactions that are neither mined, replaced nor dropped, ordered by account and nonce.
     package internal(set) var unmined: [Unmined] = []
-    /// Those of them that their running node doesn't know.
+    /// The unmined transactions that their node is running but doesn't know.
     package var vanished: [Hash32] = []
-    /// The status of the first of them at its node.
+    /// The status of the first unmined transaction at its node.
     package var firstStatus: String?
 
     package init() {}
@@ -42,7 +42,7 @@ extension Workload {
     /// Compares the accepted transactions with a chain. Only the users have their keys, so a transaction whose nonce the
     /// chain has passed is either mined or replaced.
     ///
-    /// - Parameter nonces: those of `senders` at the head of the chain.
+    /// - Parameter nonces: the nonces of `senders` at the head of the chain.
     package func audit(nonces: [Address: UInt64]) -> TransactionAudit {
         var audit: TransactionAudit = tally
         audit.mined = nonces.values.reduce(0) { $0 + Int(clamping: $1) }

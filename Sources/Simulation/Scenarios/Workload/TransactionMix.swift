@@ -19,12 +19,12 @@ struct TransactionMix: Sendable {
     let gasLimit: UInt64
     let hasBlobs: Bool
 
-    /// - Parameter isBurst: whether to send a nonce chain of hundreds.
+    /// - Parameter isBurst: whether to send hundreds of transactions with consecutive nonces.
     func draw(isBurst: Bool, to recipient: Address, baseFee: UInt256, _ random: inout NodeRandom) -> Action {
         var order: TransactionOrder = priced(to: recipient, baseFee: baseFee, &random)
         guard !isBurst else {
             let chain: [TransactionOrder] = Array(repeating: order, count: .random(in: 100...400, using: &random))
-            // As after the deployment of a contract: the first one is too large to be pushed.
+            // The first may be too large to be pushed to peers, like a contract deployment that is followed by calls.
             if Bool.random(using: &random) { order.data = data(4_097...16_384, &random) }
             return .send([order] + chain)
         }
@@ -45,13 +45,14 @@ struct TransactionMix: Sendable {
         return .send([order])
     }
 
-    /// A transfer with the fees of a wallet. One in ten has a cap that two full blocks push the base fee past.
+    /// Returns a transfer priced as a wallet would. One in ten has a fee cap so low that two full blocks raise the base
+    /// fee above it.
     private func priced(to recipient: Address, baseFee: UInt256, _ random: inout NodeRandom) -> TransactionOrder {
         let tenth: UInt256 = baseFee.dividedBy(10)?.quotient ?? .zero
         let tip: UInt256 =
             (tenth.dividedBy(UInt256(UInt64.random(in: 2...10, using: &random)))?.quotient ?? .zero) &+ .one
         let isFrugal: Bool = Int.random(in: 0..<10, using: &random) == 0
-        // Empty blocks lower the base fee to 7 wei, so every cap is reached in the end.
+        // Empty blocks lower the base fee to 7 wei, so every transaction eventually becomes minable.
         let cap: UInt256 = (isFrugal ? baseFee &+ tenth : baseFee &* 20) &+ tip &+ 100
         var order: TransactionOrder = TransactionOrder(nonce: 0, recipient: recipient, tip: tip, maxFee: cap)
         order.hasExactGas = Int.random(in: 0..<4, using: &random) == 0

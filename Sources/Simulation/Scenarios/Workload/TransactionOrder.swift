@@ -12,7 +12,7 @@ struct TransactionOrder: Sendable {
     var hasBlob: Bool = false
     /// Whether the gas limit is the minimum at the current fork, so that a hard fork may invalidate the transaction.
     var hasExactGas: Bool = true
-    /// In wei.
+    /// The priority fee per gas, in wei.
     var tip: UInt256
     var maxFee: UInt256
 

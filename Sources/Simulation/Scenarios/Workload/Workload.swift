@@ -4,12 +4,14 @@ import Gossip
 package import Primitives
 import SansIO
 
-/// The users of a scenario. It has no I/O, so the simulator and a cluster of processes get the same kind of load, and
-/// the same audit of the outcomes. Times are seconds since the start of the run.
+/// Generates the users' transactions of a scenario, and tracks their outcomes.
+///
+/// It is sans-IO, so the simulator and a cluster of processes get the same kind of load and the same audit. Times are
+/// seconds since the start of the run.
 ///
 /// A uniform load consists of equal transfers at a steady rate. A mixed load adds what real networks see: sizes up to
-/// 128 kB, blobs, nonce chains of hundreds, replacements, senders that were funded a moment ago, and fee caps that a
-/// rising base fee passes.
+/// 128 kB, blobs, bursts of hundreds of consecutive nonces, replacements, newly funded senders, and fee caps that a
+/// rising base fee exceeds.
 package struct Workload: Sendable {
     /// A node's response to a submission.
     package enum Response: Equatable, Sendable {
@@ -18,7 +20,7 @@ package struct Workload: Sendable {
         case unanswered
     }
 
-    /// What users see of a node when they sign.
+    /// The base fee and the time at a node, which users need to price and sign transactions.
     package struct Market: Sendable {
         let baseFee: UInt256
         let unixTime: UInt64
@@ -40,7 +42,7 @@ package struct Workload: Sendable {
     /// The number of accounts that the genesis block funds.
     private let fundedCount: Int
     private(set) var accounts: [WorkloadAccount]
-    /// Nil for a node that is away.
+    /// By node; nil for a node that is unavailable.
     private var markets: [Int: Market] = [:]
     private var random: NodeRandom
     private var turns: Int = 0
@@ -74,18 +76,20 @@ package struct Workload: Sendable {
         return second <= load.until ? second : nil
     }
 
-    /// - Parameter market: nil while the node is away. Its users skip their turns then.
+    /// Updates the base fee and time that a node's users see.
+    ///
+    /// - Parameter market: nil while the node is unavailable. Its users then skip their turns.
     package mutating func set(_ market: Market?, at node: Int) { markets[node] = market }
 
     // MARK: Submitting
 
-    /// Lets the next account place its order.
+    /// Lets the next account create its transactions. The accounts take turns round-robin.
     ///
     /// - Returns: the hash of the transaction, if the load is uniform.
     package mutating func takeTurn() -> Hash32? {
         guard let now = nextTurn else { return nil }
         defer { turns += 1 }
-        // With blobs, the last funded account sends only those.
+        // With blobs, the last funded account is reserved for blob transactions.
         let index: Int = turns % (load.isMixed && mix.hasBlobs ? fundedCount - 1 : fundedCount)
         guard let market = market(for: index) else { return nil }
         let recipient: Address = accounts[(index + 1) % fundedCount].address
@@ -114,7 +118,7 @@ package struct Workload: Sendable {
             var fresh: WorkloadAccount = WorkloadAccount(.generate(using: &random), node: node, chainID: config.chainID)
             funding.recipient = fresh.address
             _ = accounts[index].place(funding, fork: fork)
-            // Its node refuses them until it has the block with the funding.
+            // The new account's node refuses these until it has imported the block with the funding.
             for order in orders { _ = fresh.place(order, fork: fork) }
             accounts.append(fresh)
         }
@@ -134,7 +138,7 @@ package struct Workload: Sendable {
         }
     }
 
-    /// Takes the responses to an account's batch; nil if the node gave none.
+    /// Handles the responses to an account's batch; nil if the node didn't respond.
     package mutating func received(_ responses: [Response]?, account: Int, at now: Double) {
         tally.accepted += accounts[account].received(responses, at: now)
         for case .refused(let reason) in (responses ?? []).map({ $0.meaning(isInDoubt: false) }) {
@@ -161,7 +165,7 @@ package struct Workload: Sendable {
         }
     }
 
-    /// A node has reported a transaction as dropped. This checks the reason, and sends the nonce again.
+    /// Handles a node's report that it dropped a transaction: checks the reason, and resends that nonce.
     package mutating func dropped(_ hash: Hash32, nonce: UInt64, account: Int, reason: String) {
         guard let item = accounts[account].accepted[nonce], item.transaction.hash == hash,
             let market = markets[accounts[account].node]
@@ -171,7 +175,8 @@ package struct Workload: Sendable {
         accounts[account].resend(nonce, fork: fork(at: market))
     }
 
-    /// The only true reason in a scenario is a rule of its last fork: none runs long enough for a transaction to expire.
+    /// Whether a drop reason is true. The only valid reason is a rule of the scenario's last fork, because no scenario
+    /// runs long enough for a transaction to expire.
     private func isTrue(_ reason: String, of pooled: PooledTransaction) -> Bool {
         let head: PoolHead = PoolHead(withoutHeadAt: .max, config: config)
         do throws(PoolError) {

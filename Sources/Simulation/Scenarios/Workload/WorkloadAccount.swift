@@ -13,7 +13,7 @@ struct WorkloadAccount: Sendable {
         let transaction: PooledTransaction
         /// The fork that it was signed for.
         let fork: Fork
-        /// Whether it only raises the price of an accepted one, so that it is given up if the node refuses it.
+        /// Whether it is a fee bump of an accepted transaction. A refused fee bump isn't retried.
         var isSpeedUp: Bool = false
         /// Whether the node may have it although no response has said so.
         var isInDoubt: Bool = false
@@ -32,7 +32,8 @@ struct WorkloadAccount: Sendable {
     private var outbox: Deque<Item> = []
     /// The batch that waits for its responses.
     private var sent: [Item] = []
-    /// The size of the next batch: 1 after a failure, so that little piles up behind a gap; then it doubles.
+    /// The size of the next batch. It is 1 after a failure, so that few transactions queue behind a nonce gap, and then
+    /// doubles.
     private var window: Int = maxBatch.count
     private var retryAt: Double = 0
     /// For each nonce, the latest transaction that the node has accepted and not dropped.
@@ -78,8 +79,8 @@ struct WorkloadAccount: Sendable {
 
     /// Returns the next transactions to submit; none while responses are outstanding.
     ///
-    /// - Parameter isOver: whether the load has ended. Then only those are sent that the node may already have, or that
-    ///   accepted ones wait for.
+    /// - Parameter isOver: whether the load has ended. After that, a transaction is sent only if the node may already
+    ///   have it, or an accepted one depends on it.
     mutating func takeBatch(at now: Double, isOver: Bool, fork: Fork) -> [PooledTransaction] {
         guard sent.isEmpty, retryAt <= now else { return [] }
         let end: UInt64 =
@@ -94,7 +95,8 @@ struct WorkloadAccount: Sendable {
         return sent.map(\.transaction)
     }
 
-    /// Takes the responses to the last batch; nil if there were none. Returns the number of accepted transactions.
+    /// Handles the responses to the last batch, which are nil if the node didn't respond. Returns the number of
+    /// accepted transactions.
     mutating func received(_ responses: [Workload.Response]?, at now: Double) -> Int {
         var (again, count): ([Item], Int) = ([], 0)
         for (index, var item) in sent.enumerated() {
@@ -106,7 +108,7 @@ struct WorkloadAccount: Sendable {
                 item.isInDoubt = true
                 again.append(item)
             case .refused(let reason):
-                // A transaction in doubt is "already known" if the node has it.
+                // The node doesn't have it, because it would otherwise have responded "already known".
                 item.isInDoubt = false
                 if !item.isSpeedUp, reason != Workload.Response.usedNonce { again.append(item) }
             }
