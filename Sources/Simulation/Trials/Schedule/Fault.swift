@@ -31,12 +31,14 @@ struct Fault: Hashable, Sendable {
         }
     }
 
-    /// Who signs a forgery.
+    /// The keys that re-sign a forged message.
     enum Signer: String, CaseIterable, Sendable {
         case nobody
         /// The faulty validator signs the message, and embedded signatures stay intact.
         case faulty
+        /// The faulty validator signs the message and replaces every embedded signature.
         case faultyThroughout = "throughout"
+        /// The faulty validator signs the message, and non-validators replace the embedded signatures.
         case faultyQuotingStrangers = "quoting"
         case strangers
 
@@ -55,7 +57,7 @@ struct Fault: Hashable, Sendable {
         var signer: Signer
         /// The number of fields to mutate.
         var mutations: Int
-        /// Seeds the mutations. Its two lowest bits are the flags below.
+        /// Seeds the mutations. Its two lowest bits are `isLate` and `hasOtherBlock`.
         var seed: UInt32
 
         /// Whether the forgery comes after the original.
@@ -79,12 +81,12 @@ struct Fault: Hashable, Sendable {
 
     var action: Action
     var subject = Subject.all
-    /// The senders. Nil for a partition, which affects traffic between `to` and the others in both directions.
+    /// The senders. Nil for a partition, which affects traffic in both directions between `to` and all other instances.
     var from: Instances? = .all
-    /// The receivers, or the nodes.
+    /// The receivers of a message fault, or the nodes that a node fault affects.
     var to: Instances
-    /// In milliseconds since the genesis. The fault affects messages sent in this range, and never lasts beyond the
-    /// healing.
+    /// The time range, in milliseconds since the genesis. A message fault affects the messages sent in it. Every fault
+    /// ends at `Schedule.healing` at the latest.
     var time: Range<Int>
 
     /// The end of a fault that lasts until the network heals.

@@ -7,7 +7,7 @@ import Storage
 final class FaultInjector {
     private(set) var forger: Forger
     private(set) var schedule: Schedule
-    /// Adds faults to the schedule while it runs.
+    /// The adaptive adversary, if any, which adds faults to the schedule during the run.
     var tug: TugOfWar?
 
     private unowned let network: TrialNetwork
@@ -36,7 +36,8 @@ final class FaultInjector {
     private func prepare(_ fault: Fault) {
         for replica in network.replicas
         where fault.to.contains(replica.member) && fault.time.lowerBound < schedule.healing {
-            // The offset puts the fault after a message arrives, but before a job that the message started completes.
+            // With the offset, the fault begins after a message has arrived, but before a job that it started
+            // completes.
             network.at(network.moment(fault.time.lowerBound) + .microseconds(500)) { self.begin(fault, replica) }
         }
     }

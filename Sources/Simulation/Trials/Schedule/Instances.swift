@@ -1,4 +1,6 @@
-/// A set of the instances of a trial: the validators A to H, in the order of their addresses, and their twins A2 to H2.
+/// A set of validator instances in a trial.
+///
+/// The validators are named A to H, in address order. Their twins A2 to H2 are second instances with the same keys.
 struct Instances: OptionSet, Hashable, Sendable {
     let rawValue: UInt16
 
@@ -12,7 +14,7 @@ struct Instances: OptionSet, Hashable, Sendable {
         rawValue = validator < Self.maxValidators ? 1 << UInt16(validator + (isTwin ? Self.maxValidators : 0)) : 0
     }
 
-    /// The first validators.
+    /// The first `count` validators, without twins.
     init(first count: Int) { rawValue = (1 << UInt16(min(count, Self.maxValidators))) - 1 }
 
     var count: Int { rawValue.nonzeroBitCount }
@@ -36,7 +38,7 @@ struct Instances: OptionSet, Hashable, Sendable {
         (validator < 26 ? String(UnicodeScalar(UInt8(0x41 + validator))) : "V\(validator + 1)") + (isTwin ? "2" : "")
     }
 
-    /// In the order of the chart: each twin after its validator.
+    /// The names in the column order of a `SequenceChart`: each twin follows its validator.
     var names: [String] {
         (0..<Self.maxValidators).flatMap { validator in
             [false, true].filter { contains(Instances(validator: validator, isTwin: $0)) }
@@ -44,7 +46,7 @@ struct Instances: OptionSet, Hashable, Sendable {
         }
     }
 
-    /// Such as "A, A2 and C".
+    /// The names as a phrase, such as "A, A2 and C".
     var words: String {
         let names = names
         guard let last = names.last else { return "nobody" }

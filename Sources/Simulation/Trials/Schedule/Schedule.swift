@@ -6,11 +6,11 @@ struct Schedule: Hashable, Sendable {
     /// The faulty validators. They have less than a third of the weight, and stop when the network heals, unless the
     /// consensus needs them.
     var faulty: Instances = []
-    /// Whether each faulty validator runs twice.
+    /// Whether each faulty validator has a twin: a second instance with the same key, which makes it equivocate.
     var hasTwins = false
     /// Seeds the nodes' randomness and the genesis timestamp, on which the proposer order may depend.
     var seed: UInt64 = 0
-    /// When the network heals, in milliseconds since the genesis.
+    /// The time at which all faults end (the network heals), in milliseconds since the genesis.
     var healing = 0
     var faults: [Fault] = []
 

@@ -19,14 +19,14 @@ struct Fingerprint: Hashable {
     mutating func add(_ text: String) { for byte in text.utf8 { add(byte) } }
 }
 
-/// Messages of one kind that are sent at about the same time: a step of the protocol.
+/// One step of the protocol: the messages of one kind that are sent at about the same time.
 struct Wave: Hashable, Sendable {
     /// In milliseconds since the genesis.
     let start: Int
     let kind: String
     var senders: Instances
 
-    /// Shorter than a link's latency.
+    /// The duration of a wave in milliseconds, which is shorter than a link's latency.
     static let length = 8
 
     var time: Range<Int> { start..<start + Self.length }
@@ -34,9 +34,14 @@ struct Wave: Hashable, Sendable {
 
 /// The states that a trial's honest instances have reached, and the protocol steps that further faults can target.
 ///
-/// An engine doesn't declare its states, so four features approximate them: its reactions, the shape of its stored
-/// properties after each, the relative positions of all heads and finalized blocks, and the shape of the recent block
-/// tree. Each kind of forged block that a node accepts is a state too.
+/// Engines don't declare their states, so four features approximate them:
+///
+/// - pairs of consecutive reactions, where a reaction is the kinds of messages and requests that one call produces,
+/// - the shape of the engine's stored properties after each such pair,
+/// - the relative positions of all heads and finalized blocks,
+/// - the shape of the recent block tree.
+///
+/// Each kind of forged block that a node accepts is a state too.
 struct Coverage: Sendable {
     /// The first visit of a state.
     struct Visit: Sendable {
@@ -60,7 +65,8 @@ struct Coverage: Sendable {
     private var tree: [(hash: Hash32, parent: Int, timestamp: UInt64, changes: [String])] = []
     /// The index of the newest finalized block.
     private var final = -1
-    /// The time of the last head change, until the positions are read. Other heads may follow within milliseconds.
+    /// The time of the last head change that `reachPositions` hasn't recorded yet. Recording is delayed, because other
+    /// heads may follow within milliseconds.
     private var lastMove: Int?
 
     /// The number of recent blocks whose tree shape forms a state.

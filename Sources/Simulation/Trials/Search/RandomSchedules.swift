@@ -22,7 +22,9 @@ struct RandomSchedules {
         return prolonged(schedule, after: time)
     }
 
-    /// - Parameter pivot: the time at which the schedule reached the rare state.
+    /// Returns a mutation of a schedule that has reached a rare state.
+    ///
+    /// - Parameter pivot: the time at which it reached that state.
     mutating func variation(of schedule: Schedule, at pivot: Int) -> Schedule {
         var schedule = schedule
         guard random.below(4) > 0 else { return tweaked(schedule) }
@@ -52,7 +54,7 @@ struct RandomSchedules {
         schedule = schedule.withFaulty(from: Array(0..<schedule.validators).shuffled(using: &random))
         let waves = waves.filter { (since..<since + 8000).contains($0.start) }
         schedule.healing = min(schedule.healing, since + 8000)
-        // Nodes accept the most from the validator whose turn it is.
+        // A forgery is most likely to be accepted from the validator whose turn it is.
         let own = waves.filter { !$0.senders.isDisjoint(with: schedule.faulty) }
         for _ in 0...random.pick([1, 3, 8, 20]) {
             let isOwn = random.below(3) > 0 && !own.isEmpty
@@ -96,7 +98,7 @@ struct RandomSchedules {
         }
     }
 
-    /// Delivers a step to only some instances, and hides their reaction from the others.
+    /// Delivers a protocol step to only some instances, and then drops messages to the others, to hide the reaction.
     private mutating func isolatingStep(_ schedule: Schedule, at time: Int) -> Schedule {
         let receivers = random.below(4) == 0 ? some(of: schedule.instances) : random.pick(schedule.instances.members)
         let (others, next) = (schedule.instances.subtracting(receivers), time + Wave.length)
@@ -135,7 +137,7 @@ struct RandomSchedules {
         }
         guard fault.action.affectsMessages else {
             if fault.action != .wipe, random.below(2) == 0 { fault.to = random.pick(schedule.honest.members) }
-            // A step lasts some milliseconds.
+            // A protocol step lasts a few milliseconds, so vary the point within it at which the fault begins.
             let start = time + (waves.isEmpty ? 0 : random.below(3))
             fault.time = start..<start + length
             return schedule.adding(fault)

@@ -6,7 +6,7 @@ import Synchronization
 /// Searches for a schedule in which a consensus fails: systematic schedules first, then mutations of those that have
 /// reached rare states, interleaved with forgeries. The same seed gives the same schedules, on any number of cores.
 struct Search {
-    /// A simple schedule that reaches a state.
+    /// A coverage state, and one of the simplest schedules known to reach it.
     private struct CorpusEntry {
         var schedule: Schedule
         var waves: [Wave]
@@ -20,8 +20,8 @@ struct Search {
         var rank: Double {
             (Double(attempts) + Double(visits).squareRoot()) / Double((1 + state.danger) * (1 + state.danger))
         }
-        /// Lower is simpler. Twins, few validators and an early time leave the most options for further faults. A
-        /// forgery needs no twins.
+        /// The sort key for simplicity, lowest first. Schedules with twins, few validators and an early visit leave the
+        /// most options for further faults. For a forged state, schedules without twins are preferred.
         var complexity: (Int, Int, Int) {
             (schedule.hasTwins == state.isForged ? 1 : 0, schedule.validators, state.time / 2000)
         }

@@ -80,7 +80,7 @@ extension Fault {
         guard let from else { return all }
         let (senders, receivers) = (from.intersection(instances), to.intersection(instances))
         for member in receivers.members where receivers.count > 1 { add { $0.to = receivers.subtracting(member) } }
-        // "all" reads better than a subset of the senders, so narrow them only for a forgery, which is of one message.
+        // Only a forgery's senders are narrowed, because it concerns one message. For other faults, "all" reads better.
         guard case .forge = action else { return all }
         for member in senders.members where senders.count > 1 { add { $0.from = member } }
         return all

@@ -1,11 +1,13 @@
 import SansIO
 
-/// An adaptive adversary: it extends a schedule during the run, so that each fault hits a protocol step whenever that
-/// occurs.
+/// An adaptive adversary that tries to make two sides of a partition finalize conflicting blocks.
 ///
-/// Conflicting finalized blocks need an honest validator in both quorums. So two sides, each an honest validator and a
-/// twin, are partitioned from each other, and the fourth validator is the *swing*. It receives from one side at a time,
-/// and switches sides at random steps, often after it has voted but before it learns the result.
+/// It extends the schedule during the run, so that each fault hits a protocol step (`Wave`) whenever that occurs.
+///
+/// Conflicting finalized blocks need an honest validator in both quorums. So two sides, each an honest validator and
+/// one twin of the faulty one, are partitioned from each other, and the fourth validator is the *swing*. It receives
+/// from one side at a time, and switches sides at random steps, often after it has voted but before it learns the
+/// result.
 struct TugOfWar: Sendable {
     private let sides: [Instances]
     private let swing: Instances
@@ -20,8 +22,11 @@ struct TugOfWar: Sendable {
     private var activeSide: Int
     private var lastHeard: (side: Int, time: Int)
     private var restartTime = 0
-    /// For each link from and to a side: the time until which delivery is decided, and the fault that dropped the last
-    /// step.
+    /// The state of the four directed links: from each side to the swing (0, 1), and from the swing to each side (2,
+    /// 3).
+    ///
+    /// `until` is the end of the link's current step, whose messages are all delivered or all dropped. `fault` is the
+    /// index of the fault that dropped that step, so that it can be extended; nil if the step was delivered.
     private var links = [(until: Int, fault: Int?)](repeating: (0, nil), count: 4)
 
     /// How long the swing waits for a silent side, in milliseconds.
@@ -29,8 +34,8 @@ struct TugOfWar: Sendable {
 
     /// Returns a new schedule with two sides and a swing.
     ///
-    /// - Parameter kinds: the consensus's message kinds. Some are never delivered from the swing, so that the sides get
-    ///   its votes without learning of each other.
+    /// - Parameter kinds: the consensus's message kinds. For a random subset, the swing's messages are always dropped,
+    ///   so that the sides can get its votes without learning of each other.
     static func setup(kinds: [String], _ random: inout NodeRandom) -> Schedule {
         let order = Instances(first: 4).members.shuffled(using: &random)
         let (left, right) = (order[0].union(order[1]), order[0].twins.union(order[2]))
