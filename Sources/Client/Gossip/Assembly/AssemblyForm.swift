@@ -1,12 +1,12 @@
 package import DevP2P
 
-/// One peer's form of a block: what the peer sent of it, and which of its transactions are known.
+/// One peer's encoding of a block (its *form*), with the transactions that have been found for it.
 ///
 /// `BlockAssembly` decides when a form is filled, and which sender to request missing transactions from. Each sender
-/// draws its own nonce, so the ids of one form mean nothing in another; and a sender may lie. So a form is filled and
-/// judged only by what its own sender said.
+/// draws its own nonce, so the short ids of one form mean nothing in another. A sender may also lie, so a form is
+/// filled and checked only against its own sender's claims.
 package protocol AssemblyForm: Sendable {
-    /// What new forms are matched with, such as the transaction pool.
+    /// The source of transactions for new forms, such as the transaction pool.
     associatedtype Source
     /// The transactions in a response.
     associatedtype Transactions
@@ -24,10 +24,10 @@ package protocol AssemblyForm: Sendable {
     /// Its size in memory, in bytes.
     var byteCount: Int { get }
 
-    /// Fills the form as far as possible without a request, and marks it as open.
+    /// Fills the form as far as possible without a request, and sets its state to `open`.
     mutating func match(_ source: Source)
 
-    /// Uses the transactions of another sender's response that fit.
+    /// Fills missing indices with the matching transactions of another sender's response.
     mutating func offer(_ transactions: Transactions)
 
     /// Handles the sender's response to `request`.
@@ -35,15 +35,16 @@ package protocol AssemblyForm: Sendable {
     /// - Returns: false if the response contradicts the form.
     mutating func answered(_ response: Transactions) -> Bool
 
-    /// Marks the form as false: it is no longer completed. The sender's claims are kept, and judged once the true block
-    /// is known.
+    /// Marks the form as invalid, so that it is never completed. The sender's claims are kept, and checked once the
+    /// valid block is known.
     mutating func refute()
 }
 
 extension AssemblyForm {
     package var missingBytes: Int { 0 }
 
-    /// The extra time for a large response, at 2 Mbit/s. Asking further senders sooner would only divide the link among copies.
+    /// The extra time for a large response at 2 Mbit/s, at most 16 s. Asking further senders sooner would only divide
+    /// the bandwidth among duplicate responses.
     var transferTime: Duration { .seconds(min(missingBytes / (256 << 10), 16)) }
 
     package var isComplete: Bool { missingCount == 0 && state != .refuted }
@@ -55,15 +56,15 @@ extension AssemblyForm {
 package enum FormState: Hashable, Sendable {
     /// Not matched yet.
     case new
-    /// Matched. Its sender has no request for the missing transactions yet.
+    /// Matched, but the missing transactions haven't been requested from its sender yet.
     case open
     /// A request to its sender is pending.
     case asked
     /// The request has timed out. Nothing waits for the response, but it is still used if it arrives.
     case overdue
-    /// Its sender didn't deliver, or can't be asked.
+    /// Its sender didn't deliver, or no request can be sent to it.
     case spent
-    /// False: the sender contradicts itself, or the completed body doesn't match the header.
+    /// Invalid: the sender has contradicted itself, or the completed body doesn't match the header.
     case refuted
 }
 

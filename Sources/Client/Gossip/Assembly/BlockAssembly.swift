@@ -2,16 +2,16 @@ package import DevP2P
 package import Primitives
 package import SansIO
 
-/// Assembles blocks from the compact forms that peers have sent. It requests missing transactions from the sender of
-/// each form, and the whole block once a form has turned out to be false.
+/// Assembles blocks from the compact blocks (`AssemblyForm`) that peers have sent. It requests missing transactions
+/// from the sender of each form, and the whole block once a form has proved invalid.
 ///
 ///     a form arrives             -> add                  -> matched by `match`
 ///     it is complete             -> .complete            -> the owner checks the block; if it is wrong: `resume`
 ///     transactions are missing   -> .getTransactions     -> receivedTransactions, even after the timeout
-///     all forms are false        -> .getBlock            -> takeResponse, then blockCame or blockFailed
+///     all forms are refuted      -> .getBlock            -> takeResponse, then blockCame or blockFailed
 ///
 /// It doesn't know what a form contains, so a simulation with bare indices runs the same code as a node.
-/// `BlockGossipLimits` bound everything, with a share for each peer.
+/// `BlockGossipLimits` bounds its memory and requests, with a quota for each peer.
 package struct BlockAssembly<Form: AssemblyForm>: Sendable {
     package enum Action: Sendable {
         case getTransactions(requestID: UInt64, Hash32, TransactionIndices, of: Peer)
@@ -51,7 +51,7 @@ package struct BlockAssembly<Form: AssemblyForm>: Sendable {
 
     // MARK: Forms
 
-    /// Whether a form of this size is accepted: each peer has a share of the memory.
+    /// Whether a form of this size is accepted from the peer. Each peer has a quota of forms.
     package func takes(bytes: Int, of hash: Hash32, from peer: Peer) -> Bool {
         partials.count(of: peer) < limits.maxPartialPerPeer && bytes <= limits.maxPartialBytes
             && partials[hash]?.takes(from: peer) ?? true
@@ -77,7 +77,7 @@ package struct BlockAssembly<Form: AssemblyForm>: Sendable {
     /// Removes a block that has arrived in another way.
     package mutating func take(_ hash: Hash32) -> PartialBlock<Form>? { partials.take(hash) }
 
-    /// Continues with a block whose complete form turned out to be false.
+    /// Continues with a block whose completed form has proved invalid.
     mutating func resume(_ partial: PartialBlock<Form>, now: Instant) { proceed(partial, now: now) }
 
     /// Removes blocks that are too far behind the head.
@@ -107,8 +107,8 @@ extension BlockAssembly {
         var partial = partial
         ask(&partial, now: now)
         if !partial.isUnderway, partial.hasRefuted { askWhole(&partial, now: now) }
-        // If no sender is left, another one may still send the block; the refuted forms are kept until then as
-        // evidence, and the overdue ones for their responses.
+        // If no sender is left, another peer may still send the block. Until then, refuted forms are kept as evidence,
+        // and overdue ones because their responses may still arrive.
         if !partial.isUnderway { partial.removeSpent() }
         guard partial.isUnderway || partial.hasRefuted || partial.hasOverdue else { return }
         partials.insert(partial, limit: limits.maxPartialBytes)
@@ -132,7 +132,7 @@ extension BlockAssembly {
         }
     }
 
-    /// Requests the whole block, of which a form was false, from the next peer that may have it.
+    /// Requests the whole block from the next peer that may have it, after a form was refuted.
     private mutating func askWhole(_ partial: inout PartialBlock<Form>, now: Instant) {
         while let peer = partial.nextForWhole(limit: limits.maxWholeRequests) {
             let request = BlockRequest(kind: .whole(partial.hash), peer: peer)
@@ -173,7 +173,8 @@ extension BlockAssembly {
 
 // Responses.
 extension BlockAssembly {
-    /// Handles a response with transactions. It is judged by the peer's own request, whatever others have sent since.
+    /// Handles a response with transactions. It is checked against the request to this peer, whatever others have sent
+    /// since.
     ///
     /// - Parameters:
     ///   - count: the number of transactions in it.
@@ -207,7 +208,7 @@ extension BlockAssembly {
         }
     }
 
-    /// Fills the form that the response is for, if it is still here, and other forms where the transactions fit.
+    /// Fills the form that the response is for, if it still exists, and other forms that lack the same transactions.
     private mutating func fill(
         _ partial: PartialBlock<Form>, by id: UInt64, _ count: Int, from peer: Peer, _ credit: Action?, now: Instant,
         _ decode: () throws(WireError) -> Form.Transactions
@@ -218,7 +219,7 @@ extension BlockAssembly {
                 if count != partial.forms[index].request?.indices.count {
                     partial.spend(index)
                 } else if !partial.answered(index, try decode()) {
-                    // The peer's own transactions don't have the ids that it sent: its form is false.
+                    // The peer's transactions don't match the short ids that it sent, so its form is invalid.
                     actions.append(
                         .report(.invalidResponse, peer.violating("the transactions don't match their short IDs")))
                     partial.refute(index)
@@ -251,7 +252,7 @@ extension BlockAssembly {
         return nil
     }
 
-    /// The whole block has arrived. Returns its forms, if there are any, to be judged by it.
+    /// Handles the arrival of the whole block. Returns its forms, if there are any, to be checked against it.
     mutating func blockCame(_ hash: Hash32, by id: UInt64) -> PartialBlock<Form>? {
         var partial = partials.take(hash)
         partial?.wholeEnded(id)

@@ -4,8 +4,8 @@ import Primitives
 import RLP
 
 extension CompactBlock {
-    /// Whether the compact block is a true form of `block`: its ids, its prefilled transactions and the rest of the
-    /// body match.
+    /// Whether this is a valid encoding of `block`: the short ids, the prefilled transactions and the rest of the body
+    /// match.
     ///
     /// - Complexity: O(transactions).
     func matches(_ block: Block) -> Bool {
@@ -30,7 +30,7 @@ extension CompactBlock {
 }
 
 extension PartialBlock<CompactForm> {
-    /// The transactions of `block` that this node lacked, measured by a true form; nil if no form tells.
+    /// Measures the transactions of `block` that this node lacked, using a valid form; nil if no form shows that.
     func lack(of block: Block) -> RepairSize? {
         for form in forms where form.state != .refuted && form.compact.matches(block) {
             if let lack = form.lack(of: block) { return lack }

@@ -21,7 +21,7 @@ struct CompactForm: AssemblyForm {
     let isPulled: Bool
     var state = FormState.new
     var request: FormRequest?
-    /// Indices of prefilled transactions that our pool lacked: other nodes may lack them too.
+    /// Indices of the transactions that the pool lacked and a peer supplied. Other nodes may lack them too.
     private(set) var brought: [UInt16]
     /// Indices of transactions that were neither in the pool nor prefilled.
     private(set) var lacking: [UInt16] = []
@@ -64,8 +64,8 @@ struct CompactForm: AssemblyForm {
     /// Whether any transaction is known only by its short id.
     var isGuessed: Bool { !compact.ids.isEmpty }
 
-    /// The size in memory: the message, the arrays, and the transactions with their heads. Transactions of the pool
-    /// share their content with it.
+    /// The size in memory: the message, the arrays, and the transactions with their fixed overhead. Transactions from
+    /// the pool share their bytes with it.
     var byteCount: Int {
         compact.byteCount + MemoryLayout<Self>.stride + slots.count * MemoryLayout<UInt32>.stride
             + (given.count + brought.count + lacking.count) * MemoryLayout<UInt16>.stride
@@ -76,6 +76,7 @@ struct CompactForm: AssemblyForm {
     /// The overhead of an array that holds a transaction's bytes.
     private static let arrayHead = 48
 
+    /// Stores a transaction. With `isOwn` its bytes aren't shared with the pool, and count towards `byteCount`.
     private mutating func put(_ transaction: Transaction, at index: Int, isOwn: Bool) {
         if slots[index] == Self.empty || slots[index] == Self.ambiguous { missingCount -= 1 }
         transactions.append(transaction)
@@ -91,14 +92,15 @@ struct CompactForm: AssemblyForm {
     /// Indices without a transaction, ascending.
     var missing: [Int] { slots.indices.filter { slots[$0] == Self.empty || slots[$0] == Self.ambiguous } }
 
-    /// A byte of call data costs 16 gas. If most transactions are known, they show whether the gas is for data or computation.
+    /// Estimates the size from the block's gas, at 16 gas per byte of call data. If most transactions are known, the
+    /// largest of them caps the estimate, because the gas may be for computation.
     var missingBytes: Int {
         let gas = Int(clamping: compact.header.gasUsed) / max(1, slots.count)
         let largest = transactions.count < missingCount ? nil : transactions.lazy.map(\.size).max()
         return missingCount * min(max(0, gas - 21_000) / 16, largest ?? EthLimits.maxPooledTransactionBytes)
     }
 
-    /// The short ids at those of `indices` that have one, ascending, from the bytes of the message.
+    /// Reads the short ids at `indices` from the message. The indices must be ascending, and not prefilled.
     private func ids(at indices: some Sequence<Int>) -> [(id: UInt64, index: Int)] {
         var result: [(id: UInt64, index: Int)] = []
         var before = 0
@@ -131,7 +133,7 @@ struct CompactForm: AssemblyForm {
         state = .open
     }
 
-    /// Uses the transactions of another sender's response that fit.
+    /// Fills missing indices with the matching transactions of another sender's response.
     mutating func offer(_ transactions: [Transaction]) {
         guard missingCount > 0, state != .new, state != .refuted else { return }
         let lookup = ShortIDIndex(ids(at: missing))
@@ -166,7 +168,7 @@ struct CompactForm: AssemblyForm {
             }
         }
         guard let found = repair.missing(of: named, seed: compact.nonce) else { return }
-        // False symbols have no other effect: the block is completed as if there had been none.
+        // Invalid repair symbols are ignored: the block is completed as if there had been none.
         guard fits(found, ids(at: missing)) else { return }
         for (index, transaction) in zip(missing, found) { put(transaction, at: index, isOwn: true) }
     }
@@ -178,8 +180,8 @@ struct CompactForm: AssemblyForm {
 
     // MARK: Responses
 
-    /// - Returns: false if a transaction doesn't have the short id that the same peer gave for its index. Then one of
-    ///   the two is false, and only this peer can have sent either.
+    /// - Returns: false if a transaction doesn't match the short id that the same peer gave for its index. One of the
+    ///   two is then wrong, and this peer has sent both.
     mutating func answered(_ response: [Transaction]) -> Bool {
         guard let request, state != .refuted else { return true }
         let ids = ids(at: request.indices.indices)
@@ -191,8 +193,8 @@ struct CompactForm: AssemblyForm {
         return true
     }
 
-    /// Marks the form as false: it is no longer completed. The sender's claims are kept, and judged once the true block
-    /// is known.
+    /// Marks the form as invalid, so that it is never completed. The sender's claims are kept, and checked once the
+    /// valid block is known.
     mutating func refute() {
         state = .refuted
         transactions = []
@@ -210,7 +212,7 @@ struct CompactForm: AssemblyForm {
         return Block(header: compact.header, body: body)
     }
 
-    /// The transactions of `block` that this node lacked; nil if the form says nothing about the pool.
+    /// Measures the transactions of `block` that this node lacked; nil if the form says nothing about the pool.
     func lack(of block: Block) -> RepairSize? {
         guard isGuessed, state != .new, block.transactions.count == compact.transactionCount else { return nil }
         let parts = lacking.reduce(0) { $0 + BlockRepair.partCount(block.transactions[Int($1)].size) }

@@ -9,13 +9,13 @@ import SansIO
 ///     response      -> fills the form that the request was for, and the others where it fits
 ///     wrong body    -> the form is refuted, the next one used; without another one, the whole block requested
 ///
-/// No single form decides. A sender that is first and then slow, or lies, delays the block only briefly.
+/// No block depends on a single form, so a first sender that then stalls or lies delays it only briefly.
 package struct PartialBlock<Form: AssemblyForm>: Sendable {
     package let hash: Hash32
     package let number: UInt64
     /// In the order of their arrival.
     package private(set) var forms: [Form] = []
-    /// Until then no other sender is asked while requests are pending.
+    /// The earliest time to ask another sender while requests are pending.
     private var nextAsk: Instant?
     /// The pending request for the whole block.
     private var wholeRequest: UInt64?
@@ -31,14 +31,13 @@ package struct PartialBlock<Form: AssemblyForm>: Sendable {
 
     func form(of peer: Peer) -> Int? { forms.firstIndex { $0.sender == peer } }
 
-    /// Whether a peer may send another form. It may if it has none here, or only one that is overdue, or refuted and
-    /// kept as evidence.
+    /// Whether a peer may send another form: only if it has none for this block, or a single overdue or refuted one.
     func takes(from peer: Peer) -> Bool {
         let own = forms.filter { $0.sender == peer }
         return own.count < 2 && own.allSatisfy { $0.state == .refuted || $0.state == .overdue }
     }
 
-    /// Adds a form. Above the limit, the worst form is removed: a refuted one, or else the one that lacks most.
+    /// Adds a form. At the limit, the worst form is removed first: a refuted one, or else the least complete.
     mutating func add(_ form: Form, limit: Int) {
         if forms.count >= max(1, limit),
             let worst = forms.indices.max(by: { forms[$0].shortcoming < forms[$1].shortcoming })
@@ -76,9 +75,9 @@ package struct PartialBlock<Form: AssemblyForm>: Sendable {
 
     // MARK: Requests for missing transactions
 
-    /// The form whose sender to ask now: of those not asked yet, the one that lacks least. While requests are pending
-    /// the next sender is asked only after a short delay, or at once if its form lacks less than half of what was
-    /// requested.
+    /// Returns the form whose sender to ask now: the most complete one that has had no request. While requests are
+    /// pending, the next sender is asked only after a short delay, or at once if its form lacks at most half as many
+    /// transactions as the smallest pending request.
     func next(now: Instant) -> Int? {
         let open = forms.indices.filter { forms[$0].state == .open }
         guard let best = open.min(by: { forms[$0].missingCount < forms[$1].missingCount }) else { return nil }
@@ -99,7 +98,7 @@ package struct PartialBlock<Form: AssemblyForm>: Sendable {
         return indices
     }
 
-    /// Marks a form whose sender can't be asked, or not again.
+    /// Marks a form whose sender gets no further request.
     mutating func spend(_ index: Int) {
         if forms[index].state != .refuted { forms[index].state = .spent }
     }
@@ -114,7 +113,7 @@ package struct PartialBlock<Form: AssemblyForm>: Sendable {
         forms.firstIndex { $0.sender == peer && $0.request?.id == id }
     }
 
-    /// Handles a response for a form. Other forms use the transactions in any case.
+    /// Handles a response for a form. Its transactions are offered to the other forms, even if it contradicts this one.
     ///
     /// - Returns: false if the response contradicts the form.
     mutating func answered(_ index: Int, _ response: Form.Transactions) -> Bool {
@@ -125,8 +124,7 @@ package struct PartialBlock<Form: AssemblyForm>: Sendable {
 
     // MARK: Requests for the whole block
 
-    /// The next peer to ask for the whole block after a form turned out to be false. Peers with unrefuted forms come
-    /// first.
+    /// The next peer to ask for the whole block after a form was refuted. Peers with unrefuted forms come first.
     func nextForWhole(limit: Int) -> Peer? {
         guard wholeAsked.count < limit else { return nil }
         let ranked = forms.filter { $0.state != .refuted } + forms.filter { $0.state == .refuted }
@@ -148,7 +146,7 @@ package struct PartialBlock<Form: AssemblyForm>: Sendable {
 
     var hasNew: Bool { forms.contains { $0.state == .new } }
 
-    /// Whether the block may still be completed without another message from a peer that isn't asked for one.
+    /// Whether a request is pending or can still be sent, so that the block may complete without a new form.
     var isUnderway: Bool {
         wholeRequest != nil || forms.contains { $0.state == .new || $0.state == .open || $0.state == .asked }
     }

@@ -19,11 +19,11 @@ struct PartialBlocks<Form: AssemblyForm>: Sendable {
         blocks.count { $0.forms.contains { $0.sender == peer && ($0.state == .overdue) == overdue } }
     }
 
-    /// When to ask another sender about one of them.
+    /// The earliest time at which another sender is to be asked about one of the blocks.
     var deadline: Instant? { blocks.isEmpty ? nil : blocks.compactMap { $0.deadline }.min() }
 
-    /// Adds a block, then removes forms until all fit: each time the largest form of the peer that holds most. A peer
-    /// below its share of the total loses nothing, whatever others send.
+    /// Adds a block, then removes forms until all fit in `limit` bytes. Each removal takes the largest form of the peer
+    /// that uses the most memory, so a peer below an equal share loses nothing, whatever others send.
     mutating func insert(_ block: PartialBlock<Form>, limit: Int) {
         blocks.append(block)
         while bytes > limit, let (block, form) = largest {
@@ -42,8 +42,8 @@ struct PartialBlocks<Form: AssemblyForm>: Sendable {
         return all.max { left, right in
             let (one, other) = (blocks[left.block].forms[left.form], blocks[right.block].forms[right.form])
             let (ones, others) = (held[one.sender.connection] ?? 0, held[other.sender.connection] ?? 0)
-            // Among peers that hold equally much the connection id decides, so that one peer loses forms and not each a
-            // part.
+            // The connection id breaks ties between peers, so that one peer loses its forms rather than each losing
+            // some.
             return (ones, one.sender.connection.rawValue, one.byteCount)
                 < (others, other.sender.connection.rawValue, other.byteCount)
         }

@@ -32,7 +32,7 @@ struct ArrivalLog: Sendable {
 
     subscript(hash: Hash32) -> BlockArrival? { arrivals[hash] }
 
-    /// All of them, in the order in which this node learned of the blocks.
+    /// All arrivals, in the order in which this node learned of the blocks.
     var all: [BlockArrival] { order.compactMap { arrivals[$0] } }
 
     mutating func update(_ hash: Hash32, number: UInt64, _ change: (inout BlockArrival) -> Void) {

@@ -61,13 +61,13 @@ extension BlockGossip {
         }
     }
 
-    /// The headers to check before a block is assembled: those of its large compact forms, with their senders. Each is returned once.
-    /// Then call `headerChecked`.
+    /// Returns the headers of a block's large compact forms, with their senders, to be checked before assembly. Each is
+    /// returned once. Call `headerChecked` with each result.
     package mutating func headersToCheck(of hash: Hash32) -> [(header: Header, sender: Peer)] {
         unchecked.begin(hash).map { ($0.compact.header, $0.sender) }
     }
 
-    /// A header of `headersToCheck` was checked.
+    /// Handles the result of checking a header from `headersToCheck`.
     ///
     /// - Parameter isRight: whether it has a valid seal, as far as this node can tell. Otherwise the form is dropped.
     package mutating func headerChecked(
@@ -86,7 +86,7 @@ extension BlockGossip {
     public mutating func assemble(
         _ hash: Hash32, from pool: TransactionPool, _ node: inout CapabilityContext<Self>
     ) {
-        // An owner that doesn't check headers first wants the block all the same.
+        // An owner that doesn't call `headersToCheck` still gets the block assembled.
         for entry in unchecked.take(hash, where: { !$0.isUnderway }) { begin(entry, &node) }
         guard let number = assembly.number(of: hash) else { return }
         assembly.match(hash, CompactForm.Source(pool, self, number: number), now: node.now)
@@ -136,7 +136,7 @@ extension BlockGossip {
         node.emit(.block(block.block, totalDifficulty: block.totalDifficulty, from: peer))
     }
 
-    /// Handles a form of a block that is already complete here: it is kept and judged once the block is checked.
+    /// Handles a form of a block that is already complete. The form is checked against the block once that is verified.
     private mutating func receivedLateForm(
         _ compact: CompactBlock, _ hash: Hash32, from peer: Peer, _ node: inout CapabilityContext<Self>
     ) {
@@ -150,9 +150,8 @@ extension BlockGossip {
         }
     }
 
-    /// Reports the sender of a compact block that isn't a form of `block`. The block's body is known to match its
-    /// header. Whoever sends a form has checked that too, and has made the form itself; so a mismatch is the sender's
-    /// fault.
+    /// Reports the sender of a compact block that doesn't encode `block`, whose body is known to match its header. A
+    /// sender must verify the body too, and encodes the form itself, so a mismatch is the sender's fault.
     private func judge(
         _ compact: CompactBlock, of peer: Peer, by block: Block, _ node: inout CapabilityContext<Self>
     ) {
@@ -160,7 +159,7 @@ extension BlockGossip {
         node.report(.falseCompactBlock, by: peer.violating(in: "CompactBlock"))
     }
 
-    /// Judges all forms of a block whose body is known to be right.
+    /// Checks all forms against a block whose body is known to be valid.
     func judge(_ partial: PartialBlock<CompactForm>, by block: Block, _ node: inout CapabilityContext<Self>) {
         for form in partial.forms { judge(form.compact, of: form.sender, by: block, &node) }
     }
@@ -226,7 +225,7 @@ extension BlockGossip {
         }
     }
 
-    /// Whether a block was checked, or is being checked. A block with a wrong body doesn't count: the true one may
-    /// follow.
+    /// Whether a block was checked, or is being checked. A block with a wrong body doesn't count, because the valid one
+    /// may follow.
     func isKnown(_ hash: Hash32) -> Bool { seen.contains(hash) || held[hash] != nil }
 }

@@ -11,7 +11,8 @@ extension BlockGossip {
         carryOut(&node)
     }
 
-    /// Like `verified`, with the block as it was checked. A held copy may have padding, or an invented total difficulty.
+    /// Relays a block like `verified`, but uses the copy that the owner has checked. The held copy may have padding, or
+    /// a forged total difficulty.
     package mutating func relay(
         _ block: Block, totalDifficulty: UInt256, lack: RepairSize?, _ node: inout CapabilityContext<Self>
     ) {

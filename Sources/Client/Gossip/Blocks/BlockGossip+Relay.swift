@@ -34,7 +34,7 @@ extension BlockGossip {
         carryOut(&node)
     }
 
-    /// Holds a block whose body is known to be valid, in place of any unchecked copy, and judges its forms.
+    /// Holds a block whose body is known to be valid, in place of any unchecked copy, and checks its forms against it.
     mutating func hold(_ block: GossipBlock, _ node: inout CapabilityContext<Self>) {
         let hash: Hash32 = block.block.hash
         let forms = [held.remove(hash)?.origin?.partial, assembly.take(hash)].compactMap { $0 }
@@ -70,10 +70,11 @@ extension BlockGossip {
         carryOut(&node)
     }
 
-    /// Handles a block whose body doesn't match its header. If it was assembled, the assembly may be at fault: the next
-    /// form is used, or else the whole block is requested, from any peer that sent a form; the true block will show
-    /// which forms were false. If it arrived whole, its sender has made up the body. Other peers that sent the same
-    /// header are innocent.
+    /// Handles a block whose body doesn't match its header.
+    ///
+    /// If the block was assembled, the assembly may be at fault. The next form is used, or else the whole block is
+    /// requested from a peer that sent a form; the valid block then shows which forms were wrong. If the block arrived
+    /// whole, its sender has forged the body and is reported. Other peers that sent the same header aren't.
     public mutating func bodyMismatched(_ hash: Hash32, _ node: inout CapabilityContext<Self>) {
         guard let block = held.removeUnrelayed(hash) else { return }
         mesh.lost(TopicMessageID(prefixOf: hash), now: node.now)
@@ -121,8 +122,8 @@ extension BlockGossip {
         node.broadcast(.newBlockHashes([block]), to: peers.filter { states[$0.connection] != nil })
     }
 
-    /// Drops a block that was emitted as an event and isn't relayed: no unchecked block stays held, to be relayed or
-    /// served later.
+    /// Drops a block that was emitted as an event and won't be relayed, so that it can't be relayed or served unchecked
+    /// later.
     ///
     /// - Parameter isForGood: whether other copies of the block are to be ignored as well.
     public mutating func forget(_ hash: Hash32, isForGood: Bool, _ node: inout CapabilityContext<Self>) {
@@ -148,7 +149,7 @@ extension BlockGossip {
 }
 
 extension Block {
-    /// If so, repair symbols in every copy of the compact block would cost more than a request.
+    /// Whether transactions average more than 16 KiB. Repair symbols in every copy would then cost more than a request.
     fileprivate var hasLargeTransactions: Bool {
         transactions.reduce(0) { $0 + $1.size } > transactions.count * (16 << 10)
     }

@@ -25,8 +25,8 @@ extension BlockGossip {
         node.send(.blockTransactions(requestID: id, EncodedList(transactions)), to: peer)
     }
 
-    /// Responds with the requested blocks that are held and checked. Older blocks can be fetched by `eth`. A request
-    /// for none is a `RoundTripProbe`.
+    /// Responds with the requested blocks that are held and checked. Older blocks can be fetched over `eth`. An empty
+    /// request is a `RoundTripProbe`.
     mutating func respond(_ id: UInt64, _ hashes: [Hash32], to peer: Peer, _ node: inout CapabilityContext<Self>) {
         guard states[peer.connection]?.requests.take(now: node.now) == true else {
             return node.report(.spam, by: peer)

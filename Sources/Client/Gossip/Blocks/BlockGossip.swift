@@ -8,26 +8,30 @@ public import Topics
 /// `blocks/1`: block gossip over a mesh of the peers that share the capability (docs/specs/blocks-1.md).
 ///
 /// `TopicMesh` decides which peers get a block; this type encodes its decisions as messages, and assembles compact
-/// blocks. It doesn't validate. It emits `assemble`, so that the owner lends its pool, then `block`, once for each
-/// block. The owner calls `verified` once header and body are right (the block is relayed) and `accepted` once the
-/// block is imported (it is announced to the peers that are left); or else `bodyMismatched`, `blockRejected` or `forget`. `publish` sends
-/// blocks that have another origin.
+/// blocks. Validation is left to the owner:
+///
+/// 1. On the event `assemble`, the owner passes in its pool. The event `block` follows, once for each block.
+/// 2. If header and body are valid, the owner calls `verified`, which relays the block. Otherwise it calls
+///    `bodyMismatched`, `blockRejected` or `forget`.
+/// 3. After the import it calls `accepted`, which announces the block to the remaining peers.
+///
+/// `publish` sends blocks that didn't arrive over this capability.
 public struct BlockGossip: Capability {
     /// The messages of `blocks/1`.
     public typealias Message = BlocksMessage
 
-    /// What block gossip tells its owner.
+    /// An event for the owner of block gossip.
     public enum Event: Sendable {
         /// A compact block has arrived: call `assemble` with the pool.
         case assemble(Hash32)
         /// A complete block that is new to this node, with the total difficulty that the peer claims.
         case block(Block, totalDifficulty: UInt256, from: Peer)
-        /// An unknown block, too far from the head to be fetched here: for the downloader.
+        /// An unknown block for the downloader: it is too far from the head, or there is no capacity to assemble it.
         case announced(Hash32, number: UInt64, from: Peer)
         /// A peer is ready to receive blocks. It wasn't sent the blocks published before.
         case blocksWanted(by: Peer)
-        /// Nodes that a useful peer has named, as dial candidates. This is hearsay: the peer may not know the addresses
-        /// itself.
+        /// Dial candidates from a useful peer. The addresses are unverified, and the peer may not have checked them
+        /// either.
         case contacts([MeshContact], from: Peer)
     }
 
@@ -71,7 +75,7 @@ public struct BlockGossip: Capability {
     /// The transactions of recent proposals, some of which the pool may lack.
     package var proposed: [[Transaction]] = []
 
-    /// The ingress rates of one peer, and the measurement of its distance.
+    /// The ingress rate limits of one peer, and the measurement of its round-trip time.
     struct PeerState: Sendable {
         var blocks: TokenBucket
         var announcements: TokenBucket

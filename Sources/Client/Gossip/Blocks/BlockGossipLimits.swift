@@ -8,19 +8,19 @@ public struct BlockGossipLimits: Hashable, Sendable {
     public var maxSeen = 4_096
     /// The number of blocks held for relaying and for requests: the newest.
     public var maxHeld = 64
-    /// The transaction bytes in the held blocks.
+    /// The maximum size of the held blocks in memory, in bytes.
     public var maxHeldBytes = 32 << 20
     /// The number of blocks whose arrival times are remembered.
     public var maxArrivals = 1_024
 
-    /// The maximum number of compact blocks of one peer that wait for transactions. The second may be a rival at the
-    /// same height; a chain with one block per second has no third. Blocks whose requests have timed out are
-    /// counted separately, against the same limit.
+    /// The maximum number of compact blocks of one peer that wait for transactions. Two allow for a competing block at
+    /// the same height, and suffice at one block per second. Blocks whose requests have timed out are counted
+    /// separately, against the same limit.
     public var maxPartialPerPeer = 2
-    /// The maximum number of forms of one block: the mesh neighbours each send one.
+    /// The maximum number of compact blocks (*forms*) kept for one block. Each mesh neighbour sends its own.
     public var maxForms = 12
-    /// The memory of all waiting forms, in bytes, with the transactions found for them. Above it, the peer whose forms
-    /// take most loses forms.
+    /// The maximum memory of all waiting forms and their transactions, in bytes. Above it, the peer that uses the most
+    /// loses forms.
     public var maxPartialBytes = 8 << 20
     /// The delay before the next sender is asked for missing transactions: as long as most peers need to respond. If we
     /// waited for the first one's timeout, a peer that is first and then deliberately slow would cost a second.
@@ -43,9 +43,10 @@ public struct BlockGossipLimits: Hashable, Sendable {
     /// one round trip.
     public var maxPrefilledBytes = 16 << 10
 
-    /// Compact blocks carry repair symbols (`BlockRepair`) for as many transactions as this node lacked in any of the
-    /// latest `repairMemory` blocks, times `repairMargin`, and for at least `minRepaired`. Symbols for two transactions
-    /// take less than a tenth of the ids of a thousand.
+    /// The number of recent blocks that determine how many repair symbols (`BlockRepair`) a compact block carries.
+    ///
+    /// The symbols cover the most transactions that this node lacked in any of these blocks, times `repairMargin`, and
+    /// at least `minRepaired`. Symbols for two transactions take less than a tenth of the size of 1,000 short ids.
     public var repairMemory = 8
     /// See `repairMemory`.
     public var repairMargin = 1.25
@@ -54,13 +55,13 @@ public struct BlockGossipLimits: Hashable, Sendable {
     /// Extra repair symbols: with e of them, decoding fails with probability 2^-e.
     public var repairSlack = 4
 
-    /// How far below the head a block may be to be assembled here. The rest is for the downloader. go-ethereum's block
-    /// fetcher had 7 and 32.
+    /// How far below the head a block may be to be assembled here. Others are left to the downloader. go-ethereum's
+    /// block fetcher allowed 7 below and 32 above.
     public var fetchedBelowHead: UInt64 = 7
     /// How far above the head a block may be to be assembled here.
     public var fetchedAboveHead: UInt64 = 32
 
-    /// The blocks that one peer may send at once. More is spam, here and below.
+    /// The number of blocks that one peer may send at once. Exceeding this or one of the next five rates is spam.
     public var blockBurst = 64.0
     /// The blocks that one peer may send per second.
     public var blocksPerSecond = 8.0

@@ -10,7 +10,7 @@ import RLP
 package struct BlockPayload: Sendable {
     /// The minimum size of a block's transactions. Smaller blocks use only `blocks/1`.
     package static let minTransactionBytes: Int = 512 << 10
-    /// How long an announced block isn't requested while its pieces are arriving.
+    /// How long a request for an announced block is delayed while its pieces are arriving.
     package static let patience: Duration = .milliseconds(500)
 
     /// The reconstructed block, which hasn't been validated.
@@ -18,7 +18,8 @@ package struct BlockPayload: Sendable {
     /// The transactions that the pool lacked.
     package let lack: RepairSize?
 
-    /// Encodes an own block. Returns nil if repair symbols can't cover what pools usually lack, or aren't needed.
+    /// Encodes a block that this node has produced. Returns nil if repair symbols can't cover what pools usually lack,
+    /// or if a proposal has already carried the transactions.
     package static func encode(_ own: GossipBlock, nonce: UInt64, gossip: BlockGossip) -> [UInt8]? {
         let block: Block = own.block
         guard !block.isAmong(gossip.proposed) else { return nil }

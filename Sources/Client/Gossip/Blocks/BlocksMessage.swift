@@ -58,7 +58,7 @@ extension BlocksMessage: MeshControl {
 }
 
 extension BlocksMessage {
-    /// Announcements and requests are control; content is relay, and may wait if upload is limited.
+    /// Announcements and requests are control traffic. Content is relay traffic, which may wait if upload is limited.
     public var uploadClass: UploadClass {
         switch self {
         case .graft, .prune, .want, .dontWant, .newBlockHashes, .getBlockTransactions, .getBlocks: .control

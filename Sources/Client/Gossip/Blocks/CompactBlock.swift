@@ -12,7 +12,7 @@ public import RLP
 public struct CompactBlock: Sendable {
     /// The header of the block.
     public let header: Header
-    /// The total difficulty that the sender claims; unproved.
+    /// The total difficulty that the sender claims; unverified.
     public let totalDifficulty: UInt256
     /// The nonce of the short ids, drawn by the sender.
     public let nonce: UInt64

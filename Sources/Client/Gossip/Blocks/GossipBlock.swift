@@ -7,7 +7,7 @@ public import RLP
 public struct GossipBlock: Sendable {
     /// The block.
     public var block: Block
-    /// The total difficulty that the sender claims; unproved.
+    /// The total difficulty that the sender claims; unverified.
     public var totalDifficulty: UInt256
 
     public init(block: Block, totalDifficulty: UInt256) {

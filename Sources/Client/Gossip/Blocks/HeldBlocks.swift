@@ -4,7 +4,7 @@ import Primitives
 
 /// The newest complete blocks, held for relaying and for requests. Bounded in number and bytes.
 struct HeldBlocks: Sendable {
-    /// What a block was assembled from. Once the block is known to be right, its forms are judged by it.
+    /// The forms that a block was assembled from. They are checked against the block once it is known to be valid.
     struct Origin: Sendable {
         /// Nil if all forms are gone.
         var partial: PartialBlock<CompactForm>?
@@ -24,15 +24,16 @@ struct HeldBlocks: Sendable {
         let brought: [UInt16]
         /// The compact form that this node sends; nil before the first use.
         var compact: CompactBlock?
-        /// Nil once the block's body is known to be right.
+        /// Nil once the block's body is known to be valid.
         var origin: Origin?
+        /// Whether it has been verified and relayed. Only then is it served.
         var isPushed = false
         var isAccepted = false
         /// Whether it has failed in execution after it was relayed.
         var isRejected = false
     }
 
-    /// The maximum number of senders that are remembered, and so reported.
+    /// The maximum number of senders that are remembered, to be reported if the block is invalid.
     private static let maxSenders = 16
 
     private let maxCount: Int

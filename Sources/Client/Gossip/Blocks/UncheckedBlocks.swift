@@ -1,8 +1,8 @@
 import DevP2P
 import Primitives
 
-/// Large compact blocks whose headers aren't checked yet. Matching many short ids with the pool takes far longer than checking a seal,
-/// and anybody can make up a header.
+/// Large compact blocks whose headers haven't been checked yet. Matching many short ids with the pool takes far longer
+/// than checking a seal, and anybody can forge a header.
 struct UncheckedBlocks: Sendable {
     struct Entry: Sendable {
         let compact: CompactBlock
@@ -13,7 +13,7 @@ struct UncheckedBlocks: Sendable {
         var isUnderway = false
     }
 
-    /// With more transactions or bytes than this, the header comes first. Anything smaller is matched as fast as a seal is checked.
+    /// Above either limit, the header is checked first. A smaller block is matched as fast as a seal is checked.
     private static let maxTransactions = 1_024
     private static let maxBytes = 32 << 10
     private static let maxPerPeer = 2
@@ -25,7 +25,7 @@ struct UncheckedBlocks: Sendable {
     }
 
     /// - Parameter limit: the maximum size of all entries, in bytes.
-    /// - Returns: false if there is no room.
+    /// - Returns: false if the size limit or the peer's quota is reached.
     mutating func append(_ entry: Entry, limit: Int) -> Bool {
         let bytes = entries.reduce(entry.compact.byteCount) { $0 + $1.compact.byteCount }
         guard bytes <= limit, entries.count(where: { $0.sender == entry.sender }) < Self.maxPerPeer else {
@@ -35,7 +35,7 @@ struct UncheckedBlocks: Sendable {
         return true
     }
 
-    /// The entries of a block whose headers nobody is checking yet. From now on somebody is.
+    /// Returns the entries of a block whose header check hasn't started, and marks them as underway.
     mutating func begin(_ hash: Hash32) -> [Entry] {
         let found = entries.filter { $0.hash == hash && !$0.isUnderway }
         for index in entries.indices where entries[index].hash == hash { entries[index].isUnderway = true }

@@ -4,15 +4,15 @@ import EthWire
 package import Primitives
 import SansIO
 
-/// `gossip/1`, by which nodes of the first release spread blocks: as much of it as is needed to get theirs. They take ours by
-/// NewBlock (docs/specs/blocks-1.md, "Earlier releases").
+/// The part of the first release's `gossip/1` that is needed to receive blocks from its nodes. They receive this node's
+/// blocks through NewBlock (docs/specs/blocks-1.md, "Earlier releases").
 ///
-/// The peer pushes and announces its blocks to whoever has subscribed. Only the name of a block is read from that; the owner
-/// decides whether to `request` it, and it comes whole.
+/// Such a peer pushes and announces its blocks to all subscribers. Only a block's hash, number and total difficulty are
+/// used. The owner decides whether to `request` the whole block.
 package struct EarlierGossip: Capability {
     package typealias Message = EarlierGossipMessage
 
-    /// What the peers have.
+    /// An announcement or a block from a peer.
     package enum Event: Sendable {
         /// The peer has this block; the total difficulty is its claim, if it makes one.
         case announced(BlockID, totalDifficulty: UInt256?, by: Peer)
@@ -22,7 +22,7 @@ package struct EarlierGossip: Capability {
     package static let name = CapabilityName("gossip", version: 1)
     package static let limits = EthVersion.limits
 
-    /// The first release answers 16 requests per second, and more is an offence there.
+    /// The request rate limit. The first release serves 16 requests per second, and penalizes more.
     private static let burst = 16.0
     private static let perSecond = 8.0
 
@@ -51,7 +51,7 @@ package struct EarlierGossip: Capability {
             let block = BlockID(number: header.number, hash: header.hash)
             node.emit(.announced(block, totalDifficulty: totalDifficulty, by: peer))
         case .blocks(_, let blocks): for block in blocks { node.emit(.block(block, from: peer)) }
-        // The mesh and the topics of capabilities. This node sends nothing that the peer could ask for.
+        // Mesh and topic messages are ignored, and so are requests: this node offers the peer nothing.
         case .subscribe, .getBlocks, .other: break
         }
     }

@@ -4,7 +4,7 @@ package import EthWire
 package import Primitives
 package import RLP
 
-/// The messages of `gossip/1` that bring blocks.
+/// The messages of `gossip/1` that concern blocks.
 ///
 ///     0   Subscribe         [[number, name], …]
 ///     8   NewBlockHashes    [[hash, number], …]
@@ -12,7 +12,7 @@ package import RLP
 ///     12  GetBlocks         [request-id, [hash, …]]
 ///     13  Blocks            [request-id, [[block, total-difficulty], …]]
 package enum EarlierGossipMessage: CapabilityMessage {
-    /// The sender takes blocks.
+    /// The sender subscribes to blocks.
     case subscribe
     case announced([BlockID])
     /// A block in compact form, of which only the header is read.

@@ -1,8 +1,8 @@
 import DevP2P
 import Primitives
 
-/// Chooses the peers that get something in full, while the others get only its hash: about sqrt(n) peers with the
-/// lowest keyed hash of (this node, the peer, a topic).
+/// Chooses the peers that get a transaction in full (a *push*), while the others get only its hash. These are the
+/// roughly sqrt(n) peers with the lowest keyed hash of (this node, the peer, a topic).
 ///
 /// The choice is stable for a topic, so that all transactions of one sender take the same path and arrive in order.
 /// Nobody else can compute it (go-ethereum eth/handler.go, BroadcastTransactions).
@@ -35,13 +35,14 @@ struct PushChoice: Sendable {
         return ranked.prefix(count).map(\.index)
     }
 
-    /// Returns a peer's rank that is independent of any topic.
+    /// Returns a keyed hash of a peer's ID, independent of any topic.
     func rank(of id: NodeID) -> UInt64 { hash.hash([2], localID, id.bytes) }
 
     /// With this many pushes per node, flooding misses fewer than one in 1,000 nodes, which then fetch what was announced.
     private static let ampleCount: Int = 7
 
-    /// The square root, rounded up; rounded down if that is still `ampleCount` or more.
+    /// The number of pushes: the square root of `peers`, rounded down if that gives at least `ampleCount`, otherwise
+    /// up.
     static func count(of peers: Int) -> Int {
         var root = 0
         while root * root < peers { root += 1 }

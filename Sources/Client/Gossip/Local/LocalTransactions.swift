@@ -3,24 +3,24 @@ import DequeModule
 package import Primitives
 package import SansIO
 
-/// Tracks each transaction that this node has accepted from its own users until it is mined, replaced or dropped.
+/// Tracks each local transaction (one submitted to this node directly) until it is mined, replaced or dropped.
 ///
 /// The user won't send it again, and if it were lost, its sender's later nonces would never be mined. It has no
-/// privilege in the pool, because a public JSON-RPC endpoint would give that to anybody. Instead it is parked when it
-/// leaves the pool, and put back when the pool takes it.
+/// privilege in the pool, because a public JSON-RPC endpoint would give that to anybody. Instead it is *parked* outside
+/// the pool (`ParkedTransactions`) when it is evicted or refused, and readmitted when the pool can take it.
 ///
 ///     accepted -> pooled <-> parked
 ///                   |  ^       |
 ///                   v  |       v
 ///                   mined    replaced, dropped
 package struct LocalTransactions: Sendable {
-    /// How long after its acceptance a parked transaction expires. Behind a nonce gap, or without funds, it has only
-    /// `PoolLimits.queuedLifetime`.
+    /// The time from acceptance until a parked transaction expires. With an `Obstacle` that isn't transient, such as a
+    /// nonce gap or a lack of funds, `PoolLimits.queuedLifetime` applies instead.
     private static let lifetime: Duration = .seconds(24 * 3_600)
     private static let maxReadmittedAtOnce: Int = 4_096
     private static let expiryInterval: Duration = .seconds(60)
 
-    /// A transaction whose nonce the chain has passed, although the node hasn't seen it in a block.
+    /// A transaction whose nonce has been used on chain, although the node hasn't seen the transaction in a block.
     package struct Superseded: Sendable {
         package let pooled: PooledTransaction
         package let sender: Address
@@ -28,7 +28,8 @@ package struct LocalTransactions: Sendable {
         package var transaction: Transaction { pooled.transaction }
     }
 
-    /// When each was accepted that is in the pool, or on its way there or to its final status.
+    /// The acceptance time of each *active* transaction: one that is pooled, being validated, or superseded and
+    /// awaiting its final status.
     private var active: [Hash32: Instant] = [:]
     package private(set) var parked: ParkedTransactions = ParkedTransactions()
     private var mined: RecentlyMined = RecentlyMined()
@@ -57,7 +58,7 @@ package struct LocalTransactions: Sendable {
 
     package var minedWithSidecars: [PooledTransaction] { mined.withSidecars }
 
-    /// Whether a transaction is local, and neither parked nor at its end.
+    /// Whether a transaction is local, and not parked, mined, replaced or dropped.
     package func isActive(_ hash: Hash32) -> Bool { active[hash] != nil }
 
     /// Whether a transaction must survive a restart.
@@ -85,7 +86,8 @@ package struct LocalTransactions: Sendable {
         return report
     }
 
-    /// Removes and returns the transactions whose fate must be looked up in the chain. Call `finish` or `noteMined` for each.
+    /// Removes and returns the transactions whose outcome must be looked up in the chain. Call `finish`, `noteMined` or
+    /// `noteReplaced` for each.
     package mutating func takeSuperseded() -> [Superseded] {
         defer { superseded = [] }
         return superseded
@@ -99,13 +101,13 @@ package struct LocalTransactions: Sendable {
         if let old = parked.entry(of: candidate.sender, nonce: candidate.transaction.nonce)?.transaction {
             let obstacle: Obstacle? = TransactionSummary(old).obstacle(
                 at: pool.head, balance: candidate.account.balance)
-            // One that can't be mined as it is may be replaced at any price.
+            // A parked transaction that can't be mined as it is may be replaced at any price.
             guard old.hash != candidate.transaction.hash, obstacle?.isTransient ?? true,
                 (try? pool.head.checkRules(old, sender: candidate.sender)) != nil
             else { return }
             return try pool.limits.checkReplacement(of: old.transaction, by: candidate.transaction)
         }
-        // The parked ones may be waiting for this nonce.
+        // The sender's parked transactions may be waiting for this nonce, so no limit applies.
         if let first = parked.sender(candidate.sender)?.entries.first, candidate.transaction.nonce < first.nonce {
             return
         }
@@ -116,7 +118,7 @@ package struct LocalTransactions: Sendable {
         if parked.isFull { throw .poolFull }
     }
 
-    /// Begins to track a transaction that is in the pool, or on its way there.
+    /// Begins to track a transaction that is in the pool, or being validated for it.
     ///
     /// - Parameter sender: if it is given, the transaction replaces a parked one with its nonce.
     package mutating func track(_ transaction: Transaction, sender: Address?, now: Instant) {
@@ -138,7 +140,7 @@ package struct LocalTransactions: Sendable {
         return park(addition.evictions)
     }
 
-    /// Parks the local ones of transactions that have left the pool, and returns the others.
+    /// Parks the local transactions among those that have left the pool, and returns the others.
     package mutating func park(_ removals: [PoolRemoval]) -> [PoolCandidate] {
         removals.compactMap { removal in
             let entry: PoolEntry = removal.entry
@@ -175,7 +177,7 @@ package struct LocalTransactions: Sendable {
             account: account)
     }
 
-    /// Drops the local transactions that the pool has evicted from among the unchecked ones.
+    /// Drops the local transactions that were evicted from the pool's `UncheckedTransactions`.
     package mutating func dropEvictedUnchecked(of pool: inout TransactionPool) {
         for entry in pool.unchecked.takeEvictedLocals() where isActive(entry.hash) {
             let reason: String = "evicted: the node has no current state, and relays a limited number of transactions"
@@ -223,14 +225,15 @@ package struct LocalTransactions: Sendable {
         mined.addSidecar(of: pooled, block: block)
     }
 
-    /// Reports a transaction as replaced by a mined one. It returns if a reorganization removes that one.
+    /// Reports a transaction as replaced by a mined one. It is revived if a reorganization removes its replacement.
     package mutating func noteReplaced(_ item: Superseded, by rival: Hash32?) {
         finish(item.transaction, sender: item.sender, as: .replaced(by: rival))
         if let rival { mined.addReplaced(item.pooled, by: rival) }
     }
 
-    /// Returns the transactions of abandoned blocks as they can go back to the pool: with their sidecars, and without
-    /// those whose sidecars are gone. Local ones are active again.
+    /// Returns the transactions of abandoned blocks that can go back to the pool, and the local ones that they had
+    /// replaced. Blob transactions get their sidecars back, and are omitted if those are gone. Local transactions
+    /// become active again.
     package mutating func reclaim(_ abandoned: [Transaction], now: Instant) -> [PooledTransaction] {
         let revived = mined.takeReplaced(by: abandoned)
         for pooled in revived {
@@ -249,7 +252,7 @@ package struct LocalTransactions: Sendable {
             }
     }
 
-    /// Updates the parked transactions to a new head: ends those that can't be mined any more or have expired.
+    /// Updates the parked transactions to a new head, and removes those that can't be mined any more or have expired.
     ///
     /// - Parameters:
     ///   - finalized: the number of the newest block that a reorganization won't remove.
@@ -304,7 +307,7 @@ package struct LocalTransactions: Sendable {
         }
     }
 
-    /// Puts parked transactions back into the pool, as far as it takes them: senders in turn, lowest nonce first.
+    /// Returns as many parked transactions to the pool as it accepts, round-robin by sender and lowest nonce first.
     ///
     /// - Returns: those that have entered the pool, those that have become ready, and the evicted ones that aren't local.
     package mutating func readmit(

@@ -5,12 +5,11 @@ import SansIO
 
 /// The local transactions that wait outside the pool, by sender and nonce.
 ///
-/// It takes every transaction that it is given. `LocalTransactions` keeps it bounded, by refusing new submissions while
-/// it is full.
+/// It has no limit of its own. `LocalTransactions` keeps it bounded by refusing new submissions while it is full.
 package struct ParkedTransactions: Sendable {
     package static let maxCount: Int = 65_536
     package static let maxBytes: Int = 64 << 20
-    /// The number of senders that can fill it together.
+    /// Each sender's share is the total capacity divided by this number.
     static let fullShares: Int = 4
 
     struct Entry: Sendable {
@@ -28,7 +27,7 @@ package struct ParkedTransactions: Sendable {
         /// Ascending by nonce, one for each nonce.
         var entries: Deque<Entry> = []
         var bytes: Int = 0
-        /// The pool's reason at the last attempt to take one of them back.
+        /// Why the pool refused the last attempt to readmit one of them.
         var refusal: PoolError?
     }
 
@@ -109,10 +108,10 @@ package struct ParkedTransactions: Sendable {
         return PoolCandidate(entry.transaction, sender: address, account: account, authorizations: entry.authorizations)
     }
 
-    /// Follows a sender's nonces from the pool's ready transactions on, through queued and parked ones.
+    /// Finds the first `Obstacle` in a sender's queued and parked transactions, starting after its ready ones.
     ///
-    /// - Parameter isObstacle: whether an obstacle ends the walk.
-    /// - Returns: the first nonce with such an obstacle. A nonce gap always is one.
+    /// - Parameter isObstacle: whether an obstacle ends the search. A nonce gap always does.
+    /// - Returns: the obstacle and its nonce; nil if the sender has nothing parked, or its account is unknown.
     /// - Complexity: O(n log n) in the sender's transactions.
     func firstObstacle(
         of address: Address, in pool: TransactionPool, where isObstacle: (Obstacle) -> Bool = { _ in true }

@@ -19,7 +19,7 @@ package struct RecentlyMined: Sendable {
     /// Oldest first.
     private var blobs: [(transaction: PooledTransaction, block: UInt64)] = []
 
-    /// Local transactions whose nonces went to other mined ones, oldest first.
+    /// Local transactions that were replaced by a mined one with the same nonce (the `rival`), oldest first.
     private var replaced: Deque<(transaction: PooledTransaction, rival: Hash32)> = []
     private var replacedBytes: Int = 0
 
@@ -58,7 +58,8 @@ package struct RecentlyMined: Sendable {
         while localOrder.count > Self.maxLocals.count || localBytes > Self.maxLocals.bytes { removeOldestLocal() }
     }
 
-    /// Keeps the sidecar of a mined transaction. If there are too many, those of final blocks give way first, and then those from peers.
+    /// Keeps the sidecar of a mined transaction. Above `maxBlobBytes`, the oldest is evicted that doesn't belong to an
+    /// unfinalized local transaction, or else the oldest of all.
     mutating func addSidecar(of transaction: PooledTransaction, block: UInt64) {
         guard transaction.sidecar != nil else { return }
         blobs.removeAll { $0.transaction.hash == transaction.hash }

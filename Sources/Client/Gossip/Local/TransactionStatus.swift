@@ -12,7 +12,7 @@ package enum TransactionStatus: Hashable, Sendable {
     case mined(block: UInt64)
     /// Another transaction has its nonce. The hash is nil if the node hasn't seen that transaction.
     case replaced(by: Hash32?)
-    /// The node has given it up.
+    /// The node has discarded it, and won't try again.
     case dropped(reason: String)
 
     /// The name in JSON-RPC and in the journal.
@@ -36,7 +36,7 @@ package enum TransactionStatus: Hashable, Sendable {
     }
 }
 
-/// The changes to local transactions that the log and the journal must learn of.
+/// The changes to local transactions that must be written to the log and the journal.
 package struct LocalTransactionReport: Sendable {
     /// A transaction that was replaced or dropped.
     package struct Outcome: Sendable {
@@ -65,7 +65,7 @@ package struct OutcomeHistory: Sendable {
 
     package var isEmpty: Bool { outcomes.isEmpty }
 
-    /// All of them, oldest first.
+    /// All outcomes, oldest first.
     package var all: [(hash: Hash32, status: TransactionStatus)] {
         outcomes.sorted { $0.value.sequence < $1.value.sequence }.map { ($0.key, $0.value.status) }
     }
@@ -103,7 +103,7 @@ extension SenderQueue {
 }
 
 extension Obstacle {
-    /// Describes the obstacle of the transaction with `nonce` to the owner of a later one.
+    /// Describes why the transaction with the nonce `waiting` is held up by this obstacle at `nonce`.
     func explanation(at nonce: UInt64, for waiting: UInt64) -> String {
         if case .nonceGap = self { return description }
         return nonce == waiting ? description : "waits for the sender's nonce \(nonce): \(self)"

@@ -8,6 +8,7 @@ import Primitives
 /// a transaction that pays too little. Next are transactions beyond their sender's share of slots, so that a few large
 /// senders can't evict many small ones; then lower prices; then later arrivals.
 struct EvictionRank: Comparable, Sendable {
+    /// Whether a transaction could be included in the next block, from worst to best.
     enum Standing: UInt8, Comparable, Sendable {
         /// It waits for an earlier nonce, or for balance.
         case queued
@@ -21,8 +22,8 @@ struct EvictionRank: Comparable, Sendable {
 
     let standing: Standing
     let isWithinShare: Bool
-    /// In wei. For an includable transaction the lowest tip up to it, for a blocked one the lowest maximum fee up to
-    /// it, for a queued one its own tip.
+    /// The price in wei. For an includable transaction this is the lowest tip among it and its sender's earlier ones,
+    /// for a blocked one the lowest fee cap among them, and for a queued one its own tip.
     let price: UInt256
     let sequence: UInt64
 
@@ -48,7 +49,8 @@ struct EvictionRank: Comparable, Sendable {
         return left.sequence > right.sequence
     }
 
-    /// Whether a new transaction of this rank may evict one of `other`: only with a better standing or a higher price.
+    /// Whether a new transaction of this rank may evict one of rank `other`. It needs a better class (standing, then
+    /// share), or a higher price in the same class.
     func outbids(_ other: Self) -> Bool {
         isOfOtherClass(than: other) ? other.isOfLowerClass(than: self) : price > other.price
     }

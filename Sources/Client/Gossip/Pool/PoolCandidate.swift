@@ -8,7 +8,7 @@ public struct PoolAccount: Hashable, Sendable {
     public var nonce: UInt64
     /// The balance in wei.
     public var balance: UInt256
-    /// Whether the account runs a contract's code by an authorization (EIP-7702): then others can spend its balance.
+    /// Whether the account has an EIP-7702 delegation, which lets others spend its balance.
     public var isDelegated: Bool
 
     public init(nonce: UInt64, balance: UInt256, isDelegated: Bool = false) {
@@ -35,7 +35,7 @@ public struct PoolCandidate: Sendable {
     public init(
         _ pooled: PooledTransaction, sender: Address, account: PoolAccount, authorities: [Address] = []
     ) {
-        // Without its nonce, an authorization counts as never spent.
+        // The nonces are unknown here, so these authorizations count as applicable for ever.
         let authorizations: [PoolAuthorization] = authorities.map { PoolAuthorization(authority: $0, nonce: .max) }
         self.init(pooled, sender: sender, account: account, authorizations: authorizations)
     }
@@ -70,7 +70,7 @@ public struct PoolEntry: Sendable {
     public let added: Instant
     /// The maximum that it can cost the sender, in wei.
     let cost: UInt256
-    /// Whether the sender can pay for it. If not, the sender's account isn't known.
+    /// Whether the sender is known to be able to pay for it. False if its account is unknown (`TransactionPool.relay`).
     public internal(set) var isPayable = true
     /// Its EIP-7702 authorizations.
     var authorizations: [PoolAuthorization] = []

@@ -3,7 +3,8 @@ struct PoolCapacity: Sendable {
     private(set) var slots: Int
     private var bytes: Int
     private var blobBytes: Int
-    /// The number of transactions that may still count on evicting another. Only the lowest rank in the pool is known.
+    /// The remaining number of transactions that may assume an eviction. It is capped because only the pool's lowest
+    /// rank is known.
     private var evictions: Int = 256
 
     init(_ pool: TransactionPool) {

@@ -6,20 +6,20 @@ public import Primitives
 public enum PoolError: Error, Hashable, Sendable {
     case alreadyKnown
     case nonceTooLow(next: UInt64, found: UInt64)
-    /// The balance doesn't cover the transaction and the sender's earlier ones in the pool. In wei.
+    /// The balance doesn't cover the transaction and the sender's other ready ones, which cost `earlier`. In wei.
     case insufficientFunds(balance: UInt256, cost: UInt256, earlier: UInt256)
     /// The pool has another transaction with this nonce. To replace it, both fees must be at least these. In wei.
     case replacementUnderpriced(minFee: UInt256, minTip: UInt256, minBlobFee: UInt256 = .zero)
     /// The maximum fee per unit of blob gas must be at least this. In wei.
     case blobsUnderpriced(minFee: UInt256)
-    /// Others can spend the sender's balance (EIP-7702), so it may have one transaction here, its next one.
+    /// The sender is a delegated account (EIP-7702), so it may pool only the transaction with its next nonce.
     case delegatedSender
-    /// The transaction sets the code of an account that has several transactions here (EIP-7702).
+    /// The transaction has an authorization (EIP-7702) for an account with several pooled transactions.
     case authorityReserved
     /// The tip is below the pool's minimum, or the pool is full of transactions that pay more. The tips of the sender's
     /// earlier transactions count as well, because it can't be included before them. In wei.
     case underpriced(minTip: UInt256)
-    /// It can't be executed yet, and the remaining room is reserved for transactions that can.
+    /// The transaction isn't executable yet, and the remaining capacity is reserved for executable ones.
     case futureReplacesPending
     /// The pool is full, and the transaction can't be included now: it or an earlier one of its sender doesn't pay the
     /// base fee.
@@ -36,11 +36,12 @@ public enum PoolError: Error, Hashable, Sendable {
     case oversized(limit: Int)
     /// A blob transaction came without its blobs, or nothing checks blobs here.
     case blobsUnverified(String)
-    /// A blob doesn't have its commitment.
+    /// A blob doesn't match its KZG commitment.
     case falseBlobs
-    /// The blobs have their commitments, but a proof is wrong.
+    /// The blobs match their commitments, but a KZG proof is invalid.
     case falseProofs
-    /// It breaks a rule of the chain, and always will.
+    /// The transaction breaks a consensus rule of the next block. It may be valid at another fork or with another
+    /// sidecar; `isInvalid` and `isTemporary` tell these cases apart.
     case invalid(ChainError)
     /// This node's executor can't execute it, for instance because it has no EVM.
     case notExecutable(ExecutionError)
@@ -52,7 +53,7 @@ public enum PoolError: Error, Hashable, Sendable {
     /// Whether no honest node would relay the transaction.
     public var isInvalid: Bool {
         switch self {
-        // Others may have the same transaction with the right blobs.
+        // The type may be enabled at the peer's fork, and the same transaction may exist with a valid sidecar.
         case .invalid(.notEnabled), .invalid(.invalidSidecar): false
         // These rules change at hard forks, and the peer may be on the other side of one.
         case .invalid(let error): !error.dependsOnFork

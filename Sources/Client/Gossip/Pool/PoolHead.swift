@@ -1,7 +1,7 @@
 public import Chain
 public import Primitives
 
-/// What the pool needs to know of the chain: the rules and prices of the next block.
+/// The chain data that the pool needs: the rules and prices of the next block.
 public struct PoolHead: Hashable, Sendable {
     /// The rules of the next block.
     public var fork: Fork
@@ -39,8 +39,8 @@ public struct PoolHead: Hashable, Sendable {
         initCodeSizeLimit = config.initCodeSizeLimit
     }
 
-    /// The rules of a chain whose newest blocks this node doesn't have: those of the forks until now. Prices and gas limit
-    /// aren't known.
+    /// Creates the rules for a node that lacks the chain's newest blocks: those of the fork that is scheduled for
+    /// `time`. The prices and the gas limit are unknown.
     ///
     /// - Parameter time: seconds since the Unix epoch.
     public init(withoutHeadAt time: UInt64, config: ChainConfig) {

@@ -19,10 +19,10 @@ public struct PoolLimits: Hashable, Sendable {
     /// The number of transactions that a sender keeps in a full pool, even if senders with more transactions pay more
     /// (go-ethereum's `AccountSlots`).
     public var slotsPerSender = 16
-    /// The maximum size of these, in bytes: 16 of go-ethereum's slots of 32 KiB.
+    /// The maximum size of the transactions in a sender's slots, in bytes: 16 of go-ethereum's slots of 32 KiB.
     public var slotBytesPerSender = 512 << 10
-    /// The maximum number of evictions for one new transaction. With more it is refused; otherwise refusals would be
-    /// costly.
+    /// The maximum number of evictions for one new transaction, which is refused if it needs more. This bounds the cost
+    /// of undoing the evictions after a refusal.
     public var maxEvictions = 64
     /// The maximum number of queued transactions, which can't be executed yet.
     public var maxQueued = 2_048
@@ -44,7 +44,8 @@ public struct PoolLimits: Hashable, Sendable {
     /// The limits for transactions whose senders' accounts aren't known.
     public var unchecked = UncheckedLimits()
 
-    /// Whether strangers can reach the pool. If not, the rules for delegated accounts and the wire's size limit don't apply.
+    /// Whether untrusted users can reach the pool. If not, the rules for delegated accounts and the wire protocol's
+    /// size limit don't apply.
     package private(set) var isPublic: Bool = true
 
     /// Whether the sidecars of final blocks stay in memory for clients, on a chain that has no real consensus client to serve them.
@@ -79,8 +80,7 @@ public struct PoolLimits: Hashable, Sendable {
     /// Creates limits from the numbers that operators set, which have the same names in go-ethereum.
     ///
     /// - Parameters:
-    ///   - accountSlots: the number of slots that a sender keeps in a full pool, and its maximum number of
-    ///     transactions.
+    ///   - accountSlots: the number of slots that a sender keeps in a full pool. `maxPerSender` is raised to match.
     ///   - globalSlots: the maximum number of transactions.
     ///   - accountQueue: the maximum number of queued transactions per sender. Nil for the default, or `accountSlots`
     ///     if that is more, because transactions may arrive in any order.

@@ -3,8 +3,8 @@ import Primitives
 
 /// The sums and minima over a sender's ready transactions, from the first one up to some nonce.
 ///
-/// The effective price of a transaction is at most that of the cheapest one before it, since it can't be included
-/// earlier. Fees and tip are stored separately, so that new prices require no recount.
+/// A transaction can't be included before its sender's earlier ones, so its effective price is at most that of the
+/// cheapest of them. Fee caps and tip are stored separately, so a new base fee requires no recomputation.
 struct ReadyPrefix: Sendable {
     /// The maximum that they can cost the sender, in wei.
     private(set) var cost = UInt256.zero

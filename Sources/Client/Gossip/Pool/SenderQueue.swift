@@ -51,8 +51,8 @@ struct SenderQueue: Sendable {
         return count > 0 ? prefixes[count - 1] : ReadyPrefix()
     }
 
-    /// The cost of the ready transactions before this one, and with it, if it replaced the one with its nonce; nil if
-    /// it would be queued. `cost` is nil if it exceeds 256 bits.
+    /// Returns the cost of the sender's other ready transactions (`earlier`), and the total with a new one; nil if the
+    /// new one would be queued. A transaction that it replaces isn't counted. The total is nil if it exceeds 256 bits.
     func costIfReady(_ nonce: UInt64, _ cost: UInt256) -> (earlier: UInt256, cost: UInt256?)? {
         guard nonce >= account.nonce, nonce <= nextNonce else { return nil }
         let replaced = self[nonce: nonce]

@@ -12,7 +12,7 @@ public struct PoolAddition: Sendable {
     public let promoted: [Hash32]
     /// The transaction with the same nonce that it replaced.
     public let replaced: Hash32?
-    /// The transactions that were evicted to make room.
+    /// The transactions that were evicted to free capacity for it.
     public var evicted: [Hash32] { evictions.map(\.entry.hash) }
     package let evictions: [PoolRemoval]
 }
@@ -25,10 +25,10 @@ extension TransactionPool {
         try add(candidate, wasInBlock: false, now: now)
     }
 
-    /// As the other `add`.
+    /// Adds a transaction, like `add(_:now:)`.
     ///
-    /// - Parameter wasInBlock: whether it comes back from an abandoned block. Its sender may have filled its share since, with
-    ///   transactions that are worthless without this one, so the share doesn't count.
+    /// - Parameter wasInBlock: whether it returns from an abandoned block. The sender's count and size limits then
+    ///   don't apply, because it may have reached them since with later transactions that depend on this one.
     package mutating func add(
         _ candidate: PoolCandidate, wasInBlock: Bool, now: Instant
     ) throws(PoolError) -> PoolAddition {
@@ -92,11 +92,12 @@ extension TransactionPool {
         return cost
     }
 
-    /// An account with code set by an authorization may have one transaction, which is its next one, and replacements of it:
-    /// others can spend its balance at any time, and with it invalidate all of its transactions (EIP-7702; go-ethereum
-    /// core/txpool/legacypool, `validateAuth`). For the same reason, no transaction sets the code of an account that has
-    /// several here. An authorization whose nonce the account has passed has no effect, and anyone can replay it, so it
-    /// doesn't count.
+    /// Applies the pool's rules for delegated accounts (EIP-7702; go-ethereum core/txpool/legacypool, `validateAuth`).
+    ///
+    /// Others can spend such an account's balance at any time, and so invalidate all of its transactions. It may
+    /// therefore pool only the transaction with its next nonce, and replacements of that. For the same reason, an
+    /// authorization is refused if its account has several pooled transactions. An authorization with a used nonce
+    /// doesn't count: it has no effect, and anyone can replay it.
     private func checkDelegation(_ candidate: PoolCandidate) throws(PoolError) {
         let account = account(of: candidate)
         if account.isDelegated || authorizations.canApply(to: candidate.sender, nonce: account.nonce) {
@@ -110,8 +111,8 @@ extension TransactionPool {
         }
     }
 
-    /// Whether the sender has no room left, and its queued transactions wait for this one. Then its last one gives way; otherwise
-    /// the sender could send nothing until they expire.
+    /// Whether the sender is at its limit, and the candidate fills the nonce gap before its queued transactions. The
+    /// last of those is then evicted; otherwise the sender could send nothing until they expire.
     private func fillsGapOfFullShare(_ candidate: PoolCandidate) -> Bool {
         guard let queue = queue(of: candidate.sender), queue.count >= limits.maxPerSender else { return false }
         let transaction = candidate.transaction
@@ -189,7 +190,7 @@ extension TransactionPool {
         return rank(of: transaction, sequence: .max, prefix: prefix, count: count, bytes: prefix.bytes)
     }
 
-    /// The room that a new transaction needs, without that of the one that it replaces.
+    /// The capacity that a new transaction needs, less that of the one that it replaces.
     private struct Demand {
         let slots: Int
         let bytes: Int

@@ -4,7 +4,7 @@ public import Primitives
 extension TransactionPool {
     /// Blobs of the transactions in the pool, by versioned hash.
     ///
-    /// - Parameter version: that of the sidecars, which determines the kind of the proofs.
+    /// - Parameter version: the sidecar version, which determines the kind of proofs.
     /// - Complexity: O(senders + transactions with blobs).
     public func blobs(_ hashes: Set<Hash32>, version: UInt8) -> [Hash32: ProvenBlob] {
         var found: [Hash32: ProvenBlob] = [:]

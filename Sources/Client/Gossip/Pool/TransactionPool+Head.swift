@@ -36,8 +36,8 @@ extension TransactionPool {
         return PoolUpdate(included: changes.included, dropped: dropped, promoted: changes.promoted)
     }
 
-    /// As `newHead`, but none is dropped for the limit on queued transactions; `evictExcessQueued` does that. While transactions of
-    /// abandoned blocks are on their way back, all later ones of their senders are queued.
+    /// Like `newHead`, but doesn't enforce the limit on queued transactions; call `evictExcessQueued` for that. Until
+    /// the transactions of abandoned blocks are added again, all later ones of their senders are queued.
     package mutating func advance(
         to head: PoolHead, included: [Hash32], accounts: [Address: PoolAccount], now: Instant
     ) -> PoolChanges {

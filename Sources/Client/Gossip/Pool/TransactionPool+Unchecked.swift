@@ -5,10 +5,10 @@ public import SansIO
 
 // Transactions of senders whose accounts aren't known, because the node doesn't have the state of the chain.
 extension TransactionPool {
-    /// Keeps a transaction whose sender's account isn't known, so that it can be passed on. It breaks no rule that `check`
-    /// knows, and its sender and blobs are verified.
+    /// Keeps an *unchecked* transaction, whose sender's account is unknown, so that it can be forwarded. The caller
+    /// must have run `check`, recovered the sender and verified the blobs.
     ///
-    /// - Parameter peer: the peer that sent it; nil for the node's own user.
+    /// - Parameter peer: the peer that sent it; nil for a local transaction.
     /// - Throws: `alreadyKnown`; `queueFull` if the peer has sent too many.
     public mutating func relay(
         _ transaction: PooledTransaction, sender: Address, from peer: Peer?, now: Instant
@@ -19,7 +19,7 @@ extension TransactionPool {
         guard unchecked.add(kept, of: peer?.connection, now: now) else { throw .queueFull }
     }
 
-    /// Removes and returns the oldest of these transactions, to be added properly once accounts are known.
+    /// Removes and returns the oldest unchecked transactions, to be passed to `add` once their accounts are known.
     public mutating func takeUnchecked(_ count: Int) -> [PooledTransaction] {
         unchecked.count == 0 ? [] : unchecked.takeOldest(count).map(\.pooled)
     }

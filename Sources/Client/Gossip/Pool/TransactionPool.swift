@@ -9,11 +9,11 @@ package import SansIO
 /// full pool evicts the last transaction of the sender whose last transaction ranks lowest (`EvictionRank`), so that no
 /// nonce gap opens.
 ///
-/// Blobs have room of their own (`PoolLimits.maxBlobBytes`), and so have transactions whose senders' accounts aren't known
-/// (`relay`): those are only passed on.
+/// Blobs have a separate limit (`PoolLimits.maxBlobBytes`). So do *unchecked* transactions, whose senders' accounts are
+/// unknown (`relay`); those are only forwarded.
 ///
-/// The pool is a value. What it needs of the state comes with each candidate and each new head. The same calls lead to
-/// the same pool, whatever the hash seed.
+/// The pool is a value, and never reads the state: accounts come with each candidate and each new head. The same calls
+/// lead to the same pool, whatever the hash seed.
 public struct TransactionPool: Sendable {
     /// The limits of the pool.
     public let limits: PoolLimits
@@ -40,8 +40,7 @@ public struct TransactionPool: Sendable {
     /// Transactions whose senders' accounts aren't known.
     var unchecked: UncheckedTransactions
     private var nextSequence: UInt64 = 0
-    /// For each sender with ready transactions that can't be included: the time of the head since which this has been
-    /// so.
+    /// For each sender with ready transactions that can't be included, the time of the first head that blocked them.
     var blockedSince: [Address: Instant] = [:]
 
     public init(head: PoolHead, limits: PoolLimits = PoolLimits()) {
@@ -50,7 +49,7 @@ public struct TransactionPool: Sendable {
         unchecked = UncheckedTransactions(limits: limits.unchecked)
     }
 
-    /// The number of transactions whose senders can pay for them.
+    /// The number of ready and queued transactions, without the unchecked ones.
     public var count: Int { locations.count }
     /// The number of transactions whose senders' accounts aren't known.
     public var uncheckedCount: Int { unchecked.count }
@@ -86,7 +85,8 @@ public struct TransactionPool: Sendable {
     /// The next nonce of a sender, after its ready transactions; nil if it has no transactions here.
     public func nextNonce(of sender: Address) -> UInt64? { queues[sender]?.nextNonce }
 
-    /// Calls `body` for every transaction, in no defined order. The result must not depend on the order.
+    /// Calls `body` for every ready or queued transaction, in no defined order. The result must not depend on the
+    /// order.
     func visit(_ body: (Transaction) -> Void) {
         for queue in queues.values {
             for entry in queue.transactions { body(entry.transaction) }
@@ -208,7 +208,7 @@ extension TransactionPool {
     ///
     /// - Parameters:
     ///   - count: the number of the sender's transactions up to it.
-    ///   - bytes: the size of these.
+    ///   - bytes: the total size of those transactions.
     func rank(
         of transaction: Transaction, sequence: UInt64, prefix: ReadyPrefix?, count: Int, bytes: Int
     ) -> EvictionRank {
@@ -217,13 +217,13 @@ extension TransactionPool {
             isWithinShare: count <= limits.slotsPerSender && bytes <= limits.slotBytesPerSender, head: head)
     }
 
-    /// What the pool has no room for.
+    /// The limit that a new transaction would exceed.
     enum Shortage { case transactions, queued, blobs }
 
-    /// The sender that loses its last transaction next. Only senders are considered that take part in the shortage.
+    /// Returns the sender whose last transaction is evicted next, among those that use the exhausted capacity.
     ///
-    /// It is the last one even if another has the blobs: else a nonce gap would open, or a cheap transaction behind them would
-    /// keep them.
+    /// The last transaction is evicted even if an earlier one has the blobs. Evicting that one would open a nonce gap,
+    /// and skipping the sender would let a cheap later transaction protect the blobs.
     func victim(of shortage: Shortage) -> (sender: Address, rank: EvictionRank)? {
         let lowest =
             switch shortage {

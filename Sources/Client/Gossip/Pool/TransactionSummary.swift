@@ -49,7 +49,7 @@ enum Obstacle: Hashable, Sendable, CustomStringConvertible {
     case belowBlobBaseFee(UInt256, maxFee: UInt256)
     case rejected(PoolError)
 
-    /// Whether the obstacle passes without any action by the sender.
+    /// Whether the obstacle can disappear without any action by the sender.
     var isTransient: Bool {
         switch self {
         case .belowBaseFee, .belowBlobBaseFee: true

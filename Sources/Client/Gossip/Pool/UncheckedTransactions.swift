@@ -20,17 +20,17 @@ public struct UncheckedLimits: Hashable, Sendable {
     public init() {}
 }
 
-/// Transactions that break no rule of the chain, from senders whose accounts aren't known here. Nobody can tell whether they will
-/// be paid for, so they are only passed on.
+/// Transactions that pass the stateless checks, from senders whose accounts are unknown here. The node can't tell
+/// whether they can be paid for, so it only forwards them.
 ///
-/// Each peer has an allowance. If the room is full, the peer that takes most of it loses its oldest transaction, so that a
-/// flood displaces itself.
+/// Each peer has a rate limit. At capacity, the peer that uses the most loses its oldest transaction, so a flood evicts
+/// only its own transactions.
 struct UncheckedTransactions: Sendable {
-    /// Nil for the node's own user.
+    /// The connection that a transaction came from; nil for a local transaction.
     typealias Owner = ConnectionID?
 
     private struct Share: Sendable {
-        /// In the order of arrival; some may have left.
+        /// The hashes in the order of arrival, including some of removed transactions.
         var line: HashLine
         var allowance: TokenBucket
         var lastAdded: Instant
@@ -54,7 +54,7 @@ struct UncheckedTransactions: Sendable {
 
     subscript(_ hash: Hash32) -> PoolEntry? { entries[hash]?.transaction }
 
-    /// Adds a transaction that isn't there. Returns false if its owner's allowance is used up.
+    /// Adds a new transaction. Returns false if its owner has exceeded its rate limit.
     mutating func add(_ transaction: PoolEntry, of owner: Owner, now: Instant) -> Bool {
         expire(before: now + .nanoseconds(-limits.lifetime.nanoseconds))
         let size = transaction.pooled.size
@@ -104,7 +104,7 @@ struct UncheckedTransactions: Sendable {
 
     private func isHeld(_ hash: Hash32, by owner: Owner) -> Bool { entries[hash].map { $0.owner == owner } ?? false }
 
-    /// The owner of most transactions, or of most bytes if these are what lacks.
+    /// The owner with the most transactions if the count limit is exceeded, otherwise the one with the most bytes.
     private var largestOwner: Owner? {
         let isCounted = entries.count > limits.maxCount
         func weight(_ share: Share) -> Int { isCounted ? share.count : share.bytes }
@@ -125,7 +125,7 @@ struct UncheckedTransactions: Sendable {
         return false
     }
 
-    /// Removes the transactions of peers that are too old, and the shares of peers that have added nothing since.
+    /// Removes peers' transactions that were added before `moment`, and the empty shares of peers that were idle since.
     private mutating func expire(before moment: Instant) {
         for case let owner? in shares.keys {
             while let hash = shares[owner]?.line.hashes.first {

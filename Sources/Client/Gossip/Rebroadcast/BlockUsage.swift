@@ -21,7 +21,7 @@ package struct BlockUsage: Sendable {
     private let spareBlobGas: UInt64
     private let transactions: [Transaction]
 
-    /// - Parameter transactions: those of the block. If several blocks came at once, those of all of them.
+    /// - Parameter transactions: the block's transactions, or those of all blocks if several arrived at once.
     package init(_ header: Header, transactions: [Transaction], config: ChainConfig) {
         let blobs: BlobParameters? = BlobGas.parameters(at: header.timestamp, config: config)
         let maxBlobGas: UInt64 = (blobs?.max ?? 0) &* GasRules.gasPerBlob
@@ -54,8 +54,8 @@ package struct BlockUsage: Sendable {
 
     /// Returns whether the proposer's limit on a block's size or build time can explain why a transaction was left out.
     ///
-    /// Headers show neither limit. But proposers take transactions by tip and then by arrival, so there was time for this
-    /// one if the block ends with one that ranks lower.
+    /// Headers show neither limit. But proposers order transactions by tip and then by arrival, so there was time for
+    /// this one if the block ends with a transaction that ranks lower.
     func mayHaveEnded(before entry: PoolEntry, tip: UInt256) -> Bool {
         guard let lastTip = transactions.last?.effectiveTip(baseFee: baseFee) else { return false }
         if bytes + entry.transaction.size > Self.smallestSizeLimit { return true }

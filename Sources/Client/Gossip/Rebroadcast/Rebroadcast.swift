@@ -36,7 +36,7 @@ struct Rebroadcast: Sendable {
         /// The number of rebroadcasts since `first` became the first.
         var attempts: Int = 0
         var needsPush: Bool = false
-        /// From when to when, and by how many blocks, `first` was left out although it paid the going rate.
+        /// When and how often blocks left out `first` although it paid at least their median tip.
         var stall: (since: Instant, until: Instant, blocks: Int)?
     }
 
@@ -46,6 +46,7 @@ struct Rebroadcast: Sendable {
     private static let maxPerRound: Int = 4_096
     /// The number of a sender's transactions in a round once several rounds have had no effect.
     private static let probeCount: Int = 64
+    /// The number of rebroadcasts after which a sender's transactions are pushed as well as announced.
     private static let attemptsBeforePush: Int = 2
     private static let announcementBytes: Int = 38
     /// The minimum age of a transaction that counts as left out. It must also be older than two block intervals.
@@ -54,13 +55,14 @@ struct Rebroadcast: Sendable {
     /// A transaction is stalled after this many blocks and this long.
     private static let stallLimit: (blocks: Int, time: Duration) = (5, .seconds(30))
 
-    /// The time without a block that counts as leaving out everything.
+    /// After this long without a block, all waiting transactions count as left out.
     private let idleTime: Duration
     private var senders: [Address: Sender] = [:]
     /// When the last two heads arrived.
     private var arrivals: (previous: Instant, last: Instant)
     private var wasIdle: Bool = false
-    /// The median tips of the last two blocks; zero for an empty one. The higher one is the going tip.
+    /// The median tips of the last two blocks; zero for an empty block, or if no transaction was old enough to count as
+    /// left out. The higher one is the *going tip*.
     private var medianTips: (previous: UInt256, last: UInt256) = (.zero, .zero)
     /// In bytes, for all peers together.
     private var budget: TokenBucket
@@ -69,7 +71,7 @@ struct Rebroadcast: Sendable {
     private(set) var deadline: Instant?
     /// The number of transactions that were sent again.
     private(set) var count: UInt64 = 0
-    /// As of the last block, by sender.
+    /// The stalled transactions as of the last block, sorted by sender.
     private(set) var stalled: [StalledTransaction] = []
 
     /// - Parameter period: the block time in seconds; nil if the consensus doesn't define it.
@@ -79,7 +81,7 @@ struct Rebroadcast: Sendable {
         budget = TokenBucket(burst: Double(2 << 20), perSecond: Double(512 << 10), now: now)
     }
 
-    /// Notes that the pool has ready transactions.
+    /// Starts the idle timer, because the pool has ready transactions.
     mutating func arm(now: Instant) { deadline = deadline ?? now + idleTime }
 
     /// Compares the pool with a new block. Returns the senders whose transactions it has left out.
@@ -117,7 +119,7 @@ struct Rebroadcast: Sendable {
         return leftOut
     }
 
-    /// No block has arrived for a while. Returns the senders whose transactions have waited all that time.
+    /// Handles a period without blocks. Returns the senders whose transactions have waited all that time.
     mutating func idle(pool: TransactionPool, now: Instant) -> [Address] {
         deadline = pool.readyCount > 0 ? now + idleTime : nil
         wasIdle = true

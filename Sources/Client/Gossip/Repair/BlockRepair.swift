@@ -1,14 +1,14 @@
 import Chain
 import RLP
 
-/// Repair symbols of a block's transactions. A receiver that lacks a few transactions recovers them from the symbols,
-/// without the round trip per hop that requests would cost, and whichever transactions it lacks.
+/// Erasure-code symbols (*repair symbols*) for a block's transactions. A receiver that lacks any few transactions
+/// recovers them from the symbols, without the round trip per hop that requests would cost.
 ///
 ///     [lengths, parts]
 ///
-/// A transaction is cut into parts of 64 bytes, the last one padded with zeros. The position of a transaction's parts
-/// depends on the lengths of those before it; so the lengths have repair symbols of their own, of 4 bytes each, which
-/// are solved first. Only transactions that the compact block gives by short id take part, in the order of the block.
+/// A transaction is cut into *parts* of 64 bytes, the last one padded with zeros. The position of its parts depends on
+/// the lengths of the transactions before it, so the lengths have repair symbols of their own, of 4 bytes each, which
+/// are solved first. The code covers only the transactions that have short ids, in the order of the block.
 struct BlockRepair: Sendable {
     /// Big-endian, as on the wire.
     typealias Length = UInt32
@@ -42,9 +42,9 @@ struct BlockRepair: Sendable {
 
     /// Recovers the missing transactions.
     ///
-    /// - Parameter transactions: those of the block in their order; nil for the missing ones.
-    /// - Returns: the missing transactions in their order; nil if too many are missing, or if the symbols aren't of
-    ///   this block. The result is unproved: the caller must check the short ids.
+    /// - Parameter transactions: the covered transactions in block order, with nil for each missing one.
+    /// - Returns: the missing transactions in order; nil if too many are missing, or if the symbols don't belong to
+    ///   this block. The result is unverified: the caller must check the short ids.
     func missing(of transactions: [Transaction?], seed: UInt64) -> [Transaction]? {
         let indices = transactions.indices.filter { transactions[$0] == nil }
         guard let sizes = sizes(at: indices, of: transactions, seed: seed) else { return nil }
@@ -91,7 +91,7 @@ struct BlockRepair: Sendable {
 
     private static func length(_ size: Int) -> Length { UInt32(truncatingIfNeeded: size).bigEndian }
 
-    /// The parts of transactions, which have `counts` of them; zeros for a missing one.
+    /// Cuts transactions into parts, `counts[i]` for the i-th. The parts of a missing transaction are zero.
     private static func parts(of transactions: [Transaction?], counts: [Int]) -> [Part] {
         var parts = [Part](repeating: .zero, count: counts.reduce(0, +))
         parts.withUnsafeMutableBytes { bytes in

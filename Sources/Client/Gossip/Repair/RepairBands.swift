@@ -5,9 +5,9 @@
 ///
 /// Both sides derive the same bands from the numbers of repair and source symbols.
 struct RepairBands: Hashable, Sendable {
-    /// The maximum number of repair symbols in a band, if there are several. The missing source symbols are spread
-    /// unevenly over the bands: with 256 repair symbols per band, a fourth more than the average band needs, one block
-    /// of a thousand has a band with too few.
+    /// The maximum number of repair symbols in a band, if there are several. Missing source symbols are spread unevenly
+    /// over the bands. With 256 repair symbols per band and a margin of 25% over the average need, one block in 1,000
+    /// has a band with too few.
     private static let bandSums = 256
     /// The maximum number of repair symbols of a single band, and its maximum work.
     private static let singleSums = 512
@@ -17,8 +17,11 @@ struct RepairBands: Hashable, Sendable {
     /// The maximum number of source symbols: 16 MiB of parts, more than any message has.
     private static let maxSymbols = 1 << 18
 
+    /// The number of repair symbols, each of which is a sum (XOR) of source symbols.
     let sums: Int
+    /// The number of source symbols.
     let symbols: Int
+    /// The number of bands.
     let count: Int
 
     init(sums: Int, symbols: Int) {
@@ -39,8 +42,8 @@ struct RepairBands: Hashable, Sendable {
 }
 
 extension RepairSize {
-    /// The spare repair symbols of a node that lacks some of a block's transactions, all of one size, in the band with
-    /// the fewest. For estimates.
+    /// Estimates how many repair symbols are left over in the tightest band, for a node that lacks some transactions.
+    /// All transactions are assumed to have the same size.
     ///
     /// - Parameters:
     ///   - indices: the indices of the missing transactions, among the `count` that the symbols cover.

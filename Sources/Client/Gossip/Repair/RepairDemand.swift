@@ -1,5 +1,5 @@
-/// A number of transactions and of their parts of 64 bytes: those that a node lacks of a block, or the repair symbols
-/// of a block.
+/// A number of transactions and of their 64-byte parts. It measures either what a node lacks of a block, or the repair
+/// symbols of a block.
 public struct RepairSize: Hashable, Sendable {
     /// The number of transactions, or of symbols of their lengths.
     public var transactions: Int
@@ -21,13 +21,13 @@ public struct RepairDemand: Sendable {
 
     public init(limits: BlockGossipLimits) { self.limits = limits }
 
-    /// Records what this node lacked of a block of which it was given only short ids.
+    /// Records what this node lacked of a block that arrived with short ids.
     public mutating func note(_ lack: RepairSize) {
         lacked.append(lack)
         if lacked.count > max(1, limits.repairMemory) { lacked.removeFirst() }
     }
 
-    /// The demand for a block that is sent in pieces; nil if repair symbols can't cover it.
+    /// The demand for a block that is sent over `st.piece/1`; nil if repair symbols can't cover it.
     ///
     /// A proposer may never have received a block, and so know no demand. The symbols therefore take at least as many
     /// bytes as the short IDs, which covers about 3 % of a block of plain transfers.

@@ -6,8 +6,8 @@ import SansIO
 /// Announces transactions by short IDs to peers that share `st.txids/1`, and resolves their IDs (docs/specs/txids-1.md).
 ///
 /// Most transactions arrive in full within `arrivalWait` of their first announcement, so their IDs need no further
-/// message. For the others, every announcer is asked for an ordinary `eth` announcement, and `TransactionFetcher` takes over.
-/// No peer is waited for, so this type needs no timeouts.
+/// message. The other IDs are *expanded*: every announcer is asked for an ordinary `eth` announcement, and
+/// `TransactionFetcher` takes over. This type never waits for a response, so it needs no timeouts.
 struct ShortIDExchange: Sendable {
     /// The result of handling a peer's message.
     enum Outcome: Sendable {

@@ -77,7 +77,7 @@ package enum TxIDsMessage: CapabilityMessage, Hashable {
         self = message
     }
 
-    /// Returns nil if the IDs aren't whole, or if their positions would overflow.
+    /// Returns nil if the last ID is truncated, or if the positions of the IDs would overflow.
     private static func read(_ id: UInt8, _ list: inout RLPReader) throws(RLPError) -> Self? {
         switch id {
         case 0: return .salt(ShortIDSalt(key0: try list.read(), key1: try list.read()))

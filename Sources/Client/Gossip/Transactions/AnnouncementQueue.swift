@@ -3,7 +3,8 @@ import DevP2P
 
 /// The transactions that wait to be announced to one peer.
 ///
-/// A prompt announcement takes the staggered ones before it along, so each sender's nonces stay in order.
+/// A *prompt* announcement is sent with the next batch, and a *staggered* one waits for the peer's turn
+/// (`AnnouncementSchedule`). A prompt one also releases all before it, so each sender's nonces stay in order.
 struct AnnouncementQueue: Sendable {
     /// A batch of this size doesn't wait for its turn.
     private static let maxStaggered: Int = 256

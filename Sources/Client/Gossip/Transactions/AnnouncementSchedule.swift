@@ -3,9 +3,9 @@ import SansIO
 
 /// Decides when each peer is sent its announcements.
 ///
-/// Pushes alone flood a well-connected network, so announcements only serve the few nodes that the flood misses, and such
-/// a node needs only the first one. A busy node therefore announces promptly to a few peers. The others form groups that
-/// take turns, and get all their queued announcements in one message.
+/// Pushes alone flood a well-connected network. Announcements only serve the few nodes that the flood misses, and such
+/// a node needs just one. A busy node therefore announces promptly to a few peers, and *staggers* the rest: they form
+/// groups that take turns, and get all their queued announcements in one message.
 struct AnnouncementSchedule: Sendable {
     /// Up to this number of peers, nothing is staggered: a flood with four pushes per node misses 2% of the nodes.
     private static let maxSparsePeers: Int = 16

@@ -4,7 +4,7 @@ import EthWire
 import Primitives
 import SansIO
 
-/// Fetches the blobs of transactions that came without them (eth/72, EIP-8070), as cells, from the peers that announced them.
+/// Fetches the blobs of transactions that came without them, as cells from their announcers (eth/72, EIP-8070).
 ///
 /// It always fetches the first half of the cells, which is the blob itself. A consensus client that samples columns could do
 /// with fewer.
@@ -16,7 +16,7 @@ struct CellFetcher: Sendable {
         case complete(PooledTransaction)
         /// The peer doesn't have the cells, or is late.
         case missing
-        /// The response isn't one to the request.
+        /// The response doesn't match the request.
         case breach
     }
 
@@ -40,7 +40,7 @@ struct CellFetcher: Sendable {
     private var requests: RequestTable<Hash32>
     /// The peers that sent the proofs of transactions that are being validated.
     private var provers: [Hash32: Peer] = [:]
-    /// Their other announcers, which may have better proofs.
+    /// The other announcers of those transactions, to be asked if the proofs are invalid.
     private var alternatives: [Hash32: (transaction: Transaction, peers: [Peer])] = [:]
 
     init(limits: TransactionGossipLimits) {
@@ -88,9 +88,9 @@ struct CellFetcher: Sendable {
     /// Returns the other announcers of a transaction that is being validated.
     func otherAnnouncers(of hash: Hash32) -> (transaction: Transaction, peers: [Peer])? { alternatives[hash] }
 
-    /// Ends the validation of a transaction, and returns the peer that sent false blobs or proofs, if any. The proofs come
-    /// with the transaction, and the blobs from any peer that has them. Proofs of the wrong version are no offence: the peer
-    /// may not have reached the fork.
+    /// Ends the validation of a transaction, and returns the peer that sent invalid blobs or proofs, if any. The proofs
+    /// come with the transaction, and the blobs from any peer that has them. Proofs of the wrong version are no
+    /// offence: the peer may not have reached the fork.
     ///
     /// - Parameter sender: the peer that sent the blobs.
     mutating func culprit(of hash: Hash32, _ error: PoolError?, sender: Peer?) -> Peer? {

@@ -8,7 +8,7 @@ import SansIO
 /// A peer offers a transaction once per connection, and go-ethereum never repeats an offer. So this keeps a summary of
 /// each such transaction, by sender and nonce, with the peers that have offered transactions of that sender.
 struct DeferredTransactions: Sendable {
-    /// The limit of the total weight, about 16 MB. A transaction weighs 1.
+    /// The limit of the total weight, which corresponds to about 16 MB. A transaction weighs 1.
     private static let maxWeight: Int = 65_536
     /// The weight of a sender, whose account is read after each block.
     private static let senderWeight: Int = 16
@@ -22,7 +22,7 @@ struct DeferredTransactions: Sendable {
 
     private struct Sender: Sendable {
         var account: PoolAccount
-        /// The peers to ask in turn. The first one is charged with the weight.
+        /// The peers to ask in turn. The sender's weight counts against the first one.
         var sources: [ConnectionID]
         /// Ascending by nonce, one for each nonce.
         var transactions: Deque<TransactionSummary> = []
@@ -159,7 +159,8 @@ struct DeferredTransactions: Sendable {
 
     private var weight: Int { locations.count + Self.senderWeight * senders.count }
 
-    /// Frees an eighth of the capacity. The peer with the most weight loses its oldest senders, so a flood displaces itself.
+    /// Frees an eighth of the capacity. The peer with the most weight loses its oldest senders, so a flood evicts only
+    /// its own entries.
     private mutating func shed() {
         var shares: [ConnectionID: (weight: Int, newestFirst: [Address])] = [:]
         for (address, sender) in senders.sorted(by: {

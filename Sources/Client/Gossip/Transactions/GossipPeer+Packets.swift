@@ -7,8 +7,8 @@ import SansIO
 
 // Fills packets from the queues of outgoing transactions.
 extension GossipPeer {
-    /// Takes transactions from the peer's queue up to the size of a packet. Those that may not be pushed move to its
-    /// announcements, which keeps their order, and new ones among them are appended to `demoted`.
+    /// Takes up to one packet of transactions from the peer's queue. Those that may not be pushed move to its
+    /// announcement queue, in order, and the new ones among them are appended to `demoted`.
     mutating func nextTransactions(
         _ known: inout PeerKnowledge, _ pool: TransactionPool, mayPush: Bool, limit: Int, demoted: inout [Hash32],
         now: Instant

@@ -20,7 +20,8 @@ struct GossipPeer: Sendable {
     /// A transaction that the peer has offered, and that this node couldn't fetch or validate at that time.
     struct Offer: Sendable {
         let entry: TransactionAnnouncements.Entry
-        /// Whether the peer has announced it; otherwise this node has made the entry.
+        /// Whether type and size come from the peer's announcement. Otherwise this node derived them from the
+        /// transaction.
         let isStated: Bool
     }
 
@@ -29,7 +30,7 @@ struct GossipPeer: Sendable {
     let column: PeerKnowledge.Column
     /// The head that the peer claims; nil if it hasn't said.
     private(set) var head: ChainPosition?
-    /// Since when this head is ahead of the node's own.
+    /// The time since which the peer's head has been ahead of the node's own.
     private(set) var aheadSince: Instant?
 
     /// The transactions that wait to be sent in full, if their size and their predecessors allow it.
@@ -43,9 +44,10 @@ struct GossipPeer: Sendable {
     /// Nil if the peer needs no flow control.
     var window: SendWindow?
     var pushes: PushAllowance
+    /// The rate limit for the bytes of transactions and cells that the peer fetches.
     var served: TokenBucket
 
-    /// The allowance for announcements that are processed.
+    /// The rate limit for the peer's announcements.
     var announced: TokenBucket
     /// The offers that wait for the fetcher, oldest first.
     var backlog: Deque<Offer> = []
@@ -105,10 +107,10 @@ struct GossipPeer: Sendable {
     }
 }
 
-/// Judges a peer by the transactions that say something about it: accepted ones, and those that no pool at this node's
-/// head accepts.
+/// Detects a peer that sends mostly worthless transactions, which no pool at this node's head accepts.
 ///
-/// Honest peers send others too, for instance known ones, or ones that are underpriced here.
+/// It counts only accepted and worthless transactions. Honest peers send others too, for example known ones, or ones
+/// that are underpriced here.
 struct TransactionWorth: Sendable {
     enum Verdict: Sendable {
         /// Nearly all were worthless, but the peer's head may explain that.
@@ -122,10 +124,11 @@ struct TransactionWorth: Sendable {
 
     private var useful: Int = 0
     private var worthless: Int = 0
+    /// The number of unpayable transactions that were noted with `isEvidence`.
     private var proved: Int = 0
 
-    /// Counts one transaction. Returns a verdict if fewer than one in eight of the last `window` was useful; then the
-    /// count starts anew.
+    /// Counts one transaction. After `window` of them it resets the counts, and returns a verdict if fewer than one in
+    /// eight was useful.
     ///
     /// - Parameter isEvidence: whether the peer pushed it while both nodes had the head at which it was validated.
     mutating func note(_ error: PoolError?, isEvidence: Bool, window: Int) -> Verdict? {

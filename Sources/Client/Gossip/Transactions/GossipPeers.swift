@@ -30,7 +30,8 @@ struct GossipPeers: Sendable {
         return index < connections.count && connections[index] == connection ? index : nil
     }
 
-    /// Returns the indices of the peers that `choose` selects by ID. It isn't offered browser tabs, which forward nothing.
+    /// Returns the indices of the peers that `choose` selects by ID. Browser tabs are excluded, because they forward
+    /// nothing.
     func nodes(chosenBy choose: ([NodeID]) -> [Int]) -> [Int] {
         guard connections.contains(where: \.isBrowser) else { return choose(ids) }
         let nodes: [Int] = connections.indices.filter { !connections[$0].isBrowser }
@@ -84,7 +85,7 @@ struct GossipPeers: Sendable {
         states[index].backlog.removeFirst(max(0, states[index].backlog.count - limit))
     }
 
-    /// Adds a transaction whose copy wasn't used to the backlogs of the peers that have it.
+    /// Adds a transaction to the backlogs of the peers that have it, because the copy that arrived wasn't used.
     mutating func fetchAgain(_ transaction: Transaction, from holders: [Peer], now: Instant) {
         for peer in holders {
             guard let index = index(of: peer) else { continue }

@@ -1,6 +1,6 @@
 import Primitives
 
-/// A cursor over the ready and unchecked transactions of a pool, for announcing all of them to one peer.
+/// A cursor over the ready and unchecked transactions of a pool, for announcing all of them to one peer (a *pass*).
 ///
 /// It goes sender by sender, in nonce order. It reads each sender's transactions when it gets there, so it also covers
 /// those that have arrived since it began.

@@ -10,10 +10,11 @@ import Primitives
 struct SendWindow: Sendable {
     /// go-ethereum never truncates a sender below this many transactions.
     static let perSender: Int = 16
-    /// The number of further transactions, of all senders together. It leaves capacity for those of a block that the peer
-    /// hasn't imported yet.
+    /// The size of the shared window: the number of further transactions, of all senders together. It leaves capacity
+    /// for the transactions of a block that the peer hasn't imported yet.
     static let shared: Int = 3_072
-    /// The limit of both kinds together: with many senders, their first transactions shrink the window.
+    /// The limit of guaranteed and shared transactions together. With many senders, the guaranteed ones shrink the
+    /// window.
     static let total: Int = 4_096
 
     private struct Sender: Sendable {
@@ -48,7 +49,7 @@ struct SendWindow: Sendable {
         var sender: Sender = senders.removeValue(forKey: entry.sender) ?? Sender()
         defer { senders[entry.sender] = sender }
         if entry.nonce < sender.end { return true }
-        // Even the only sender leaves half of the window to later ones.
+        // Even a lone sender gets only half of the window, which leaves capacity for later senders.
         let share: Int = Self.shared / max(2, senders.count + 1)
         guard needed <= share, used - sender.used + needed <= min(Self.shared, Self.total - guaranteed) else {
             sender.firstWithheld = min(sender.firstWithheld ?? .max, entry.nonce)

@@ -12,7 +12,7 @@ import SansIO
 ///   `AnnouncementSchedule` staggers most of these, unless the transaction spreads only by announcements.
 /// - A transaction is never pushed ahead of an earlier nonce that was only announced: the peer would have to queue it
 ///   behind a nonce gap, and pools keep few of those.
-/// - A peer gets nothing while it doesn't read, or while this node is behind its head. Its queues wait.
+/// - A peer gets nothing while its connection is congested, or while this node is behind its head. Its queues wait.
 /// - go-ethereum gets long nonce chains only as fast as they are mined (`SendWindow`).
 struct TransactionEgress: Sendable {
     typealias Actions = Outbox<TransactionGossipAction>
@@ -20,7 +20,7 @@ struct TransactionEgress: Sendable {
     /// A pass over the pool announces this many hashes per `pollInterval`. go-ethereum tracks 4,096 per peer.
     private static let syncBatch: Int = 1_024
     private static let pollInterval: Duration = .milliseconds(250)
-    /// How long a peer's claim to be ahead holds transactions back if no sync follows from it.
+    /// How long transactions are withheld from a peer that claims to be ahead, if this node isn't syncing.
     private static let maxHold: Duration = .seconds(60)
 
     private let limits: TransactionGossipLimits
@@ -38,7 +38,7 @@ struct TransactionEgress: Sendable {
     private var waiting = WaitingRequests()
     private var broadcastDue: Instant?
     private var announceDue: Instant?
-    /// When to continue passes over the pool, and to look at held peers again.
+    /// When to continue the passes over the pool (`PoolSync`), and to recheck the peers that `isOpen` excludes.
     private var pollDue: Instant?
     private var lastBroadcast: Instant?
 
@@ -88,9 +88,9 @@ struct TransactionEgress: Sendable {
         }
     }
 
-    /// Queues transactions again that peers may have dropped. Peers that are still busy with other ones are left out.
+    /// Queues a round of rebroadcasts. It skips peers that aren't open, or have a pass over the pool under way.
     mutating func enqueue(_ round: Rebroadcast.Round, _ peers: inout GossipPeers, now: Instant) {
-        // Each round pushes to other peers.
+        // Each round pushes to a different set of peers.
         let chosen: [Int] = peers.nodes { choice.indices($0, topic: UInt256(round.number).minimalBytes) }
         for index in peers.states.indices where peers.states[index].sync == nil && isOpen(peers.states[index], now: now)
         {
@@ -228,7 +228,7 @@ struct TransactionEgress: Sendable {
             peers.record(hash, at: index)
         }
         peers.states[index].announcements.recordFetches(served.count(where: \.isPushed))
-        // After a full request the peer has more to request, and pushes would duplicate that.
+        // A request at the limits implies further requests, which pushes would duplicate.
         if hashes.count < limits.hashesPerRequest, bytes + bytes / max(1, items.count) <= limits.bytesPerRequest {
             resumePushing(after: served, to: index, &peers, pool)
         }
@@ -302,7 +302,7 @@ struct TransactionEgress: Sendable {
         moment.map { $0 + interval <= now } ?? true
     }
 
-    /// Returns for each peer whether it gets the transactions of a topic in full.
+    /// Returns, for each peer, whether the transactions of a topic (a sender's address) are pushed to it.
     private func choose(among peers: GossipPeers, topic: [UInt8]) -> [Bool] {
         var isDirect: [Bool] = Array(repeating: false, count: peers.states.count)
         for index in peers.nodes(chosenBy: { choice.indices($0, topic: topic) }) { isDirect[index] = true }
@@ -324,7 +324,7 @@ struct TransactionEgress: Sendable {
                 packets.add(hashes, to: peers.states[index].peer)
             }
         }
-        // A transaction that couldn't be pushed to most of the chosen peers depends on its announcements.
+        // A transaction that couldn't be pushed to most of the chosen peers spreads by announcements, so none may wait.
         if packets.isAnyOutnumbered(by: demoted) {
             for index in peers.states.indices { peers.states[index].announcements.release() }
         }

@@ -9,12 +9,12 @@ import SansIO
 /// eth/fetcher/tx_fetcher.go).
 ///
 /// A hash first waits for half a second, because the transaction may arrive without a request. Then it is queued, and
-/// then fetched. Blob transactions never arrive without a request, so they don't wait. A hash leaves when the transaction
-/// arrives from any peer, one with blobs when these are valid, or when no announcer is left. A peer has at most one pending
+/// then fetched. Blob transactions are never pushed, so they don't wait. A hash is removed when the transaction arrives
+/// from any peer (with valid blobs, if it has any), or when no announcer is left. A peer has at most one pending
 /// request. After a timeout it gets no request until it has responded, or a minute has passed.
 ///
-/// The cost of an announcement is proportional to its length: counts are kept up to date, and a hash is added to the
-/// lines of its announcers when it becomes queued, so that no search is needed.
+/// The cost of an announcement is proportional to its length. Counts are kept up to date, and a queued hash is added to
+/// each announcer's own queue (`Source.line`), so no search is needed.
 struct TransactionFetcher: Sendable {
     typealias Entry = TransactionAnnouncements.Entry
 
@@ -38,7 +38,7 @@ struct TransactionFetcher: Sendable {
             let connection: ConnectionID
             let type: UInt8
             let size: UInt32
-            /// Whether the peer has stated type and size itself. Only then can they be held against it.
+            /// Whether type and size come from the peer's announcement. Only then is a mismatch an offence.
             let isStated: Bool
             /// Whether the hash is in the announcer's line.
             var isInLine = false
@@ -55,6 +55,7 @@ struct TransactionFetcher: Sendable {
     }
 
     struct Source: Sendable {
+        /// A request that awaits its response.
         struct Flight: Sendable {
             let id: UInt64
             let hashes: [Hash32]
@@ -121,8 +122,8 @@ struct TransactionFetcher: Sendable {
         for hash in source.announced.hashes { abandon(hash, by: peer.connection) }
     }
 
-    /// Whether another announcement of the peer is accepted: up to its own limit; when the total is reached, up to an
-    /// equal share, so that one party's silent peers can't use up the share of the others.
+    /// Whether another announcement of the peer is accepted. Each peer has its own limit. Once the total limit is
+    /// reached, a peer gets only an equal share, so an attacker's unresponsive peers can't crowd out the others.
     func hasRoom(_ peer: Peer) -> Bool {
         guard let count = sources[peer.connection]?.count, count < limits.announcedPerPeer else { return false }
         return wanted.count < limits.maxAnnounced || count < limits.maxAnnounced / sources.count
@@ -130,10 +131,10 @@ struct TransactionFetcher: Sendable {
 
     /// Records an announcement of an unknown transaction. Beyond the limits it is ignored.
     ///
-    /// - Parameter isStated: false if this node has made the entry for a transaction that the peer offered earlier.
-    ///   That one won't arrive unrequested, so it doesn't wait.
+    /// - Parameter isStated: false if this node derived the entry from a transaction that the peer offered earlier.
+    ///   That transaction won't be pushed again, so it doesn't wait.
     /// - Parameter isOverdue: whether the node has already waited for the transaction, after its short ID arrived.
-    /// - Returns: whether the transaction was waiting for a peer that can be asked.
+    /// - Returns: whether the hash is queued, so that `advance` may request it now.
     mutating func announced(_ entry: Entry, by peer: Peer, isStated: Bool = true, isOverdue: Bool = false, now: Instant)
         -> Bool
     {
@@ -160,17 +161,19 @@ struct TransactionFetcher: Sendable {
 
     /// Removes a transaction that has arrived.
     ///
-    /// - Returns: the peers that announced it, and whether they told the truth about type and size.
+    /// - Returns: the peers that announced it, and whether each gave the correct type and size.
     mutating func arrived(_ transaction: PooledTransaction) -> [(peer: Peer, isHonest: Bool)] {
         remove(transaction.hash).compactMap { announcer in
             sources[announcer.connection].map { ($0.peer, announcer.isHonest(about: transaction, $0.peer)) }
         }
     }
 
-    /// Notes that a blob transaction has arrived and is being checked. Its hash doesn't commit to the blobs: if they are false,
-    /// the other announcers are asked (`retry`), and only the sender's own announcement can be judged by what came.
+    /// Notes that a blob transaction has arrived and is being checked.
     ///
-    /// - Returns: whether the sender told the truth about type and size.
+    /// Its hash doesn't commit to the sidecar. So the other announcers are asked if the blobs are invalid (`retry`),
+    /// and only the sender's own announcement can be compared with this copy.
+    ///
+    /// - Returns: whether the sender announced the correct type and size.
     mutating func checking(_ transaction: PooledTransaction, from peer: Peer) -> Bool {
         let hash = transaction.hash
         wanted[hash]?.stage = .checking
@@ -179,7 +182,7 @@ struct TransactionFetcher: Sendable {
         return own.isHonest(about: transaction, peer)
     }
 
-    /// Has a transaction fetched from another announcer, because its blobs were false.
+    /// Queues a transaction for another announcer, because its blobs were invalid.
     ///
     /// - Returns: whether it was being checked, and there is another announcer.
     mutating func retry(_ hash: Hash32) -> Bool {
@@ -188,7 +191,8 @@ struct TransactionFetcher: Sendable {
         return true
     }
 
-    /// Notes that a peer has sent a blob transaction that isn't checked, for its form or for lack of room. Others are asked.
+    /// Handles a blob transaction that wasn't validated, because of its encoding or a lack of capacity. The other
+    /// announcers are asked for it.
     mutating func failed(_ hash: Hash32, by peer: Peer) {
         abandon(hash, by: peer.connection)
         _ = retry(hash)
@@ -205,15 +209,15 @@ struct TransactionFetcher: Sendable {
         return flight
     }
 
-    /// Whether a request to a peer was given up. Each is recognized once.
+    /// Whether a request to a peer was abandoned. Returns true only once for each request.
     mutating func wasGivenUp(_ id: UInt64, at peer: Peer) -> Bool {
         guard let index = sources[peer.connection]?.givenUp.firstIndex(of: id) else { return false }
         sources[peer.connection]?.givenUp.remove(at: index)
         return true
     }
 
-    /// Evaluates what a response lacked. Up to the last delivered hash, the peer doesn't have the missing ones; the
-    /// rest was cut off, and may be requested again.
+    /// Handles the requested hashes that a response omitted. The peer lacks those before the last delivered hash. Later
+    /// ones were cut off, and may be requested again.
     ///
     /// An honest peer may lack what it announced, because the transaction has since been replaced, evicted or mined. So
     /// this is no offence, but a peer that lacks many more than it delivers is asked last.

@@ -6,14 +6,14 @@ import SansIO
 
 // Blobs as cells (eth/72, EIP-8070).
 extension TransactionGossip {
-    /// Has the blobs of transactions fetched that came without them.
+    /// Starts fetching the blobs of transactions that came without them.
     mutating func completeBlobs(
         of transactions: [PooledTransaction], from peer: Peer, pool: TransactionPool, now: Instant
     ) {
         for transaction in transactions {
             recordArrival(of: transaction.hash)
             let others = announcers(of: transaction).filter { EthVersion(of: $0).hasCells }
-            // What the pool would refuse anyway isn't worth its blobs.
+            // Don't fetch blobs for a transaction that the pool would refuse anyway.
             guard isUnknown(transaction.hash, pool: pool, now: now),
                 (try? pool.check(transaction.transaction)) != nil
             else { continue }

@@ -26,7 +26,7 @@ extension TransactionGossip {
             peers.states[index].announced.take(Double(announcements.count), now: now)
         else { return }
         var isQueued: Bool = false
-        // From peers with only some of the cells, blobs can't be fetched.
+        // Blobs can't be fetched from a peer that has only some of the cells.
         let hasBlobs = !EthVersion(of: peer).hasCells || CellMask.data.isSubset(of: announcements.cells)
         for entry in announcements.entries {
             let isNew: Bool = isUnknown(entry.hash, pool: pool, now: now)
@@ -84,7 +84,7 @@ extension TransactionGossip {
         fetcher.advance(&actions, now: now)
     }
 
-    /// Hands new transactions out for validation. Those that can't be validated now go to the peer's backlog.
+    /// Emits `validate` for the new transactions. Those that can't be validated now go to the peer's backlog.
     mutating func deliver(
         _ transactions: [PooledTransaction], from peer: Peer, isPushed: Bool = false, pool: TransactionPool,
         now: Instant
@@ -115,14 +115,14 @@ extension TransactionGossip {
         actions.append(.validate(fresh, from: peer))
     }
 
-    /// Changes the amount of a peer's transactions under validation, and applies backpressure by it.
+    /// Updates the count and size of a peer's transactions under validation, and pauses or resumes reading accordingly.
     mutating func countValidating(_ count: Int, bytes: Int, of index: Int) {
         guard let isPaused = peers.states[index].countValidating(count, bytes: bytes, limits: limits) else { return }
         flowChanges.append((peers.states[index].peer, isPaused))
     }
 
-    /// Ends the search for a transaction that has arrived. Returns the peers that announced it truthfully; the others have
-    /// committed an offence.
+    /// Stops fetching a transaction that has arrived. Returns the peers that announced its correct type and size, and
+    /// reports the others.
     mutating func announcers(of transaction: PooledTransaction) -> [Peer] {
         let announcers = fetcher.arrived(transaction)
         for (peer, isHonest) in announcers where !isHonest { actions.append(.fault(.misannounced, by: peer)) }

@@ -33,7 +33,7 @@ extension TransactionGossip {
         send(again: leftOut, pool: pool, now: now)
     }
 
-    /// Forgets the rejections after a reorganization or a hard fork, because they may no longer hold.
+    /// Forgets the rejections after a reorganization or a hard fork, because they may no longer apply.
     ///
     /// - Parameter abandoned: the transactions that have left the chain.
     package mutating func chainChanged(abandoning abandoned: [Hash32]) {
@@ -68,14 +68,14 @@ extension TransactionGossip {
         peers.retryDue = peers.retryDue ?? now + Self.retryInterval
     }
 
-    /// Has a transaction fetched again later that couldn't even be queued for validation.
+    /// Schedules another fetch of a transaction that couldn't be queued for validation, and throttles the peer for 1 s.
     package mutating func postpone(_ transaction: Transaction, from peer: Peer, now: Instant) {
         guard let index = peers.index(of: peer) else { return }
         peers.states[index].throttledUntil = now + .seconds(1)
         peers.fetchAgain(transaction, from: [peer], now: now)
     }
 
-    /// Keeps a transaction from being fetched again that fails a setting of this node, such as its minimum tip.
+    /// Stops fetching a transaction that fails a setting of this node, such as its minimum tip, for `refusalLifetime`.
     package mutating func reject(_ hash: Hash32, now: Instant) { refused.insert(hash, now: now) }
 
     /// Updates the accounts of `deferredSenders` to a new head.
@@ -117,13 +117,13 @@ extension TransactionGossip {
 extension TransactionGossip {
     /// The number of peers' transactions that will be fetched again.
     package var deferredCount: Int { deferred.count }
-    /// Their senders, in no defined order.
+    /// The senders of the deferred transactions, in no defined order.
     package var deferredSenders: [Address] { Array(deferred.addresses) }
     /// The number of transactions that were sent again.
     package var rebroadcastCount: UInt64 { rebroadcast?.count ?? 0 }
     package var stalled: [StalledTransaction] { rebroadcast?.stalled ?? [] }
 
-    /// The sender of a deferred transaction, which needs no second recovery.
+    /// The sender of a deferred transaction, which saves a second signature recovery.
     package func sender(ofDeferred hash: Hash32) -> Address? { deferred.isEmpty ? nil : deferred.sender(of: hash) }
 
     /// Returns why a ready transaction isn't on its way to the validators, or doesn't seem to reach them.

@@ -8,11 +8,11 @@ public import SansIO
 /// transactions.
 ///
 /// It holds no transactions; the pool does, and is passed in. Every call appends actions, which the caller removes with
-/// `takeActions`. Transactions from peers go out as `validate`, and their outcome comes back by `validated`. Call
-/// `added` for the transactions that have become ready in the pool.
+/// `takeActions`. For transactions from peers it emits `validate`, and the caller reports each outcome with
+/// `validated`. Call `added` for the transactions that have become ready in the pool.
 ///
-/// An offer that can't be handled at once isn't lost: it waits in its peer's backlog, or in `DeferredTransactions` once
-/// the pool has refused it. `Rebroadcast` repairs losses at other nodes.
+/// An *offer* (an announced or pushed transaction) that can't be handled at once isn't lost. It waits in its peer's
+/// backlog, or in `DeferredTransactions` once the pool has refused it. `Rebroadcast` repairs losses at other nodes.
 public struct TransactionGossip: Sendable {
     /// The limits of transaction gossip.
     public let limits: TransactionGossipLimits
@@ -24,14 +24,13 @@ public struct TransactionGossip: Sendable {
         set { egress.isSyncing = !newValue }
     }
 
-    /// Whether blob transactions are accepted, and their cells served: only if something verifies blobs.
+    /// Whether blob transactions are accepted, and their cells served. Set it only if the node has a blob verifier.
     public var takesBlobs: Bool {
         get { cells.isEnabled }
         set { cells.isEnabled = newValue }
     }
 
-    /// The number of bytes that may be sent now. Without room, transactions are announced only, and responses are
-    /// short.
+    /// The number of bytes that may be sent now. At zero, transactions are only announced, and responses are short.
     public var availableUploadBytes: Int {
         get { egress.availableUploadBytes }
         set { egress.availableUploadBytes = newValue }
@@ -47,8 +46,8 @@ public struct TransactionGossip: Sendable {
     var deferred: DeferredTransactions = DeferredTransactions()
     /// Nil until `follow` is called.
     var rebroadcast: Rebroadcast?
-    /// Handed out for validation, without an outcome yet. `head` is the node's head if the peer pushed the transaction
-    /// while it claimed the same.
+    /// The transactions whose validation is pending. `head` is the node's head if the peer pushed the transaction while
+    /// it claimed the same head, otherwise nil.
     var validating: [Hash32: (bytes: Int, head: Hash32?)] = [:]
     /// Transactions that the pool won't accept on this chain.
     var refused: RecentSet<Hash32>
@@ -66,7 +65,7 @@ public struct TransactionGossip: Sendable {
         fetcher = TransactionFetcher(limits: limits, random: random)
         cells = CellFetcher(limits: limits)
         refused = RecentSet(capacity: limits.maxRemembered, lifetime: limits.refusalLifetime)
-        // Half a minute of a busy chain: a peer that lags so far still sends them.
+        // This covers half a minute of a busy chain. A peer that lags that far still sends these transactions.
         included = RecentSet(capacity: 4 * limits.maxRemembered)
     }
 
@@ -119,8 +118,8 @@ public struct TransactionGossip: Sendable {
         cells.advance(peers, &actions, now: now)
     }
 
-    /// Sends and announces transactions that have become ready in the pool. Those with blobs, large ones, and those that may not
-    /// be paid for are only announced.
+    /// Sends and announces transactions that have become ready in the pool. Blob transactions, large ones and unchecked
+    /// ones (`TransactionPool.relay`) are only announced.
     public mutating func added(_ hashes: [Hash32], pool: TransactionPool, now: Instant) {
         guard !hashes.isEmpty else { return }
         rebroadcast?.arm(now: now)
@@ -130,7 +129,7 @@ public struct TransactionGossip: Sendable {
         egress.flush(&peers, pool, &actions, now: now)
     }
 
-    /// From now on `withhold` has an effect.
+    /// Enables private submission of local transactions (`TransactionStem`). Without it, `withhold` has no effect.
     package mutating func makePrivate(random: NodeRandom) { egress.stem = TransactionStem(random: random) }
 
     /// Notes a local transaction that has entered the pool. Call this before `added`.
@@ -141,7 +140,7 @@ public struct TransactionGossip: Sendable {
     ///
     /// A transaction that was refused for a temporary reason is validated again when it arrives again.
     ///
-    /// - Parameter peer: the peer that sent it. A transaction that can never be valid is its offence, and so are many
+    /// - Parameter peer: the peer that sent it. It is penalized for a transaction that can never be valid, and for many
     ///   that can't be paid for at the head that it claims.
     public mutating func validated(_ hash: Hash32, error: PoolError?, from peer: Peer?, now: Instant) {
         let check: (bytes: Int, head: Hash32?)? = validating.removeValue(forKey: hash)
@@ -161,7 +160,8 @@ public struct TransactionGossip: Sendable {
         guard let peer, let index = peers.index(of: peer) else { return }
         if let check { countValidating(-1, bytes: -check.bytes, of: index) }
         if let error, error.isInvalid { actions.append(.fault(.invalid(error), by: peer)) }
-        // On a busy node a block may overtake thousands of transactions that wait for their check.
+        // On a busy node, a block may include thousands of transactions that still await validation. They don't count
+        // against the peer.
         if error != nil, included.contains(hash) { return }
         let isEvidence: Bool = egress.head.map { $0.hash == check?.head } ?? true
         switch peers.states[index].worth.note(error, isEvidence: isEvidence, window: limits.judgedTransactions) {

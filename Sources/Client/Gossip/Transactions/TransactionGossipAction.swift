@@ -2,7 +2,7 @@ public import Chain
 public import DevP2P
 public import EthWire
 
-/// What transaction gossip asks its owner to do.
+/// An action that the owner of transaction gossip must perform.
 public enum TransactionGossipAction: Sendable {
     /// Send the same message to several peers.
     case send(EthMessage, to: [Peer])

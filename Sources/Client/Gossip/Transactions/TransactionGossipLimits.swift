@@ -53,14 +53,17 @@ public struct TransactionGossipLimits: Hashable, Sendable {
     /// The maximum number of a peer's transactions under validation. A single message may have this many. At half of
     /// it, reading from the peer pauses; hashes beyond it wait in the peer's backlog.
     public var validatingPerPeer = EthLimits.maxTransactions
-    /// The number of a peer's transactions after which it is judged: if fewer than one in eight were useful, that is spam.
+    /// The number of a peer's transactions per spam check. If fewer than one in eight was useful, the peer is
+    /// throttled; it is penalized if it pushed unpayable ones while claiming this node's head.
     public var judgedTransactions = 1_024
-    /// The number of remembered hashes of permanently rejected transactions, which aren't requested again. Of included ones it is four times as many.
+    /// The number of permanently rejected transactions that are remembered, and not requested again. Four times as many
+    /// mined transactions are remembered.
     public var maxRemembered = 32_768
     /// How long a permanently rejected transaction isn't requested again.
     public var refusalLifetime = Duration.seconds(300)
 
-    /// The bytes of transactions that one peer may fetch at once. Beyond the allowance responses are empty.
+    /// The bytes of transactions that one peer may fetch at once. Beyond that, a response has at most one small
+    /// transaction.
     public var servedBurst = 16 << 20
     /// The bytes of transactions that one peer may fetch per second.
     public var servedPerSecond = 4 << 20

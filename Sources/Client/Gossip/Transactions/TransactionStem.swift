@@ -2,24 +2,24 @@ import DevP2P
 import Primitives
 import SansIO
 
-/// The transactions of this node's user while others must not learn that they come from here (Dandelion's stem, one hop long).
+/// Hides the origin of local transactions, with a Dandelion stem that is one hop long.
 ///
-/// Each goes to one of two dialed peers, which spreads it as any other. If no other peer has it some seconds later, it goes to the
-/// second one. After that it is gossiped as usual, so that two peers can't suppress it.
+/// Each transaction goes to one of two outbound peers, which spreads it like any other. If no other peer has it some
+/// seconds later, it goes to the second one. After that it is gossiped as usual, so that two peers can't suppress it.
 struct TransactionStem: Sendable {
     private static let width = 2
     /// How long the same peers are used: each new one may be a spy.
     private static let epoch = Duration.seconds(600)
-    /// The least time that a peer has to spread a transaction; at most it is twice that.
+    /// The minimum time that a peer gets to spread a transaction. The actual time is random, up to twice as long.
     private static let embargo = Duration.seconds(4)
 
     private var random: NodeRandom
-    /// The peers that have got each transaction.
+    /// For each withheld transaction, the peers that it was sent to.
     private var withheld: [Hash32: [NodeID]] = [:]
     private var due = DeadlineHeap<Hash32>()
     private var chosen: [Peer] = []
     private var epochEnd = Instant(nanoseconds: .min)
-    /// The number of transactions at which those are forgotten that have left the pool.
+    /// The size of `withheld` at which transactions that have left the pool are removed from it.
     private var sweepAt = 1024
 
     init(random: NodeRandom) { self.random = random }
@@ -39,7 +39,7 @@ struct TransactionStem: Sendable {
         withheld[hash] = []
     }
 
-    /// Takes the withheld ones of the transactions that have become ready, and returns the others.
+    /// Schedules the withheld transactions among those that have become ready, and returns the others.
     mutating func take(_ hashes: [Hash32], now: Instant) -> [Hash32] {
         // A nanosecond apart, so that they leave in the order of their nonces.
         for (index, hash) in hashes.enumerated() where withheld[hash] != nil && due[hash] == nil {
@@ -48,10 +48,11 @@ struct TransactionStem: Sendable {
         return hashes.filter { withheld[$0] == nil }
     }
 
-    /// Handles the transactions that are due. Without a dialed peer they wait.
+    /// Handles the transactions that are due. Without an outbound peer they wait.
     ///
-    /// - Parameter isOpen: whether the peer with an index is sent transactions now. The embargo must not run out in a queue.
-    /// - Returns: those to send, with the index of their peer, and those that aren't withheld any more.
+    /// - Parameter isOpen: whether the peer at an index can be sent transactions now. Others are skipped, so that the
+    ///   embargo doesn't expire while a transaction waits in a send queue.
+    /// - Returns: the transactions to send, with the index of their peer, and those that are no longer withheld.
     mutating func advance(
         _ peers: GossipPeers, pool: TransactionPool, now: Instant, isOpen: (Int) -> Bool
     ) -> (sent: [(entry: PoolEntry, peer: Int)], released: [Hash32]) {
@@ -70,7 +71,7 @@ struct TransactionStem: Sendable {
             }
             due.set(hash, to: next)
             guard !indices.isEmpty else { continue }
-            // The transactions of a sender take one way, so that they stay in order.
+            // All transactions of a sender take the same path, so that they stay in order.
             let index = indices[(Int(entry.sender.bytes[0]) + told.count) % indices.count]
             withheld[hash] = told + [peers.ids[index]]
             sent.append((entry, index))
@@ -78,7 +79,8 @@ struct TransactionStem: Sendable {
         return (sent, released)
     }
 
-    /// The indices of the peers of this epoch. Who dials this node may do so to spy, so only dialed peers are chosen.
+    /// The indices of this epoch's stem peers. Only outbound peers are chosen, because a spy can dial this node at
+    /// will.
     private mutating func choose(among peers: GossipPeers, now: Instant) -> [Int] {
         if epochEnd <= now { (chosen, epochEnd) = ([], now + Self.epoch) }
         chosen.removeAll { peers.index(of: $0) == nil }

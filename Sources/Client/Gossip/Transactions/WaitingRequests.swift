@@ -34,8 +34,10 @@ struct WaitingRequests: Sendable {
 }
 
 extension WaitingRequests.Request {
-    /// Whether the request yields to a hidden validator, for at most a second. Other nodes also get transactions from each other, so
-    /// with an equal share of its sentry's link, the validator would fall behind their proposals.
+    /// Whether the request waits, for at most a second, until a private peer has fetched the same transaction.
+    ///
+    /// That peer is a validator behind this sentry. Other nodes also get transactions from each other, so with only an
+    /// equal share of the sentry's link, the validator would fall behind their proposals.
     func yields(to peers: GossipPeers, now: Instant) -> Bool {
         guard !peer.traits.isPrivate, now - arrivedAt < .seconds(1), let first = hashes.first else { return false }
         return peers.states.indices.contains {

@@ -8,12 +8,13 @@ import SansIO
 ///
 ///     Have -> outline -> matched with the pool -> missing transactions, piece by piece -> complete -> `end`
 ///
-/// If a message takes long, further announcers are asked. Downloads of the same transactions request different pieces and share the
-/// responses, so a slow peer costs little time, and a second one few bytes.
+/// A *piece* is the set of transactions in one request. If a download is slow, further announcers are asked. Downloads
+/// of the same transactions request different pieces and share the responses, so a slow peer adds little delay, and a
+/// second peer little traffic.
 struct MessageDownloads: Sendable {
     enum Action: Sendable {
         case send(BFTMessage, Peer)
-        /// The message has yet to be compared with its ID.
+        /// The message is complete, but hasn't been checked against its ID yet.
         case complete(TopicMessageID, OutlinedMessage, Peer)
         /// The peer has contradicted itself.
         case breach(Peer)
@@ -22,7 +23,7 @@ struct MessageDownloads: Sendable {
     private struct Source: Sendable {
         let peer: Peer
         var announced: [(id: TopicMessageID, at: Instant)] = []
-        /// When the peer's messages so far are paid for at `bytesPerSecond`.
+        /// When the cost of the peer's earlier messages is paid off, at `bytesPerSecond`.
         var busyUntil: Instant
     }
 
@@ -53,9 +54,11 @@ struct MessageDownloads: Sendable {
     /// The rate at which one peer can make this node rebuild messages, which costs the peer far fewer bytes.
     private static let bytesPerSecond: Double = 16 * 1_048_576
     private static let minPieceBytes: Int = 128 << 10
-    /// How long an announcer waits for each earlier download of its message. A piece that takes less is followed by a larger one.
+    /// The delay of a new download for each running download of the same message. It is also the response time below
+    /// which the piece size doubles.
     private static let stagger: Duration = .milliseconds(500)
-    /// How long a download waits for each request of others before it repeats one.
+    /// How long a download waits before it requests transactions that other downloads have requested, per such request
+    /// (counting at most four).
     private static let patience: Duration = .seconds(2)
     private static let timeout: Duration = .seconds(60)
 
@@ -69,8 +72,8 @@ struct MessageDownloads: Sendable {
 
     var isIdle: Bool { downloads.isEmpty && sources.allSatisfy(\.announced.isEmpty) }
 
-    /// Whether the peer's last message calls for `advance` and `start` at once. Other work waits for the next poll, so that a flood of
-    /// useless messages is cheap.
+    /// Whether the peer's last message requires `advance` and `start` at once. Other work waits for the next poll, so
+    /// that a flood of useless messages is cheap.
     func hasWork(for peer: Peer, about id: TopicMessageID, now: Instant) -> Bool {
         if !actions.isEmpty || downloads.contains(where: { $0.stage == .unmatched }) { return true }
         return !downloads.contains { $0.id == id }
@@ -181,7 +184,7 @@ struct MessageDownloads: Sendable {
         for peer in liars { breach(by: peer) }
     }
 
-    /// Completes a download, or requests its next piece. Returns false if the outline is false.
+    /// Completes a download, or requests its next piece. Returns false if the outline is invalid.
     private mutating func proceed(_ index: Int, now: Instant) -> Bool {
         let download = downloads[index]
         guard let partial = download.partial,
@@ -211,7 +214,7 @@ struct MessageDownloads: Sendable {
         let isPatient = now - download.since < download.peer.scaled(Self.patience) * min(requests.count, 4)
         let taken = isPatient ? Set(requests.joined()) : []
         let count = max(1, download.pieceBytes * outline.transactionCount / max(1, outline.transactionBytes))
-        // Transaction gossip delivers the first ones meanwhile.
+        // Request from the end, because transaction gossip delivers the first transactions in the meantime.
         let piece = Array(partial.missing.filter { !taken.contains($0) }.suffix(count))
         guard !piece.isEmpty else { return }
         move(index, to: .requested(piece), now: now)

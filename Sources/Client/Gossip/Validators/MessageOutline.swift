@@ -40,7 +40,7 @@ package struct MessageOutline: Hashable, Sendable {
         ids = ShortIDHash(block: digest, nonce: 0).packedIDs(of: transactions)
     }
 
-    /// Searches in linear time. It gives up on padding that repeats long parts of the transactions.
+    /// Finds `part` in `bytes` in linear time. Returns nil if it is absent, or if padding repeats long prefixes of it.
     private static func position(of part: ArraySlice<UInt8>, in bytes: [UInt8]) -> Int? {
         var budget = 16 * bytes.count
         for start in 0...bytes.count - part.count where budget >= 0 {

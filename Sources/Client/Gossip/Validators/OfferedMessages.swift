@@ -4,7 +4,8 @@ import EthWire
 import Primitives
 import SansIO
 
-/// The consensus messages that this node has announced, kept for its peers' requests. Messages with the same block share it.
+/// The consensus messages that this node has announced, kept for its peers' requests. Messages that carry the same
+/// block share its transactions.
 struct OfferedMessages: Sendable {
     private struct Entry: Sendable {
         let id: TopicMessageID
@@ -55,9 +56,10 @@ struct OfferedMessages: Sendable {
         for index in entries.indices { entries[index].servedBytes[peer.connection] = nil }
     }
 
-    /// Serves a request for some transactions, or for the outline. A peer may fetch a message twice, as it must if short IDs collide.
+    /// Serves a request for transactions, or for the outline if `indices` is nil. A peer may fetch each message twice,
+    /// which it needs if short IDs collide.
     ///
-    /// - Parameter capacity: the size at which a response ends. It has at least one transaction.
+    /// - Parameter capacity: the size in bytes at which the response ends. It always has at least one transaction.
     mutating func serve(_ indices: TransactionIndices?, of id: TopicMessageID, to peer: Peer, capacity: Int = .max)
         -> BFTMessage.Body
     {

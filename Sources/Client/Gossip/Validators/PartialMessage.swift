@@ -4,7 +4,8 @@ import Primitives
 /// One peer's outline, with the transactions found for it so far.
 struct PartialMessage: Sendable {
     let outline: MessageOutline
-    /// False once a short ID has matched a wrong transaction. Then the peer must send all of them, and answers for the result.
+    /// False once a short ID has matched a wrong transaction. The peer must then send all transactions, and is
+    /// responsible for the result.
     private(set) var matchesShortIDs: Bool = true
     private let index: ShortIDIndex
     private var slots: [Int: Transaction] = [:]

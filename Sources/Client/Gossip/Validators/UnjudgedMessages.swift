@@ -1,7 +1,8 @@
 import DevP2P
 import SansIO
 
-/// The messages that await the consensus engine's verdict. Above a limit, the peer that has most of them loses its oldest.
+/// The messages that await the consensus engine's verdict. Above a size limit, the peer with the largest share loses
+/// its oldest message.
 struct UnjudgedMessages: Sendable {
     struct Entry: Sendable {
         let message: TopicMessage
@@ -12,7 +13,7 @@ struct UnjudgedMessages: Sendable {
         /// The other peers that have announced it over `st.bft/1`.
         var announcers: [Peer] = []
 
-        /// The minimum also bounds the number of messages.
+        /// The size that counts against the limits. Its minimum also bounds the number of messages.
         fileprivate var cost: Int { max(message.bytes.count, 16 << 10) }
     }
 
@@ -30,7 +31,7 @@ struct UnjudgedMessages: Sendable {
     private var cost: Int = 0
     private var expiries = DeadlineHeap<TopicMessageID>()
     private(set) var droppedCount: UInt64 = 0
-    /// The messages that a limit has removed. The owner takes them.
+    /// The messages that were evicted at a limit. The owner must drain this list.
     var evicted: [Entry] = []
 
     var deadline: Instant? { expiries.next }

@@ -4,10 +4,12 @@ package import Primitives
 import SansIO
 import Topics
 
-/// Carries a consensus engine's messages to all validators (docs/specs/bft-1.md). It stands between the engine and its topic.
+/// Carries a consensus engine's messages to all validators (docs/specs/bft-1.md). It sits between the engine and the
+/// engine's gossip topic.
 ///
-/// Small messages travel on the topic. Large ones are announced over `st.bft/1`, and rebuilt from each receiver's pool. So are those
-/// whose verdict came too late for the topic. The engine judges each message once, whichever way it came.
+/// Small messages travel on the topic. Large ones are announced over `st.bft/1`, and rebuilt from each receiver's pool,
+/// as are messages whose verdict came too late for the topic. The engine validates each message once, whichever way it
+/// arrived.
 package struct ValidatorRelay: Capability {
     package typealias Message = BFTMessage
     package typealias Context = CapabilityContext<Self>
@@ -31,7 +33,7 @@ package struct ValidatorRelay: Capability {
         fileprivate let matchesID: Bool
     }
 
-    /// The engine's use of its topic.
+    /// The engine's topic, and the rules for which messages travel on it.
     package struct Channel: Sendable {
         package let topic: Topic
         fileprivate let maxSmallBytes: Int
@@ -44,7 +46,7 @@ package struct ValidatorRelay: Capability {
     }
 
     package static let name = CapabilityName("st.bft", version: 1)
-    /// Less than the time for which a topic waits for a verdict.
+    /// How long the engine has for a verdict on a topic message. It must be below the topic's own timeout.
     private static let topicPatience: Duration = .seconds(8)
     private static let pollInterval: Duration = .milliseconds(100)
 
@@ -100,7 +102,8 @@ package struct ValidatorRelay: Capability {
         guard let entry = unjudged.remove(id) else { return node.judge(id, verdict) }
         let message = entry.message
         judged.insert(id, now: node.now)
-        // A faulty validator could otherwise make older nodes penalize this one.
+        // Don't relay on the topic what legacy peers would reject: a faulty validator could make them penalize this
+        // node.
         let isWithheld = verdict == .accept && channel?.suitsLegacyPeers(message.bytes) != true
         if isAwaited { node.judge(id, isWithheld ? .ignore : verdict) }
         guard !isAwaited || isWithheld || entry.outlined != nil else { return }
@@ -129,7 +132,7 @@ package struct ValidatorRelay: Capability {
         for peer in entry.announcers { downloads.announced(id, by: peer, now: node.now) }
     }
 
-    /// Call this after the engine has seen the change.
+    /// Handles a new head, and redelivers the postponed messages. Call this after the engine has seen the change.
     package mutating func chainChanged(head: Hash32, finalized: UInt64, _ node: inout Context) {
         downloads.finalized = finalized
         offered.setHead(head, now: node.now)
@@ -145,7 +148,8 @@ package struct ValidatorRelay: Capability {
         _ message: OutlinedMessage, id: TopicMessageID, except source: Peer?, _ node: inout Context
     ) {
         var message = message
-        // The engine needs the message, so a lower number would be a lie that keeps it from other nodes.
+        // Peers skip proposals at or below their finalized block. The engine needs this message, so a forged low number
+        // must not keep it from them.
         message.outline.number = max(message.outline.number, downloads.finalized + 1)
         guard offered.insert(message, id: id) else { return }
         node.emit(.proposed(offered.bodies))
@@ -191,7 +195,7 @@ package struct ValidatorRelay: Capability {
 
     package mutating func peerJoined(_ peer: Peer, _ node: inout Context) {
         downloads.peerJoined(peer, now: node.now)
-        // Older ones belong to rounds that are over.
+        // Only the newest 32 are announced: older messages belong to rounds that are over.
         for id in offered.current.suffix(32).reversed() { node.send(BFTMessage(.have, about: id), to: peer) }
     }
 
