@@ -21,10 +21,10 @@ public struct BlockBuilder: Sendable {
     private var keepsHigherLimit: Bool = false
     package static let defaultGasLimit: UInt64 = 30_000_000
 
-    /// How long the transactions of a block should take, for executors that know the time.
+    /// The time limit for executing a block's transactions, if the executor supports one.
     package var transactionTime = Duration.seconds(1)
 
-    /// Whether the block may have transactions with blobs. Somebody must keep the blobs then, such as a beacon chain.
+    /// Whether the block may have blob transactions. Something else, such as a beacon chain, must then store the blobs.
     package var takesBlobs = false
 
     /// Polled before each transaction. When it returns true, the block is finished without the rest.
@@ -33,7 +33,8 @@ public struct BlockBuilder: Sendable {
     /// The maximum size of all transactions in a block, in bytes. Drafts may only lower it.
     public static let maxTransactionBytes = BlockLimits.maxBuiltTransactionBytes
 
-    /// The number of transactions at which the executor may fail. Then the block is made without the rest.
+    /// The maximum number of executor failures per block. After that, the block is finished without further
+    /// transactions.
     private static let maxFailures = 16
 
     /// Creates a builder for a chain.
@@ -47,7 +48,8 @@ public struct BlockBuilder: Sendable {
         self.targetGasLimit = targetGasLimit
     }
 
-    /// - Parameter chosenGasLimit: the operator's target. With nil, blocks never vote the network's limit down.
+    /// - Parameter chosenGasLimit: the operator's target. With nil, the default applies, but a higher limit is never
+    ///   lowered.
     package init(chain: ChainStore, config: ChainConfig, executor: any BlockExecutor, chosenGasLimit: UInt64?) {
         self.init(
             chain: chain, config: config, executor: executor, targetGasLimit: chosenGasLimit ?? Self.defaultGasLimit)
@@ -59,7 +61,7 @@ public struct BlockBuilder: Sendable {
     ///
     /// - Parameters:
     ///   - parent: the parent that the draft names.
-    ///   - transactions: by descending profit, those of one sender by ascending nonce. The draft's own replace them.
+    ///   - transactions: by descending profit, each sender's by ascending nonce. `draft.transactions` overrides them.
     /// - Throws: `nothingToSeal` if no transaction could be executed and the draft doesn't allow an empty block.
     /// - Complexity: executes every transaction at most once.
     public func build(

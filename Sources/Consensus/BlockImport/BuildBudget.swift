@@ -1,9 +1,10 @@
 import Execution
 
-/// Divides the time for a new block so that transactions that never finish can't keep the others out.
+/// Divides the build time of a block so that non-terminating transactions can't keep the others out.
 ///
-/// The first transaction that times out has used the whole time limit. The others then get another half of it, and those that
-/// may run long get a short attempt each, until a few of these have failed too.
+/// The first transaction that times out has used up the whole time limit. The remaining ones then get an extra half of
+/// it. Those that may run long (`mayRunLong`) get one short attempt each, until `maxShortTimeouts` of them have timed
+/// out too.
 struct BuildBudget {
     private static let maxShortTimeouts: Int = 8
 
@@ -39,7 +40,7 @@ struct BuildBudget {
         } else {
             shortTimeouts += 1
             shortAttempts = nil
-            // A single slow instruction can overrun an attempt by far, so the rest always gets new time.
+            // A single slow instruction can far overrun an attempt, so the remaining transactions get a new time limit.
             executor = base.forNewBlock(within: time / Self.maxShortTimeouts)
         }
     }

@@ -5,7 +5,8 @@ import Primitives
 public import SansIO
 import Storage
 
-/// The part of the trusted chain that may join the local one.
+/// The range of the trusted chain that may join the local chain. The *trusted chain* consists of a block from a trusted
+/// source, such as a checkpoint or a consensus client, and its ancestors.
 public struct TrustedStretch: Hashable, Sendable {
     /// The number of the lowest block that the local chain lacked when the trusted chain was found.
     public var low: UInt64
@@ -17,10 +18,10 @@ public struct TrustedStretch: Hashable, Sendable {
     public init(low: UInt64, last: UInt64, top: UInt64) { (self.low, self.last, self.top) = (low, last, top) }
 }
 
-// Blocks of the trusted chain are in the store before they join the local chain: the headers always, the bodies where the node
-// keeps them.
+// Blocks of the trusted chain are stored before they join the local chain: always their headers, and their bodies if
+// the node keeps them.
 extension ChainImporter {
-    /// The maximum number of blocks of one call, and of their transactions. A branch that replaces others may be longer.
+    /// The limits of one call, in blocks and in transactions. A branch that replaces canonical blocks may exceed them.
     private static let maxTrustedBlocks = 1_024
     private static let maxTrustedTransactions = 16_384
     /// The maximum number of blocks that one call executes.
@@ -28,10 +29,10 @@ extension ChainImporter {
 
     /// Moves the local chain along the trusted one, in one atomic batch if blocks aren't executed.
     ///
-    /// The head never moves back to make room for a branch that is only stored in part. Call it again until the outcome has no
-    /// new head.
+    /// The head never moves back for a branch that is only partly stored. Call this again until the outcome has no new
+    /// head.
     ///
-    /// - Complexity: O(blocks), 1,024 at most unless more must leave the chain.
+    /// - Complexity: O(blocks): about 1,024 at most, unless more must leave the chain.
     public func follow(_ stretch: TrustedStretch, now: Instant) -> ImportOutcome {
         var outcome = ImportOutcome()
         var number = stretch.low
@@ -154,7 +155,7 @@ extension ChainImporter {
         outcome.droppedBlocks = numbers.count
     }
 
-    /// Imports the blocks like any others, and prefers them to the present branch, whatever the rules say.
+    /// Imports and executes the blocks, and makes the last one the head regardless of the fork choice rule.
     private func execute(_ numbers: ClosedRange<UInt64>, now: Instant) throws(ImportError.Reason) -> ImportOutcome {
         let hashes = try reading { () throws(StorageError) in
             try chain.trustedHashes(from: numbers.lowerBound, limit: numbers.count)

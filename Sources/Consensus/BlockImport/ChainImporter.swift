@@ -11,14 +11,14 @@ public import Storage
 /// Use it in jobs: each method is a synchronous function of the store, the blocks and the time. Imports into one
 /// store must not overlap.
 ///
-/// Every block is executed when it is imported, also on a branch that isn't preferred. So a branch never turns out to be
-/// invalid in the middle of a reorganization, and all blocks in the store are valid. If the rules prefer a block to the
-/// head, the batch that stores the block also moves the canonical chain and the tables of the state to it. So after a
-/// crash, the store is in the state after one of the blocks.
+/// A block is executed when it is imported, even on a side branch, so a branch never proves invalid in the middle of a
+/// reorganization. The *state tables* hold the state after one block, normally the head. If the rules prefer a block to
+/// the head, the batch that stores it also moves the canonical chain and the state tables to it. After a crash, the
+/// store is therefore consistent as of one of the blocks.
 ///
-/// The state may also lie behind the head: it came from peers, or blocks aren't executed at all. Then blocks whose parent's state isn't
-/// there are stored as they are, and `advanceState` moves the state along the chain. Once it has reached the head, blocks are
-/// executed at their import again.
+/// The state may also be behind the head, because it was downloaded or because there is no executor. A block whose
+/// parent's state is missing is then stored unexecuted, and `advanceState` moves the state along the chain. Once the
+/// state has reached the head, blocks are executed on import again.
 public struct ChainImporter: Sendable {
     /// The store that blocks are added to.
     public let chain: ChainStore
@@ -29,13 +29,14 @@ public struct ChainImporter: Sendable {
     /// The executor of transactions; nil if blocks are kept without executing them. Then their bodies are checked, but
     /// not their state and receipts, which aren't stored.
     public let executor: (any BlockExecutor)?
-    /// What the driver has told the rules: its `ChainPort.forkChoice`.
+    /// The consensus engine's input to fork choice: its `ChainPort.forkChoice`.
     public var forkChoice = ForkChoice()
     /// Whether the chain may move to a branch that forks below the state history. Set it where a trusted source decides on the chain.
     package var mayLeaveState: Bool = false
     /// How the state reaches such a branch.
     package var stateRecovery: StateRecovery = .download
-    /// Whether the chain may move to a branch that leaves the finalized block, because a consensus client chooses it. A rewind never does.
+    /// Whether a consensus client may move the chain to a branch without the finalized block. A rewind to an ancestor
+    /// may never remove that block.
     package var mayLeaveFinalized: Bool = false
     /// The maximum number of trie nodes, accounts and slots that a side branch keeps in memory: about 100 MB. Beyond it, the
     /// branch's next block replays all changes since the fork.
@@ -53,7 +54,7 @@ public struct ChainImporter: Sendable {
         self.executor = executor
     }
 
-    /// Whether the state tables may be ahead of the chain.
+    /// Whether the state tables may be ahead of the chain (`StateLead`).
     var allowsLead: Bool { mayLeaveState && executor != nil }
 
     /// Returns the block that the state has reached, which is the head if the tables are ahead of it and may stay there.
@@ -83,7 +84,8 @@ public struct ChainImporter: Sendable {
         return run.finish()
     }
 
-    /// Like `importBlocks`, for blocks whose bodies aren't available. They leave a gap in the history, and the state behind.
+    /// Like `importBlocks`, for blocks whose bodies aren't available. They leave a gap in the history, and the state
+    /// doesn't advance.
     package func importHeaders(_ headers: [Header], now: Instant) -> ImportOutcome {
         var run: ImportRun = ImportRun(importer: self, known: ImportKnowledge(), now: now)
         for (index, header) in headers.enumerated() {
@@ -150,9 +152,9 @@ public struct ChainImporter: Sendable {
     /// Moves the state along the canonical chain towards its head, by a limited number of blocks: with an executor by executing stored
     /// blocks, otherwise by their access lists (EIP-7928). Each result is compared with the block's header, and written at once.
     ///
-    /// If the chain has left the block of the state, the state first returns to where the branches part.
+    /// If a reorganization has removed the state's block, the state first returns to the common ancestor.
     ///
-    /// - Returns: why it ended. Call it again if that is `limit`.
+    /// - Returns: the progress, and why the call ended. Call again if the reason is `limit`.
     public func advanceState(now: Instant) -> StateAdvance { StateRun(importer: self, now: now).run() }
 
     /// Declares a canonical block safe or finalized. This has no effect if a newer block was declared before.

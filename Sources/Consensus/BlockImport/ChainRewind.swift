@@ -5,7 +5,8 @@ package import Storage
 
 /// Deletes the blocks after a canonical one, including finalized blocks and side branches. No node may be running.
 ///
-/// Unlike after `ChainImporter.setHead`, a block that arrives again is verified and executed again, so the rules may change.
+/// Unlike after `ChainImporter.setHead`, a block that arrives again is verified and executed again. The chain's rules
+/// can therefore be changed after a rewind.
 package struct ChainRewind {
     private let chain: ChainStore
     private let target: UInt64

@@ -20,7 +20,7 @@ package struct ChainTip: Sendable {
     package private(set) var keptState: KeptState?
     /// The state after the last block on a side branch, and the number of updates since that block.
     private(set) var side: (state: KeptState, age: Int)?
-    /// The state changes of the last block that was executed, until the tables or the head reach its height.
+    /// The state changes of the last executed block, kept until the state tables or the head reach its height.
     private(set) var pendingDiff: PendingDiff?
 
     package init(head: ChainHead, finality: Finalities) { (self.head, self.finality) = (head, finality) }

@@ -104,7 +104,8 @@ package struct ChainUpdater: Sendable {
         return update
     }
 
-    /// Without a time limit, one proposal with an infinite loop would occupy every validator for good.
+    /// Validates a proposal. If gas doesn't bound its execution, a time limit does: otherwise one proposal with an
+    /// infinite loop would occupy every validator for ever.
     private func judge(_ block: Block) throws(ImportError.Reason) -> BlockExecution {
         guard let executor = importer.executor as? any TimedExecutor,
             block.header.gasLimit > RecoveredTransaction.maxBoundingGas

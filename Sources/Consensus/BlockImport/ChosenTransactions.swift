@@ -22,7 +22,7 @@ struct ChosenTransactions {
         }
     }
 
-    /// Throws for the first transaction that isn't in its place.
+    /// Throws for the first chosen transaction that the block doesn't include.
     func check(included: [Transaction], skipped: [SkippedTransaction]) throws(BuildError) {
         guard included.count < all.count else { return }
         let index = included.indices.first { included[$0] != all[$0].transaction } ?? included.count

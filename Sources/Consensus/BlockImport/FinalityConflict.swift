@@ -12,7 +12,8 @@ package struct FinalityConflict: Hashable, Sendable, CustomStringConvertible {
     /// The validators whose seals are in both headers, in ascending order.
     package let signers: [Address]
 
-    /// Returns nil if a final block, whose ancestors are stored, is consistent with the finalized chain.
+    /// Compares a final block, whose ancestors are stored, with the finalized chain. Returns nil if they are
+    /// consistent.
     ///
     /// - Complexity: O(its distance above the finalized block).
     init?(_ header: Header, in chain: ChainStore) throws(StorageError) {

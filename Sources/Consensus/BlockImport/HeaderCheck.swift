@@ -5,10 +5,10 @@ package import Primitives
 package import SansIO
 package import Storage
 
-/// Checks the header of a block that a peer has sent: its fields and its seal, as far as the chain that is here tells.
+/// Checks the fields and the seal of a header from a peer, as far as the local chain allows.
 package struct HeaderCheck: Sendable {
     package enum Verdict: Sendable {
-        /// `due` is when the block may be imported, if its timestamp is in the future.
+        /// The header is valid. `due` is when the block may be imported, if its timestamp is in the future.
         case right(author: Address, VerifiedHeader?, parent: ChainHead, due: Instant?)
         /// The parent is unknown. The seal is by one of the chain's signers, as far as this node can tell.
         case orphan(author: Address)
@@ -26,7 +26,7 @@ package struct HeaderCheck: Sendable {
     private let hash: Hash32
     private let now: Instant
 
-    /// - Parameter importer: has the chain and its rules.
+    /// - Parameter importer: the source of the store, the config and the rules.
     package init(_ header: Header, hash: Hash32, head: ChainHead, importer: ChainImporter, now: Instant) {
         (chain, config, rules) = (importer.chain, importer.config, importer.rules)
         (self.head, self.header, self.hash, self.now) = (head, header, hash, now)

@@ -12,7 +12,7 @@ public struct ImportKnowledge: Sendable {
     /// The senders of transactions by transaction hash, for instance from a pool. Each saves a signature recovery,
     /// about 40 microseconds.
     public var senders: [Hash32: Address] = [:]
-    /// The access lists that came with blocks, by block hash. They only guide the prefetcher, so they needn't be right.
+    /// The access lists that came with blocks, by block hash. They only guide the prefetcher, so they may be wrong.
     var accessLists: [Hash32: [UInt8]] = [:]
     /// The state that the last import has kept.
     package var state: KeptState?

@@ -31,11 +31,11 @@ public struct ImportOutcome: Sendable {
     var pendingDiff: PendingDiff?
     /// Whether the state tables have moved ahead of the chain, which makes an earlier `pendingDiff` obsolete.
     var hasLedState: Bool = false
-    /// The accounts that may differ between the old head and the new one, as they are now. Nil unless the import was of one
-    /// executed block on the old head.
+    /// The new values of the accounts that may differ between the old and the new head. Nil unless the import was a
+    /// single executed block on top of the old head.
     package var changedAccounts: [Address: Account]?
 
-    /// The maximum number of `droppedTransactions`. Each one beyond it is lost, and its sender's later ones wait for it.
+    /// The maximum number of `droppedTransactions`. Further ones are lost, which leaves nonce gaps for their senders.
     public static let maxDroppedTransactions = 65_536
 
     /// Creates the outcome of an import without blocks.

@@ -18,13 +18,13 @@ struct ImportRun {
     private var head: ChainHead?
     /// The last imported block. The next block usually builds on it.
     private var last: ChainHead?
-    /// The state after `last`, unless the tables hold it.
+    /// The state after `last`; nil if the state tables hold it.
     private var state: WorldState?
     /// The state from an earlier run, until this run executes or stores a block.
     private var kept: KeptState?
-    /// As `KeptState.isPinned`, for `state`.
+    /// `KeptState.isPinned` for `state`.
     private var isPinned: Bool = false
-    /// The node history that the next batch depends on.
+    /// The background write of replaced trie nodes, which must finish before the next batch.
     private var nodeHistory: NodeHistoryWrite?
 
     init(importer: ChainImporter, known: ImportKnowledge, movesHead: Bool = true, now: Instant) {
@@ -32,11 +32,11 @@ struct ImportRun {
         self.movesHead = movesHead
         self.known = known
         self.now = now
-        // What can't be read here is read again, with its error, where it is needed.
+        // A read error is ignored here. It recurs, and is reported, where the data is needed.
         if let kept = known.state, (try? kept.isRight(in: importer.chain)) ?? false {
             (last, self.kept) = (kept.block, kept)
         } else {
-            // Frees its memory here, and not on the node's home loop.
+            // Free the stale state in this job rather than on the node's event loop.
             _ = known.state?.take()
         }
     }
@@ -125,7 +125,7 @@ struct ImportRun {
         if isTooDeep { throw .execution(.stateNotKept(block.hash)) }
     }
 
-    /// The block's state changes, if they are still in memory and apply to the tables as they are.
+    /// The block's state changes, if they are still in memory and the state tables are at its parent.
     private func pendingDiff(of block: ChainHead) throws(ImportError.Reason) -> PendingDiff? {
         guard let pending: PendingDiff = known.pendingDiff, pending.block.hash == block.hash else { return nil }
         let tables: BlockID? = try reading { () throws(StorageError) in try chain.stateHead()?.block }
@@ -222,7 +222,8 @@ struct ImportRun {
         return execution
     }
 
-    /// The state after a block, read from the store itself: nobody else writes to it meanwhile.
+    /// Returns the state after a block. It reads from the live store, which has no other writer during an import, or
+    /// from a snapshot if the state is pinned.
     ///
     /// - Returns: nil if the state may still reach the block (`ChainImporter.advanceState`).
     /// - Throws: `stateNotKept` if the block is too old.
@@ -244,7 +245,8 @@ struct ImportRun {
         return nil
     }
 
-    /// Whether the state could return to a block with this number, or come there. Everywhere, as long as there is none.
+    /// Whether the state history covers this block number, or the state can still advance to it. True if there is no
+    /// state.
     private func isWithinReach(_ number: UInt64) throws(ImportError.Reason) -> Bool {
         try reading { () throws(StorageError) in try chain.stateHead().map { number >= $0.rowsFrom } ?? true }
     }
@@ -254,7 +256,7 @@ struct ImportRun {
     ///
     /// - Parameters:
     ///   - current: the head that the block replaces; nil if the head stays.
-    ///   - diff: what the block changes in the state; nil if the store has it, or if blocks aren't executed.
+    ///   - diff: the block's state changes; nil if the store already has them, or if blocks aren't executed.
     private mutating func commit(
         _ candidate: ChainHead, _ body: BlockBody?, over current: ChainHead?, _ changes: WriteBatch, _ diff: StateDiff?,
         durable: Bool
@@ -322,7 +324,7 @@ struct ImportRun {
                 try chain.moveState(to: id, in: &batch)
             }
         } catch {
-            // A block that wasn't executed: the state follows later, unless it can't return to where the branches part.
+            // The state catches up with an unexecuted block later, provided that it can return to the common ancestor.
             if case .notKept = error, diff == nil, let move {
                 if importer.mayLeaveState, !move.added.isEmpty { return }
                 if try isWithinReach(move.dropped.isEmpty ? .max : move.ancestor.number) { return }

@@ -3,15 +3,16 @@ import KeyValue
 import Storage
 import Synchronization
 
-/// The state after the last imported block, if the tables don't hold it. An import that builds on that block continues with it.
+/// The in-memory state after the last imported block, if the state tables don't hold it. An import that builds on that
+/// block reuses it.
 ///
-/// Without it each block of a branch would cost as much as all blocks of the branch before it, because the tables hold the state of the
-/// head only.
+/// The tables hold only the head's state, so without this, each block of a side branch would replay the changes of all
+/// earlier blocks of the branch.
 package final class KeptState: Sendable {
     let block: ChainHead
     /// Whether it is the state of a side branch, which reads from a snapshot, and so stays valid while the head moves.
     package let isPinned: Bool
-    /// The state's head when the import ended.
+    /// The block of the state tables when the import ended.
     private let tables: StateHead
     /// Imports don't overlap, so the lock is never contended.
     private let state: Mutex<WorldState?>
@@ -24,6 +25,6 @@ package final class KeptState: Sendable {
     /// Moves the state out; later calls return nil. If it were shared, each block would copy all of it on its first write.
     func take() -> WorldState? { state.withLock { $0.take() } }
 
-    /// Whether the state is still that after the block, although it reads what it lacks from the store itself.
+    /// Whether the state is still valid. It reads through to the live store, so the tables must not have moved.
     func isRight(in chain: ChainStore) throws(StorageError) -> Bool { try chain.stateHead()?.block == tables.block }
 }

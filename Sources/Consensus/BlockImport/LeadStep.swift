@@ -8,7 +8,7 @@ import Storage
 /// A consensus client that catches up sends many payloads before it moves the head. If the tables follow them, each one is
 /// executed on the tables, and the head change has only the last one's changes to write.
 struct LeadStep {
-    /// The maximum number of blocks that the tables cross to reach the branch of a batch.
+    /// The maximum number of blocks by which one step moves the tables, including those undone to reach another branch.
     private static let maxDistance: Int = 16
 
     private var chain: ChainStore

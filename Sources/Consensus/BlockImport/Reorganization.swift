@@ -11,7 +11,7 @@ struct Reorganization {
     private(set) var dropped: [BlockID] = []
     /// The blocks that join the canonical chain, ascending.
     private(set) var added: [BlockID] = []
-    /// The last block that both branches have.
+    /// The common ancestor of both branches.
     private(set) var ancestor: BlockID
     private let head: BlockID
     /// The new head's body, which may not be stored yet.
@@ -46,8 +46,8 @@ struct Reorganization {
         }
     }
 
-    /// Moves the safe block back to `ancestor` if it is above it. If the finalized block is too, returns its number, and resets both to
-    /// the genesis block, because the consensus client may then declare any block again.
+    /// Moves the safe block back to `ancestor` if it is above it. If the finalized block is above it too, this returns
+    /// its number and resets both to the genesis block, because the consensus client may then declare any block again.
     static func lowerFinality(to ancestor: BlockID, in batch: inout WriteBatch, _ chain: ChainStore)
         throws(StorageError)
         -> UInt64?

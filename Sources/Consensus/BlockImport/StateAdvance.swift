@@ -8,12 +8,12 @@ public struct StateAdvance: Sendable {
     public enum End: Error, Hashable, Sendable {
         /// The state is that of the chain's head.
         case atHead
-        /// There is more to do: call again.
+        /// The call has reached its work limit: call again.
         case limit
-        /// The body or the access list of the next block isn't stored yet, or the chain hasn't reached the block of the state. Call
-        /// again when there is something new.
+        /// The next block's body or access list isn't stored yet, or the chain hasn't reached the state's block. Call
+        /// again when more data has arrived.
         case waiting
-        /// The blocks of the chain don't lead from this state to that of the head. Only peers can send another one.
+        /// The state can't be advanced to the head with the stored blocks. A new state must be downloaded.
         case lost(StateLoss)
         /// This node has failed to read, write or execute a block. Another attempt may help.
         case failed(ImportError)
@@ -21,28 +21,28 @@ public struct StateAdvance: Sendable {
 
     /// Why the call has ended.
     public internal(set) var end = End.limit
-    /// The block after which the state is now; nil if there is none.
+    /// The block that the state has reached; nil if there is no state.
     public internal(set) var block: BlockID?
-    /// What has changed in the chain: nothing, unless a block has turned out to be invalid, which is the failure then. The chain has
-    /// left it, and ends with the block before.
+    /// The changes to the chain. There are none unless a block has proved invalid: it is then the `failure`, and its
+    /// parent is the new head.
     public internal(set) var outcome = ImportOutcome()
     /// Whether the state was lost in a reorg, and execution has restarted at genesis.
     package internal(set) var hasRestarted: Bool = false
 }
 
-/// Why no block leads on from a state.
+/// Why a state can't be advanced.
 public enum StateLoss: Hashable, Sendable {
     /// There is no state.
     case absent
-    /// Blocks aren't executed here, and the next one is older than access lists (EIP-7928).
+    /// The node doesn't execute blocks, and the next block predates access lists (EIP-7928).
     case beforeAccessLists
-    /// The chain has left the block of the state, and the state where the branches part isn't kept.
+    /// A reorganization has removed the state's block, and the state of the common ancestor is pruned.
     case otherBranch
-    /// The next block's body or access list was dropped.
+    /// The next block's body or access list was pruned.
     case dropped
     /// The access list of the next block is invalid.
     case invalidList(AccessListError)
-    /// The access list of the next block leads to another state than its header says.
+    /// Applying the next block's access list doesn't produce the state root in its header.
     case otherRoot
 }
 

@@ -39,7 +39,7 @@ struct Reexecution {
     }
 
     private func losesState(at ancestor: BlockID, branch: [Hash32]) throws(StorageError) -> Bool {
-        // A state that is already lost mustn't keep the chain from returning to its branch.
+        // A state that is already lost must not prevent a reorg, which may lead back to its branch.
         guard let oldest = try chain.stateHead()?.rowsFrom, let oldestHash = try chain.canonicalHash(oldest),
             try chain.hasRecord(in: .states, number: oldest, hash: oldestHash)
         else { return false }

@@ -9,8 +9,8 @@ import Storage
 
 /// One call of `ChainImporter.advanceState`.
 struct StateRun {
-    /// The limits of one call, so that imports get their turn: the number of blocks, and that of their transactions and changed
-    /// records.
+    /// The limits of one call, so that imports aren't starved: the number of blocks, and the sum of their transactions
+    /// and changed state entries.
     private static let maxBlocks = 64
     private static let maxWork = 16_384
     /// The maximum number of blocks that one batch undoes.
@@ -51,7 +51,7 @@ struct StateRun {
         if block.hash == head.hash { throw .atHead }
     }
 
-    /// Moves the state back to the last block that the chain has too, and returns that.
+    /// Moves the state back to its last canonical ancestor, and returns that block.
     private mutating func returnToChain(
         _ state: StateHead, _ head: ChainHead
     ) throws(StateAdvance.End) -> BlockID {
@@ -70,7 +70,7 @@ struct StateRun {
         return block
     }
 
-    /// Replaces a state whose history has no canonical block by the genesis state, and returns the genesis block.
+    /// Replaces the state with the genesis state if its history has no canonical block, and returns the genesis block.
     private mutating func recover(_ state: StateHead, _ head: ChainHead) throws(StateAdvance.End) -> BlockID {
         guard importer.executor != nil, try reading({ () throws(StorageError) in try chain.contains(state.block.hash) })
         else {
@@ -123,7 +123,7 @@ struct StateRun {
         work += diff.count
     }
 
-    /// The state that the tables have, read from the store itself, as in `ImportRun`.
+    /// Returns the state in the tables. It reads from the live store, which has no other writer meanwhile.
     private func state(after block: BlockID) throws(StateAdvance.End) -> WorldState {
         let reader = try reading { () throws(StorageError) in try StateReader(after: block.hash, in: chain.store) }
         guard let reader else { throw failed(.execution(.stateNotKept(block.hash))) }
@@ -152,11 +152,11 @@ struct StateRun {
         return execution.state
     }
 
-    /// Takes an invalid block out of the chain, with all that build on it. They joined it while blocks weren't executed. From now on
-    /// they are, so whoever brings this one again is refused as always.
+    /// Removes an invalid block and its descendants from the chain, which they had joined unexecuted. The state is then
+    /// at the head, so a new import of the block executes and rejects it.
     private mutating func refuse(_ error: ImportError, on parent: BlockID) -> StateAdvance.End {
         let outcome = importer.setHead(parent.hash, pendingDiff: nil, checksRewind: false, now: now)
-        // It may be finalized already. Then the state stays behind, and the node makes no blocks.
+        // The block may be finalized already. Then the state stays behind, and the node produces no blocks.
         guard outcome.newHead != nil else { return .failed(error) }
         advance.outcome = outcome
         advance.outcome.failure = ImportFailure(index: 0, error: error)
@@ -204,7 +204,7 @@ struct StateRun {
 
     // MARK: Errors
 
-    /// What it means that the next block lacks its body or access list.
+    /// The outcome if the next block's body or access list is missing: `lost` if it was pruned, otherwise `waiting`.
     private func lacking() throws(StateAdvance.End) -> StateAdvance.End {
         let start = try reading { () throws(StorageError) in try chain.historyStart() }
         return next.number < start ? .lost(.dropped) : .waiting

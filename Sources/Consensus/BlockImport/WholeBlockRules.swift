@@ -26,7 +26,7 @@ struct WholeBlockRules {
 
     /// - Complexity: O(transactions). Only blocks near the limit are encoded, and only ommers need ancestors.
     func check(_ block: Block, on parent: ChainHead, now: Instant) throws(ImportError.Reason) {
-        // As in Besu, validators of a chain of their own may decide on larger ones.
+        // As in Besu, the limit doesn't apply to a chain that configures its own consensus, such as QBFT.
         if config.initialSections.isEmpty, config.isActive(.osaka, number: block.number, time: block.header.timestamp),
             block.approximateBytes > Self.maxBytes, block.rlp.count > Self.maxBytes
         {
@@ -38,11 +38,11 @@ struct WholeBlockRules {
         try checkOmmers(of: block, on: parent, now: now)
     }
 
-    /// An ommer is a valid block that isn't part of the chain, but whose parent is: one of the last blocks.
+    /// Checks that each ommer is a valid non-canonical header whose parent is a recent ancestor of the block.
     private func checkOmmers(of block: Block, on parent: ChainHead, now: Instant) throws(ImportError.Reason) {
         guard block.body.ommers.count <= Self.maxOmmers else { throw .header(.brokenRule(.ommers)) }
         var ancestors = [parent]
-        // Blocks that can't be ommers any more: the ancestors themselves, and what they have as such.
+        // Blocks that can't be ommers: the ancestors themselves, and the ommers that they include.
         var used: Set<Hash32> = [parent.hash]
         do throws(StorageError) {
             while let last = ancestors.last {
@@ -63,7 +63,7 @@ struct WholeBlockRules {
                 let ancestor = ancestors.dropFirst().first(where: { $0.hash == ommer.parentHash })
             else { throw .header(.brokenRule(.ommers)) }
             do throws(ConsensusError) {
-                // The trusted chain doesn't have it.
+                // An ommer is never on the trusted chain, so that check is skipped.
                 try rules.forTrustedSource.checkAndVerify(
                     ommer, parent: ancestor, chain: chain, config: config, now: now)
             } catch {
