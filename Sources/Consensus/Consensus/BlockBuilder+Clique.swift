@@ -6,7 +6,7 @@ public import Execution
 public import Storage
 
 extension BlockBuilder {
-    /// Builds a block of a Clique chain and seals it, for programs that make a chain without running a node.
+    /// Builds and seals a block of a Clique chain, for tools that generate a chain without running a node.
     ///
     /// - Throws: the errors of `build(on:transactions:draft:)`.
     public func build(

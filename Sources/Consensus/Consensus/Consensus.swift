@@ -1,4 +1,4 @@
-// One import for all of a consensus: the port, the included ones, and what imports and builds blocks.
+// Re-exports the modules that a consensus engine needs: the port, the built-in engines, block import and building.
 @_exported public import BlockImport
 @_exported public import Clique
 @_exported public import ConsensusPort

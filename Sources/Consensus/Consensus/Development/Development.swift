@@ -5,10 +5,11 @@ package import Primitives
 package import SansIO
 package import Storage
 
-/// The consensus of a development chain: one node makes the blocks when its user says so, and nobody else has them.
+/// The consensus of a development chain: a single node produces blocks on demand.
 ///
-/// The program that runs the node mines with `DevelopmentCommand`. Any header that follows from its parent is valid, also
-/// ahead of the clock. So no genesis file can choose this consensus, and its node must have no peers.
+/// The application that runs the node mines with `DevelopmentCommand`. Any header that follows from its parent is
+/// valid, even with a future timestamp. No genesis file can therefore select this consensus, and its node must have no
+/// peers.
 package struct Development: ConsensusDriver {
     package typealias Message = NoMessages
 
@@ -27,11 +28,11 @@ package struct Development: ConsensusDriver {
     package mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {}
 }
 
-/// The rules of `Development`: those that all headers since the merge have in common, without any that says who made them.
+/// The rules of `Development`: those that all post-merge headers share, without any check of the proposer.
 package struct DevelopmentRules: ConsensusRules {
     /// Clients that ask for safe or finalized blocks get the newest one.
     package var isFinalAtOnce: Bool { true }
-    /// Blocks come when they come.
+    /// There is no fixed block time.
     package var period: UInt64? { 0 }
 
     package func author(of header: Header) -> Address { header.beneficiary }

@@ -4,11 +4,11 @@ public import DevP2P
 public import EthCrypto
 public import Primitives
 
-/// The consensus of a chain whose blocks programs outside the nodes decide on.
+/// The consensus of a chain whose blocks are decided by programs outside the nodes.
 ///
-/// The genesis lists the accounts that make blocks, and one of them seals each block: only that is checked here. Whose turn it is,
-/// and which branch counts, is for the programs to say. They send the requests of a `ChainPort` to their nodes, in this process by
-/// `NodeService.request`, from another one by `ConsensusProgram`.
+/// The genesis lists the validators, and this engine checks only that one of them has sealed each block. Proposer
+/// selection and fork choice are left to the programs. They send `ChainPort` requests to their nodes, through
+/// `NodeService.request` in the same process or `ConsensusProgram` from another.
 public struct External: ConsensusPlugin {
     public typealias Message = NoMessages
 
@@ -31,14 +31,14 @@ public struct External: ConsensusPlugin {
     /// It makes no requests.
     public mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {}
 
-    /// What a new block needs beside its transactions; nil if this node has no key to seal it with.
+    /// Returns the draft of a new block; nil if this node has no validator key.
     public func draft(on parent: Hash32, timestamp: UInt64) -> BlockDraft? {
         producer.map {
             BlockDraft(parent: parent, timestamp: timestamp, author: $0, validators: rules.producers.accounts)
         }
     }
 
-    /// The block with this node's seal. One that has a seal, and any block if the node has no key, is returned unchanged.
+    /// Adds this node's seal to a block. The block is returned unchanged if it has a seal, or if the node has no key.
     public func sealed(_ block: Block) -> Block {
         guard let key, block.header.bft?.seals.isEmpty ?? false, let digest = block.header.bftDigest(round: 0) else {
             return block

@@ -6,7 +6,7 @@ public import Storage
 
 /// The rules of `External`: a block is sealed by one of the accounts that the genesis lists, who gets its fees.
 public struct ExternalRules: ConsensusRules {
-    /// The accounts that make blocks.
+    /// The validators that may produce blocks.
     public let producers: GenesisValidators
 
     /// Nil if the genesis is of another consensus.
@@ -26,7 +26,7 @@ public struct ExternalRules: ConsensusRules {
     public func verify(
         _ header: Header, parent: ChainHead, chain: ChainStore, now: Instant
     ) throws(ConsensusError) -> VerifiedHeader {
-        // Each seal costs the recovery of a key.
+        // The number of seals is checked first, because each costs a signature recovery.
         guard producers.accounts.contains(header.beneficiary), header.difficulty == 1,
             header.bft.map({ $0.seals.count <= producers.accounts.count }) == true,
             header.bftSealers == [header.beneficiary]

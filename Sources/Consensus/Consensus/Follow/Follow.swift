@@ -3,7 +3,7 @@ public import ConsensusPort
 public import DevP2P
 public import EthCrypto
 
-/// The driver of a chain whose blocks are decided elsewhere: it makes no blocks, and doesn't talk to peers.
+/// The consensus engine of a chain whose blocks are decided elsewhere. It produces no blocks, and sends no messages.
 public struct Follow: ConsensusPlugin {
     public typealias Message = NoMessages
 
@@ -14,8 +14,8 @@ public struct Follow: ConsensusPlugin {
     public var chain = ChainPort()
     public var needsSideBranches: Bool { false }
 
-    /// Takes the chains of Ethereum's public networks and others like them; nil if the genesis names another consensus, or
-    /// if there is a key to make blocks with.
+    /// Accepts the genesis of Ethereum's public networks and similar chains. Returns nil if the genesis names another
+    /// consensus, or if a validator key is given.
     public init?(genesis: Genesis, key: PrivateKey?) {
         let config = genesis.config
         guard key == nil, config.initialSections.isEmpty, config.clique == nil || config.terminalTotalDifficulty != nil

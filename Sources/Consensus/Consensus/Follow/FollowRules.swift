@@ -8,8 +8,8 @@ public import Storage
 /// The rules of a chain whose seals this node can't check: proof of stake, where the beacon chain decides, and proof of
 /// work.
 ///
-/// Anybody can make such headers. So a block is only accepted if the store's trusted chain has it: the hashes that lead
-/// to a block which the operator or another program trusts.
+/// Anybody can forge such headers. So a block is only accepted if it is on the store's trusted chain: a block that the
+/// operator or a consensus client trusts, and its ancestors.
 public struct FollowRules: ConsensusRules {
     /// The chain's config.
     public let config: ChainConfig
@@ -39,7 +39,8 @@ public struct FollowRules: ConsensusRules {
         try HeaderRules.checkForkFields(header, config: config)
         guard header.timestamp > parent.timestamp else { throw .brokenRule(.timestamp) }
         try checkMerge(header, parent: parent)
-        // Clique has more in there. A config that doesn't name Ethash may be that of any chain before the merge.
+        // Clique headers have longer extra data, and a config that doesn't name Ethash may be for any pre-merge
+        // consensus.
         guard header.extraData.count <= 32 || !header.difficulty.isZero && !config.isEthash else {
             throw .brokenRule(.extraDataSize)
         }
@@ -63,7 +64,7 @@ public struct FollowRules: ConsensusRules {
         guard isAllowed else { throw .brokenRule(.merge) }
     }
 
-    /// Checks all but the work itself, for which one needs Ethash's cache of the block's epoch.
+    /// Checks everything except the work itself, which would need the Ethash cache of the block's epoch.
     private func checkWork(_ header: Header, parent: Header) throws(ConsensusError) {
         guard header.difficulty == Difficulty.next(parent: parent, time: header.timestamp, config: config) else {
             throw .brokenRule(.ethashDifficulty)
@@ -74,7 +75,7 @@ public struct FollowRules: ConsensusRules {
         }
     }
 
-    /// With proof of work the chain with more of it, later the longer one.
+    /// Prefers the higher total difficulty, then the longer chain (as after the merge), then the lower hash.
     public func isBetter(_ candidate: ChainHead, than current: ChainHead) -> Bool {
         if candidate.totalDifficulty != current.totalDifficulty {
             return candidate.totalDifficulty > current.totalDifficulty
@@ -83,13 +84,13 @@ public struct FollowRules: ConsensusRules {
             ? candidate.hash < current.hash : candidate.number > current.number
     }
 
-    /// The same: a safe block doesn't hold against a chain that is trusted.
+    /// Ignores `choice` and the safe block, because the trusted chain overrides both.
     public func isBetter(_ candidate: ChainHead, than current: ChainHead, chain: ChainStore, choice: ForkChoice) -> Bool
     {
         isBetter(candidate, than: current)
     }
 
-    /// A block needn't be on the trusted chain.
+    /// These rules without the requirement that a block is on the trusted chain.
     public var forTrustedSource: any ConsensusRules {
         var rules = self
         rules.acceptsAnyChain = true

@@ -6,13 +6,13 @@ public import Primitives
 import SansIO
 import Storage
 
-/// A consensus in which one validator makes each block, and a few lines say which (`LeaderElection`).
+/// A consensus in which a single validator produces each block, chosen by a `LeaderElection`.
 ///
-/// The first leader may seal a block once the period is over, every other one a second after the one before. So a validator that is
-/// down costs the chain a second. The better the author's rank, the more a block weighs, and the heavier chain wins. No block is
-/// final: for that, validators must vote, as in Examples/Rotation.
+/// The first leader may seal a block once the period is over, and each further leader one second after the previous
+/// one. A validator that is down therefore delays the chain by a second. A block of a better-ranked leader weighs more,
+/// and the heavier chain wins. No block is final: that requires votes, as in Examples/Rotation.
 public struct LeaderConsensus<Election: LeaderElection>: ConsensusPlugin {
-    /// Validators say nothing to each other but blocks.
+    /// Validators exchange only blocks.
     public typealias Message = NoMessages
 
     public static var name: CapabilityName { Election.name }
@@ -36,7 +36,7 @@ public struct LeaderConsensus<Election: LeaderElection>: ConsensusPlugin {
     public mutating func chainChanged(_ node: inout CapabilityContext<Self>) {
         node.deadline = nil
         guard !chain.isSyncing, let producer, let rank = rules.rank(of: producer, after: chain.head) else { return }
-        // After a standstill everybody may seal at once. Better ranks get their time all the same.
+        // After a stall, every leader's time has passed. Counting from now still lets better ranks go first.
         let start = max(node.unixTime, Instant(unixSeconds: chain.head.timestamp + rules.validators.period))
         node.deadline = node.now + (start - node.unixTime) + .seconds(rank)
     }
@@ -54,7 +54,7 @@ public struct LeaderConsensus<Election: LeaderElection>: ConsensusPlugin {
         switch response {
         case .built(let built, let draft) where draft.parent == chain.head.hash:
             if let key { chain.commit(built.block.sealed(by: key)) }
-        // The reason may be gone a second later: a full disk, a clock that is wrong.
+        // Retry in a second, because the cause may be temporary, such as a full disk or a wrong clock.
         case .notBuilt(_, let draft) where draft.parent == chain.head.hash: node.deadline = node.now + .seconds(1)
         case .committed(let block, _?) where block.header.parentHash == chain.head.hash:
             node.deadline = node.now + .seconds(1)

@@ -2,7 +2,7 @@ public import DevP2P
 public import Primitives
 public import Storage
 
-/// Who may make the next block: all that a consensus with one author for each block adds to `LeaderConsensus`.
+/// The proposer selection rule, which is all that a single-proposer consensus adds to `LeaderConsensus`.
 ///
 ///     /// Validators make blocks in turn.
 ///     enum Turns: LeaderElection {
@@ -17,10 +17,11 @@ public protocol LeaderElection {
     /// The name of the consensus in genesis files and on command lines.
     static var name: CapabilityName { get }
 
-    /// The validators that may seal a block on `parent`, the first leader first. Whoever isn't named may not.
+    /// Returns the validators that may seal a block on `parent`, in order of priority. No others may.
     ///
-    /// All nodes must get the same result, also years later: it must depend on the arguments only. It is called for each header.
+    /// It is called for each header, and must depend only on its arguments: all nodes must get the same result, even
+    /// years later.
     ///
-    /// - Parameter validators: those of the genesis, in ascending order; at least one.
+    /// - Parameter validators: the validators of the genesis, in ascending order; at least one.
     static func leaders(after parent: ChainHead, among validators: [Address]) -> [Address]
 }

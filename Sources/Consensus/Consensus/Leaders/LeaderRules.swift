@@ -6,22 +6,22 @@ public import Storage
 
 /// The rules of `LeaderConsensus`: who may seal a block, from when on, and how much it weighs.
 public struct LeaderRules<Election: LeaderElection>: ConsensusRules {
-    /// Those of the genesis. Their period is the time between a block and that of the first leader after it.
+    /// The validators of the genesis. Their `period` is the time from a block until the first leader may seal the next.
     public let validators: GenesisValidators
 
     public var period: UInt64? { validators.period }
 
-    /// The position of a validator among the leaders of the block after `parent`: 0 is the first to seal it. Nil for an account that
-    /// may not.
+    /// The position of a validator among the leaders of the block after `parent`, starting at 0; nil if it isn't a
+    /// leader.
     public func rank(of validator: Address, after parent: ChainHead) -> Int? {
         let accounts = validators.accounts
         return Election.leaders(after: parent, among: accounts).prefix(accounts.count).firstIndex(of: validator)
     }
 
-    /// The difficulty of a block: the better the rank of its author, the more.
+    /// The difficulty of a block, which is higher for a better rank of its proposer.
     public func weight(ofRank rank: Int) -> UInt256 { UInt256(UInt64(validators.accounts.count - rank)) }
 
-    /// The heavier chain, then the one with the lower hash.
+    /// Prefers the heavier chain, then the one with the lower hash.
     public func isBetter(_ candidate: ChainHead, than current: ChainHead) -> Bool {
         candidate.totalDifficulty == current.totalDifficulty
             ? candidate.hash < current.hash : candidate.totalDifficulty > current.totalDifficulty

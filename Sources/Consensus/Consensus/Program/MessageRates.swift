@@ -1,10 +1,10 @@
 import Primitives
 import SansIO
 
-/// Limits the messages of each validator.
+/// Limits the message rate of each validator.
 ///
-/// Anybody can repeat a signed message. So those that aren't newer than all before have a budget of their own, and can't use
-/// up the one for new messages.
+/// Anybody can replay a signed message, so replays must not use up the budget for new ones. There are three budgets:
+/// `fresh` for messages with the newest stamp so far, `late` for those within `maxReordering` of it, and `old`.
 struct MessageRates: Sendable {
     private struct Author: Sendable {
         var newest: UInt64 = 0
@@ -13,14 +13,14 @@ struct MessageRates: Sendable {
         var old: TokenBucket
     }
 
-    /// In microseconds. A replay of older messages must not use up the budget of those that were merely overtaken.
+    /// How far a stamp may be behind the newest one for the message to count as reordered, in microseconds.
     private static let maxReordering: UInt64 = 10_000_000
 
-    /// The callers give validators only.
+    /// Bounded, because callers pass only validators.
     private var authors: [Address: Author] = [:]
 
-    /// Whether a message is within the limits: 256 at once and 64 a second, where each 16 KiB and each 8 quotes count as one
-    /// more.
+    /// Whether a message is within the limits: a burst of 256, and 64 per second. Each 16 KiB and each 8 quotes count
+    /// as one more message.
     mutating func admits(stamp: UInt64, bytes: Int, quotes: Int, by address: Address, now: Instant) -> Bool {
         let full = TokenBucket(burst: 256, perSecond: 64, now: now)
         var author = authors[address] ?? Author(fresh: full, late: full, old: full)

@@ -1,16 +1,17 @@
 import Chain
 import Primitives
 
-/// The blocks that a consensus program can name by their hashes although they aren't stored.
+/// The blocks that a consensus plugin can refer to by hash, even if they aren't stored.
 ///
-/// Each validator has a share, so a faulty one displaces only what it has sent itself.
+/// Each validator has a quota, so a faulty one evicts only its own blocks.
 struct ProgramBlocks: Sendable {
+    /// The maximum number of blocks per validator, and the depth below the head to which they are kept.
     static let share = 8
     private static let shareBytes: Int = 24 << 20
 
-    /// Those of the program's record.
+    /// The blocks of the plugin's `ProgramRecord`.
     var saved: [Block] = []
-    /// By the validator that has sent them; without one, those that this node has built or read from its store.
+    /// The blocks by the validator that sent them. The key nil has those that this node built or read from its store.
     private var shares: [Address?: [Block]] = [:]
 
     /// All copies have the same header and body, so the order of the search has no effect.
@@ -18,14 +19,14 @@ struct ProgramBlocks: Sendable {
         saved.first { $0.hash == hash } ?? shares.values.lazy.joined().first { $0.hash == hash }
     }
 
-    /// Keeps a block of a validator. The one with the oldest timestamp goes: anybody can repeat old messages.
+    /// Keeps a block from a validator. Eviction is by oldest timestamp, because anybody can replay old messages.
     mutating func keep(_ block: Block, from sender: Address) {
         keep(block, in: sender) { blocks in
             blocks.indices.min { blocks[$0].header.timestamp < blocks[$1].header.timestamp }
         }
     }
 
-    /// Keeps a block that the program has asked for. The one that it has asked for first goes.
+    /// Keeps a block that the plugin has requested. Eviction is first in, first out.
     mutating func keepOwn(_ block: Block) { keep(block, in: nil) { $0.indices.first } }
 
     private mutating func keep(_ block: Block, in owner: Address?, dropping choice: ([Block]) -> Int?) {

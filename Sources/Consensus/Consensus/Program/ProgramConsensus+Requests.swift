@@ -7,7 +7,7 @@ import Primitives
 import SansIO
 import Storage
 
-// The requests of the program, one after the other. One that needs the disk is a job, and the rest waits for it.
+// Performs the plugin's requests in order. One that needs the disk runs as a job, and later ones wait for it.
 extension ProgramConsensus {
     private typealias Outcome = ProgramJobResult.Outcome
 
@@ -28,7 +28,8 @@ extension ProgramConsensus {
         run("load the program's record", &node) { .loaded(try ProgramRecord.load(from: records)) }
     }
 
-    /// Events wait for this job, so the plugin learns of new validators before the head that has brought them.
+    /// Reads the validator set after a new head. Events wait for this job, so the plugin learns of new validators
+    /// before the head that introduced them.
     mutating func readSigners(_ node: inout CapabilityContext<Self>) {
         guard Sealing.hasEpochs, !isWorking, exchange(&signersHead, with: chain.head.hash) != chain.head.hash else {
             return
@@ -38,8 +39,8 @@ extension ProgramConsensus {
         }
     }
 
-    /// A job may be of an earlier life. Then the present one hasn't started, and the result has no effect on it. But a record that
-    /// was loaded is as good for it.
+    /// Handles the result of a job, which may belong to an earlier session. The current session hasn't started then, so
+    /// the result doesn't affect it, except that a loaded record is valid for it too.
     package mutating func jobCompleted(_ result: ProgramJobResult, _ node: inout CapabilityContext<Self>) {
         isWorking = false
         switch result.outcome {
@@ -51,7 +52,7 @@ extension ProgramConsensus {
         case .missing(let hash):
             guard let request = life?.requests.popFirst() else { break }
             if case .save = request {
-                // What follows relies on the record.
+                // Later requests rely on the record being saved, so the session ends.
                 end(ProgramFault("save: the block \(hash) is unknown"), &node)
             } else {
                 tell(.failed(request.name, hash, "the block is unknown"), &node)
@@ -76,7 +77,7 @@ extension ProgramConsensus {
         body(&chain)
     }
 
-    /// Carries out the first request of the answer, or looks for a block that it needs.
+    /// Performs the first pending request, or starts a job to load a block that the request needs.
     mutating func carryOut(_ request: ProgramRequest, _ node: inout CapabilityContext<Self>) {
         var named: [Block] = []
         for hash in request.blocks {
@@ -144,7 +145,7 @@ extension ProgramConsensus {
         }
     }
 
-    /// The message passes the checks of its receivers first, so no program can get its node blamed.
+    /// Signs and sends a message. It must first pass the receivers' checks, so no plugin can get its node penalized.
     private mutating func send(
         _ sending: ProgramRequest.Sending, _ block: Block?, _ node: inout CapabilityContext<Self>
     ) throws(ProgramFault) {

@@ -9,18 +9,19 @@ import Storage
 
 /// A `ProgramConsensus` with any sealing.
 package protocol ProgramPlugin: ConsensusPlugin {
-    /// The program, if the driver is to wait for each answer. Otherwise one may attach by `ProgramMethod`s.
+    /// The plugin, if the engine calls it synchronously. Otherwise a plugin may attach through `ProgramMethod`.
     var link: (any ProgramLink)? { get set }
 }
 
-/// The driver of a consensus that is a program outside the node (docs/specs/consensus-plugin.md). It turns what happens into events
-/// for the program, and carries out the requests of the answers. Keys, signatures, encodings and the disk stay here.
+/// The consensus engine that delegates to an external plugin (docs/specs/consensus-plugin.md). Type names call the
+/// plugin a *program*.
 ///
-/// Without a program it still checks and relays the validators' messages.
+/// It sends events to the plugin, and performs the requests in the plugin's responses. Keys, signatures, encodings and
+/// storage stay in the node. Without a plugin it still checks and relays the validators' messages.
 package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, ValidatorMessaging {
     package typealias Message = NoMessages
     package typealias JobResult = ProgramJobResult
-    /// Why the driver has given up on a linked program.
+    /// Why the engine has disconnected the plugin behind `link`.
     package typealias Event = ProgramFault
 
     package static var name: CapabilityName { CapabilityName("program", version: 1) }
@@ -29,8 +30,8 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
     package static var versions: [UInt64] { [] }
     package static var validatorTopic: Topic { Topic("program/messages") }
 
-    /// The maximum number of events for a linked program in one call. More come only from one that answers each failure with
-    /// the request that has failed.
+    /// The maximum number of events that one call sends through `link`. Only a plugin in a loop exceeds it, for example
+    /// one that repeats each failed request.
     private static var maxTurns: Int { 10_000 }
 
     package internal(set) var rules: ProgramRules
@@ -38,10 +39,10 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
     package var link: (any ProgramLink)?
     /// Nil unless this node is a validator, or may become one.
     let key: PrivateKey?
-    /// Nil while there is no program.
+    /// The current session; nil while no plugin is attached.
     var life: ProgramLife?
     var blocks = ProgramBlocks()
-    /// The stamp of this node's last message.
+    /// The `ProgramStatement.stamp` of this node's last message.
     var stamp: UInt64 = 0
     /// The parent of the last block that a validator has sent.
     private(set) var proposedOn: Hash32?
@@ -53,11 +54,11 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
     var signersHead: Hash32?
     var strangers: UnknownSigners = .init()
     private var rates = MessageRates()
-    /// The head of which the program knows, and whether the node was syncing.
+    /// The head and the sync status that were last reported to the plugin.
     private var shown = (head: Hash32(), isSyncing: false)
-    /// Waits for the next event.
+    /// The pending `ProgramMethod.event` call, which waits for the next event.
     private var reader: ReplyTo<Result<ConsensusValue, ConsensusCallError>>?
-    /// Why the last life has ended.
+    /// Why the last session ended.
     private var fault = ProgramFault("no plugin is attached")
 
     package init?(genesis: Genesis, key: PrivateKey?) {
@@ -79,11 +80,11 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
 
     package var producer: Address? { key?.publicKey.address }
 
-    // MARK: What happens
+    // MARK: Node events
 
     package mutating func started(_ node: inout CapabilityContext<Self>) {
         if let link {
-            // The simulator restarts a node with a copy of the same driver.
+            // The simulator restarts a node with a copy of the same engine.
             link.close()
             life = ProgramLife()
         }
@@ -149,10 +150,10 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
         }
     }
 
-    /// Checks a message, this node's own too, and keeps it for the program.
+    /// Checks a message from any validator, including this node, and queues it for the plugin.
     ///
-    /// - Returns: false if its author sends too much.
-    /// - Throws: if no node that has checked it would have relayed it.
+    /// - Returns: false if its author exceeds the rate limit.
+    /// - Throws: if it is invalid, so that no honest node would have relayed it.
     mutating func take(_ bytes: [UInt8], now: Instant) throws(ProgramFault) -> Bool {
         let envelope = try ProgramMessage.Envelope(bytes, rules)
         let (author, stamp) = (envelope.main.author, envelope.main.statement.stamp)
@@ -171,7 +172,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
         return true
     }
 
-    // MARK: The exchange
+    // MARK: The exchange with the plugin
 
     package mutating func handleRPC(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
         switch (ProgramMethod(rawValue: call.method), call.arguments.first) {
@@ -191,7 +192,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
         advance(&node)
     }
 
-    /// Carries out requests and hands out events, until something has to be waited for.
+    /// Performs requests and delivers events until it has to wait for a job, the plugin or a timer.
     mutating func advance(_ node: inout CapabilityContext<Self>) {
         var turns = 0
         node.deadline = nil
@@ -199,7 +200,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
         while !isWorking, let state = life?.state {
             switch state {
             case .new:
-                // Nothing that an earlier life has asked for may reach this one.
+                // Responses to an earlier session's requests must not reach this one.
                 guard unanswered == 0 else { return }
                 load(&node)
             case .asked:
@@ -252,13 +253,13 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
         }
     }
 
-    /// Keeps an event for the program. Before its start there are none but messages.
+    /// Queues an event for the plugin. Before `started` it is dropped; only validators' messages are queued that early.
     mutating func tell(_ event: ProgramEvent, _ node: inout CapabilityContext<Self>) {
         guard life?.hasStarted == true else { return }
         do { try life?.append(event) } catch { end(error, &node) }
     }
 
-    /// Gives up on the program, with what is left of its requests.
+    /// Ends the session, and discards the plugin's remaining requests.
     mutating func end(_ fault: ProgramFault, _ node: inout CapabilityContext<Self>) {
         guard life != nil else { return }
         (life, self.fault) = (nil, fault)

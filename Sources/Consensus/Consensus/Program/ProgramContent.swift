@@ -14,7 +14,7 @@ struct ProgramContent {
 }
 
 extension ProgramContent {
-    /// A malformed vote is no vote.
+    /// Parses the content. If the vote is malformed, all bytes count as JSON.
     init(_ bytes: [UInt8]) {
         let text = bytes.prefix { $0 != 0 }
         vote = (try? ValidatorWeight(rlp: bytes.dropFirst(text.count + 1))).flatMap {

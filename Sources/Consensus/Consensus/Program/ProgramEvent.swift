@@ -6,7 +6,7 @@ import Primitives
 import SansIO
 import Storage
 
-/// An event for a consensus program (docs/specs/consensus-plugin.md).
+/// An event for a consensus plugin (docs/specs/consensus-plugin.md).
 struct ProgramEvent: Sendable {
     typealias Members = KeyValuePairs<String, ConsensusValue>
 
@@ -18,7 +18,7 @@ struct ProgramEvent: Sendable {
         self.members = members.map { ConsensusValue.Member($0, $1) }
     }
 
-    /// The line without its end.
+    /// Encodes the event as one line of JSON, without the newline.
     func line(at time: Instant) -> [UInt8] {
         let now = ConsensusValue.number(Double(max(0, time.nanoseconds / 1_000_000)))
         return ProgramJSON.text(.object([.init("event", .string(name)), .init("now", now)] + members))
@@ -156,7 +156,7 @@ extension ConsensusValue {
 
     fileprivate static func bytes(_ bytes: [UInt8]) -> Self { .string("0x" + Hex.encode(bytes)) }
 
-    /// Null if the text is empty, or no JSON.
+    /// Parses JSON text. Returns null if it is empty or invalid.
     fileprivate static func json(_ text: [UInt8]) -> Self {
         text.isEmpty ? .null : (try? ProgramJSON.read(text)) ?? .null
     }

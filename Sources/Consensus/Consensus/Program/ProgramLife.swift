@@ -3,48 +3,48 @@ import Execution
 import Primitives
 import SansIO
 
-/// What a node keeps for one connection of its consensus program. The program gets one event at a time, and the next one when
-/// the requests of its answer have been carried out.
+/// One session of a consensus plugin, from its connection to its end. The plugin gets one event at a time, and the next
+/// one once the requests in its response have been performed.
 ///
 ///     new -> loaded -> idle <-> asked
 struct ProgramLife: Sendable {
     enum State: Sendable {
         /// The record isn't loaded yet.
         case new
-        /// The program is to be told that it has started.
+        /// The record is loaded, and the `started` event is next.
         case loaded(ProgramRecord)
         case idle
-        /// The program has an event, and hasn't answered.
+        /// The plugin has received an event, and hasn't responded yet.
         case asked
     }
 
     private static let maxListed: Int = 8_192
     private static let maxTimers = 64
-    /// Messages leave half of the queue to the events that must not be lost.
+    /// Messages may fill only half of the queue. The rest is reserved for events that must not be lost.
     private static let maxMessages = 2048
     private static let maxMessageBytes = 16 << 20
 
     var state = State.new
-    /// When the program got its last event.
+    /// When the plugin got its last event.
     private(set) var told = Instant(nanoseconds: 0)
-    /// What is left of its last answer.
+    /// The requests of its last response that haven't been performed yet.
     var requests: ArraySlice<ProgramRequest> = []
     /// The names of the events that it doesn't want.
     var muted: [String] = []
-    /// Whether the pool has got transactions of which it doesn't know.
+    /// Whether the pool has new transactions that the plugin hasn't been notified of.
     var hasNewTransactions = false
     /// A change of the validators, which precedes all other events.
     var newValidators: ProgramEvent?
     /// The transactions of the last `pool` event.
     private(set) var listed: [Hash32: Transaction] = [:]
-    /// Those of the next one.
+    /// The transactions for the next `pool` event.
     var listing: [RecoveredTransaction]?
     /// The blocks that it has asked to fetch.
     var fetching: Set<Hash32> = []
     private var timers = DeadlineHeap<String>()
     private var events = BoundedQueue<ProgramEvent>(maxCount: 2 * Self.maxMessages)
 
-    /// Whether the program has been told of the chain.
+    /// Whether the plugin has received the `started` event.
     var hasStarted: Bool {
         switch state {
         case .new, .loaded: false
@@ -54,14 +54,14 @@ struct ProgramLife: Sendable {
 
     var nextTimer: Instant? { timers.next }
 
-    /// - Throws: if the program is too far behind.
+    /// - Throws: if the plugin is too many events behind.
     mutating func append(_ event: ProgramEvent) throws(ProgramFault) {
         guard muted.contains(event.name) || events.append(event) else {
             throw ProgramFault("it is \(events.count) events behind")
         }
     }
 
-    /// A message for which there is no room is lost, as it may be on its way.
+    /// Queues a validator's message. At capacity it is dropped, just as the network may lose it.
     mutating func append(_ message: ProgramMessage, bytes: Int) {
         guard events.count < Self.maxMessages, events.bytes + bytes <= Self.maxMessageBytes else { return }
         let event = ProgramEvent.message(message)
@@ -73,7 +73,8 @@ struct ProgramLife: Sendable {
         guard timers.count <= Self.maxTimers else { throw ProgramFault("it has more than \(Self.maxTimers) timers") }
     }
 
-    /// Timers precede messages, and don't wait in the queue: so a flood doesn't delay them, and one that was cancelled never runs out.
+    /// Removes and returns the next event. Timers precede messages and bypass the queue, so a flood doesn't delay them,
+    /// and a cancelled timer never fires.
     mutating func nextEvent(now: Instant) -> ProgramEvent? {
         if let event = newValidators.take(), !muted.contains(event.name) { return event }
         if let listing = listing.take()?.prefix(Self.maxListed), !muted.contains("pool") {

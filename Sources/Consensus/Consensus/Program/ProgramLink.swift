@@ -1,26 +1,26 @@
-/// A consensus program whose answers the driver waits for: for runs in virtual time, where nothing else happens meanwhile.
+/// A synchronous connection to a consensus plugin, for simulations, where virtual time stops during each call.
 package protocol ProgramLink: Sendable {
-    /// Gives an event to the program, and returns its answer. Both are lines without their end.
+    /// Sends an event to the plugin, and returns its response. Each is one line, without the newline.
     func answer(to event: [UInt8]) throws(ProgramFault) -> [UInt8]
 
-    /// Ends the connection, if there is one. The next event begins another life.
+    /// Closes the connection, if there is one. The next event begins a new session.
     func close()
 }
 
-/// How a node with sockets reaches the driver of its consensus program. These are the methods of `ConsensusCall`s, so they
-/// are recorded and replayed; JSON-RPC doesn't offer them.
+/// The calls through which a real node connects its consensus plugin to `ProgramConsensus`. They are `ConsensusCall`
+/// methods, so they are recorded and replayed. JSON-RPC doesn't expose them.
 package enum ProgramMethod: String, Sendable {
-    /// A program has connected: a new life begins.
+    /// A plugin has connected, which begins a new session.
     case attach = "program/attach"
-    /// Replies with the next event as soon as there is one. Fails when the life has ended, with the reason.
+    /// Replies with the next event as soon as there is one. If the session has ended, it fails with the reason.
     case event = "program/event"
-    /// The argument is the program's answer to the last event.
+    /// The argument is the plugin's response to the last event.
     case answer = "program/answer"
     /// The connection has ended.
     case detach = "program/detach"
 }
 
-/// What is wrong with a consensus program, or with one of its requests, as a clause.
+/// An error of a consensus plugin or of one of its requests, phrased as a clause for a longer message.
 package struct ProgramFault: Error, Hashable, Sendable, CustomStringConvertible {
     package let description: String
 
@@ -28,14 +28,14 @@ package struct ProgramFault: Error, Hashable, Sendable, CustomStringConvertible 
 
     static let unknownSigner: Self = .init("a message or quote isn't signed by a validator")
 
-    /// The last line to the program, without its end.
+    /// The final `error` event for the plugin, as a line without the newline.
     package var lastLine: [UInt8] { ProgramEvent.lastLine(description) }
 }
 
-/// The limits of the exchange with a consensus program.
+/// The limits of the exchange with a consensus plugin.
 package enum ProgramLimits {
-    /// The time for an answer.
+    /// The timeout for a response.
     package static let patience = Duration.seconds(5)
-    /// The maximum size of an answer in bytes.
+    /// The maximum size of a response in bytes.
     package static let maxLineBytes = 4 << 20
 }

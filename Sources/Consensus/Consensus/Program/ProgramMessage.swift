@@ -5,11 +5,12 @@ import EthCrypto
 import Primitives
 import RLP
 
-/// A message between the programs of validators, checked.
+/// A verified message between the consensus plugins of validators.
 ///
 ///     [statement, signature, [[quote, …], [body?]]]
 struct ProgramMessage: Sendable {
-    /// A message of which only the author's own statement is checked: enough to limit its rate before the costly rest.
+    /// A message of which only the author's own statement is verified. That suffices to apply the rate limit before the
+    /// costly checks of quotes and body.
     struct Envelope {
         let main: ProgramStatement.Checked
         let quoteCount: Int
@@ -56,7 +57,7 @@ struct ProgramMessage: Sendable {
         }
     }
 
-    /// The limit apart from the block body.
+    /// The size limit of a message without its block body.
     private static let maxBytes: Int = BlockLimits.maxEnvelopeBytes
     private static let maxBodyBytes: Int = BlockLimits.maxProposedTransactionBytes
     /// Earlier releases penalize a peer that relays a larger body.
@@ -80,7 +81,7 @@ struct ProgramMessage: Sendable {
     let block: Block?
     let quotes: [ProgramStatement.Checked]
 
-    /// - Parameter block: the one that `sending` names, without seals.
+    /// - Parameter block: the block that `sending` refers to, without seals.
     static func encoded(
         _ sending: ProgramRequest.Sending, _ block: Block?, stamp: UInt64, by key: PrivateKey, _ rules: ProgramRules
     ) throws(ProgramFault) -> [UInt8] {

@@ -2,7 +2,7 @@ import Chain
 import KeyValue
 import RLP
 
-/// What a consensus program has saved last: `[JSON, [block, …]]`.
+/// The state that a consensus plugin has saved last, encoded as `[JSON, [block, …]]`.
 struct ProgramRecord: Sendable {
     private static let name = "record"
 
@@ -10,7 +10,7 @@ struct ProgramRecord: Sendable {
     var text: [UInt8] = []
     var blocks: [Block] = []
 
-    /// Reads the disk. Without a record, it is empty.
+    /// Reads the record from disk. Returns an empty one if none was saved.
     static func load(from records: Records) throws -> ProgramRecord {
         guard let bytes = try records.get(name) else { return ProgramRecord() }
         var reader = RLPReader(bytes)

@@ -4,7 +4,7 @@ import EthCrypto
 import Primitives
 import Storage
 
-/// A request in the answer of a consensus program (docs/specs/consensus-plugin.md).
+/// A request in the response of a consensus plugin (docs/specs/consensus-plugin.md).
 enum ProgramRequest: Sendable {
     case timer(String, after: Duration?)
     case build(Building)
@@ -69,7 +69,7 @@ enum ProgramRequest: Sendable {
         }
     }
 
-    /// The blocks that must be at hand, whole.
+    /// The blocks that must be loaded in full before the request is performed.
     var blocks: [Hash32] {
         switch self {
         case .judge(let hash), .commit(let hash, _, _): [hash]
@@ -79,9 +79,9 @@ enum ProgramRequest: Sendable {
         }
     }
 
-    /// The requests of an answer.
+    /// Parses the requests of a response.
     ///
-    /// - Throws: if any is malformed, or if the program says that it has failed.
+    /// - Throws: if any is malformed, or if the plugin reports a crash.
     static func all(in answer: [UInt8]) throws(ProgramFault) -> [ProgramRequest] {
         guard case .list(let values) = try ProgramJSON.read(answer, depth: ProgramJSON.maxDepth + 2),
             values.count <= maxRequests
@@ -136,6 +136,7 @@ enum ProgramRequest: Sendable {
 
     private static func sending(_ fields: inout RequestFields) throws(ProgramFault) -> Sending {
         let recipient = try fields.optional("to", .account)
+        // Addressing the data takes 48 bytes (`ProgramStatement.data(_:to:)`).
         let payload = try fields.json("data", limit: ProgramStatement.maxDataBytes - (recipient == nil ? 0 : 48))
         let sending = try Sending(
             kind: fields.required("kind", .name), round: fields.optional("round", .integer) ?? 0,

@@ -6,10 +6,10 @@ import RLP
 package import SansIO
 package import Storage
 
-/// The rules of a `ProgramConsensus`: a block of a validator has the seals of a quorum, or that of its author alone. All else is
-/// for the programs to check before they seal.
+/// The rules of a `ProgramConsensus`: a block is proposed by a validator, and sealed by a quorum or by its proposer
+/// alone. The plugins must check everything else before they seal.
 ///
-/// Apart from its seals a header is a `SealedHeader`. But a seal covers a round too, as in QBFT.
+/// Apart from its seals, a header is a `SealedHeader`. A seal also covers the round, as in QBFT.
 package struct ProgramRules: ConsensusRules {
     static let maxContentBytes = 1024
 
@@ -27,7 +27,8 @@ package struct ProgramRules: ConsensusRules {
         signers = (validators.members, validators.members)
     }
 
-    /// Nodes with different heads must agree on it.
+    /// The maximum number of quotes in a message. It can't depend on the current validators, because nodes with
+    /// different heads must agree on it.
     var maxQuotes: Int { epochs == nil ? 2 * validators.accounts.count : 2_048 }
 
     func isSigner(_ account: Address) -> Bool { signers.current.contains(account) || signers.former.contains(account) }
@@ -63,7 +64,7 @@ package struct ProgramRules: ConsensusRules {
             : choice.isHeavier(candidate, than: current, chain: chain)
     }
 
-    /// - Complexity: the recovery of a public key for each validator at most.
+    /// - Complexity: at most one signature recovery per validator.
     package func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
         (try? validators(after: head, chain: chain)).flatMap { author(of: header, among: $0) }
     }
@@ -100,13 +101,15 @@ package struct ProgramRules: ConsensusRules {
         try validators.check(SealedHeader(header), parent: parent, now: now)
     }
 
-    /// Nil if the extra data has anything that the hash doesn't cover but round and seals, or too much content.
+    /// Decodes the extra data. Returns nil if the content is too large, or if there are bytes that the block hash
+    /// doesn't cover, other than round and seals.
     private func extraData(of header: Header) -> BFTExtraData? {
         let limit = Self.maxContentBytes + (epochs == nil ? 0 : ProgramContent.maxVoteBytes)
         return header.bft.flatMap { $0.content.count <= limit && $0.rlp == header.extraData ? $0 : nil }
     }
 
-    /// Whether a message may have this header: it is small, has no seals and all its content, and a program can read its numbers.
+    /// Whether a message may carry this header: it is small and unsealed, includes its content, and its numbers are
+    /// safe JSON integers.
     func isPresentable(_ header: Header) -> Bool {
         guard let extra = extraData(of: header) else { return false }
         return extra.seals.isEmpty && extra.round == 0 && max(header.number, header.timestamp) <= ProgramJSON.maxInteger
@@ -125,7 +128,8 @@ package struct ProgramRules: ConsensusRules {
         return key.sign(digest)
     }
 
-    /// What the author of a message signs. It is no hash of a header or a transaction (EIP-191), nor of a message in another chain.
+    /// The digest that a message's author signs. The prefix 0x19 (EIP-191) separates it from the hashes of headers and
+    /// transactions, and the domain from the messages of other chains.
     func digest(of statement: ArraySlice<UInt8>, attachments: Hash32) -> Hash32 {
         var hasher = Keccak256()
         hasher.update([0x19])

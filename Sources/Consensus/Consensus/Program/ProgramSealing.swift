@@ -23,19 +23,19 @@ extension ProgramSealing {
     }
 }
 
-/// The seals of a quorum (`Validators.quorumWeight`).
+/// Requires the seals of a quorum (`Validators.quorumWeight`).
 package enum QuorumSealing: ProgramSealing {
     package static let title = "program"
     package static let needsQuorum = true
 }
 
-/// The seal of its author.
+/// Requires only the proposer's seal.
 package enum AuthorSealing: ProgramSealing {
     package static let title = "program-solo"
     package static let needsQuorum = false
 }
 
-/// The seals of a quorum of validators that change by their votes.
+/// Requires the seals of a quorum, and lets validators vote on the validator set.
 package enum DynamicSealing: ProgramSealing {
     package static let title: String = "program-dynamic"
     package static let needsQuorum: Bool = true

@@ -4,28 +4,30 @@ import EthCrypto
 import Primitives
 import RLP
 
-/// What a validator signs of a message. Others can quote it as evidence.
+/// The signed part of a validator's message. Other validators can attach it to their own messages as evidence, which is
+/// called a *quote*.
 ///
 ///     [kind, stamp, round, data, [header?], seal]
 struct ProgramStatement: Sendable {
-    /// A statement whose signatures are those of a validator.
+    /// A statement whose signature and seal have been verified as a validator's.
     struct Checked: Sendable {
         let statement: ProgramStatement
         let author: Address
-        /// `[statement, signature, hash of the attachments]`
+        /// The encoding as a quote: `[statement, signature, hash of the attachments]`.
         let quote: [UInt8]
     }
 
     static let maxKindBytes = 64
     static let maxDataBytes = 4096
 
-    /// Grows with each message of its author, so that one which is sent again has other bytes.
+    /// The Unix time in microseconds, strictly increasing for each author, so that a repeated message has different
+    /// bytes.
     var stamp: UInt64
     var kind: String
     var round: UInt64
-    /// JSON; empty for null.
+    /// The JSON payload, empty for null. A message to a single validator wraps it as ` ["0x…",PAYLOAD]`.
     var data: [UInt8]
-    /// Without seals.
+    /// The header that the message refers to, without seals.
     var header: Header?
     /// The author's seal of the header in the round.
     var seal: Signature?
@@ -36,10 +38,11 @@ struct ProgramStatement: Sendable {
             ? Address(hex: String(decoding: data.dropFirst(Self.addressedPrefix.count).prefix(42), as: UTF8.self)) : nil
     }
 
-    /// The plugin's own JSON.
+    /// The plugin's own JSON, without the wrapper. The 44 bytes are the address (42), its closing quote and the comma.
     var payload: [UInt8] { recipient == nil ? data : Array(data.dropFirst(Self.addressedPrefix.count + 44).dropLast()) }
 
-    /// Other data never begins with a space. It is still JSON, so earlier releases relay it.
+    /// Marks addressed data. Unaddressed data never begins with a space, and both are valid JSON, so earlier releases
+    /// relay them.
     private static let addressedPrefix: [UInt8] = Array(" [\"".utf8)
 
     /// Returns the data of a message to one validator: ` ["0x…",PAYLOAD]`.
@@ -64,7 +67,7 @@ struct ProgramStatement: Sendable {
     }
 
     /// - Parameter attachments: the hash of the message's quotes and body, which nobody but the author may change.
-    /// - Complexity: the recovery of two public keys at most.
+    /// - Complexity: at most two signature recoveries.
     static func checked(
         _ content: ArraySlice<UInt8>, signature bytes: ArraySlice<UInt8>, attachments: Hash32, _ rules: ProgramRules
     ) throws(ProgramFault) -> Checked {

@@ -2,11 +2,11 @@ import ConsensusPort
 import EthCrypto
 import Primitives
 
-/// The members of a program's request, which are taken one by one. Null is as good as absent.
+/// The members of a plugin's request, which are consumed one by one. A null member counts as absent.
 struct RequestFields {
-    /// A type of member.
+    /// The expected type of a member, with its parser.
     struct Form<Value> {
-        /// What a member must be, for errors.
+        /// The description of the type in error messages.
         let words: String
         let read: (ConsensusValue) -> Value?
     }
@@ -50,7 +50,7 @@ struct RequestFields {
         return try optional(name, list) ?? []
     }
 
-    /// The text of any value; empty for null.
+    /// Returns a member of any type as JSON text; empty for null.
     mutating func json(_ name: String, limit: Int) throws(ProgramFault) -> [UInt8] {
         let value = take(name)
         let text = value == .null ? [] : ProgramJSON.text(value)
@@ -58,7 +58,7 @@ struct RequestFields {
         return text
     }
 
-    /// A misspelled member must not be ignored.
+    /// Throws if a member is left, so that a misspelled name isn't ignored.
     func expectEnd() throws(ProgramFault) {
         if let member = members.first { throw ProgramFault("\(request) has no member '\(member.name.prefix(64))'") }
     }

@@ -2,7 +2,8 @@ import ConsensusPort
 import DevP2P
 import SansIO
 
-/// Bounds the signature checks for messages whose signers aren't validators, but may be in a block that this node lacks.
+/// Bounds the signature checks for messages from unknown signers, who may have become validators in a block that this
+/// node lacks.
 struct UnknownSigners: Sendable {
     private static let capacity: Int = 4_096
 
@@ -16,6 +17,7 @@ struct UnknownSigners: Sendable {
         checks.note(message.peer.connection, now: now)
     }
 
-    /// Also renews the quotas: an honest relay may have used up its own for a validator that is now known.
+    /// Forgets the checked messages and resets the quotas. An honest peer may have used up its quota by relaying for a
+    /// validator that is now known.
     mutating func signersChanged() { self = Self() }
 }

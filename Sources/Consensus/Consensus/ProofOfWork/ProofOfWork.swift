@@ -6,12 +6,12 @@ public import Primitives
 import SansIO
 import Storage
 
-/// A miner of a chain with proof of work, or a node that only follows one.
+/// The consensus engine of a proof-of-work chain. It mines if it has a key, and otherwise only follows the chain.
 ///
 ///     chainChanged -> build -> search (jobs) until a nonce is found -> commit -> chainChanged
 ///
-/// Several nodes often find a block at the same height, so such a chain is for exercises in fork choice and reorganization. Each
-/// node tries only some thousand nonces a second, on any machine and in the simulator.
+/// Several nodes often find a block at the same height, so such a chain is useful for testing fork choice and
+/// reorganizations. Each node tries at most 4,000 nonces per second, on any hardware and in the simulator.
 public struct ProofOfWork: ConsensusPlugin {
     public typealias Message = NoMessages
 
@@ -35,7 +35,7 @@ public struct ProofOfWork: ConsensusPlugin {
     public var chain = ChainPort()
     public var needsSideBranches: Bool { false }
     private let key: PrivateKey?
-    /// The block without its nonce, and what the work is done on.
+    /// The block being mined, without its nonce, and its `WorkRules.seed`.
     private var candidate: (block: Block, seed: Hash32)?
     private var isSearching = false
 
@@ -84,7 +84,7 @@ public struct ProofOfWork: ConsensusPlugin {
     }
 
     public mutating func deadlineReached(_ node: inout CapabilityContext<Self>) {
-        // A new second is a new block: the difficulty depends on the time, and there may be more transactions.
+        // Rebuild the block each second: the difficulty depends on the timestamp, and there may be new transactions.
         guard let candidate, candidate.block.header.timestamp >= node.unixTime.unixSeconds else { return build(&node) }
         search(&node)
     }

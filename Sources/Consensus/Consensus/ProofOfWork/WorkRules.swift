@@ -5,10 +5,11 @@ public import Primitives
 public import SansIO
 public import Storage
 
-/// Proof of work by Keccak-256, for exercises in fork choice: a header's hash with its nonce must be below 2^256 / difficulty.
+/// Keccak-256 proof of work, for testing fork choice: the hash of a header and its nonce must be below 2^256 /
+/// difficulty.
 ///
-/// This isn't Ethash, and its difficulty is for what `ProofOfWork` does in a few milliseconds a second. Whoever uses a whole
-/// processor can replace such a chain.
+/// This isn't Ethash, and it isn't secure. The difficulty adapts to `ProofOfWork`, which mines for a few milliseconds
+/// per second, so anyone with a whole CPU can rewrite such a chain.
 public struct WorkRules: ConsensusRules {
     /// The config of the chain.
     public let config: ChainConfig
@@ -16,9 +17,9 @@ public struct WorkRules: ConsensusRules {
     public let seconds: UInt64
 
     private static let minDifficulty: UInt256 = 1_000
-    /// The difficulty changes by this part for each period that a block comes earlier or later.
+    /// The difficulty changes by 1 / `changePart` for each period by which a block is early or late.
     private static let changePart: UInt64 = 16
-    /// A later block changes it no further.
+    /// The time since the parent counts as at most this many periods.
     private static let maxPeriods: UInt64 = 4
 
     /// Nil if the genesis is of another consensus.
@@ -33,13 +34,13 @@ public struct WorkRules: ConsensusRules {
 
     public func author(of header: Header) -> Address { header.beneficiary }
 
-    /// Nil for a header that cost less work than a quarter of the head's: anybody can make these.
+    /// Nil for a header with less than a quarter of the head's difficulty, because those are cheap to forge.
     public func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
         guard header.difficulty << 2 >= head.header.difficulty, Self.hasWork(header) else { return nil }
         return header.beneficiary
     }
 
-    /// The chain with more work, then that with the lower hash.
+    /// Prefers the chain with more work, then the one with the lower hash.
     public func isBetter(_ candidate: ChainHead, than current: ChainHead) -> Bool {
         candidate.totalDifficulty == current.totalDifficulty
             ? candidate.hash < current.hash : candidate.totalDifficulty > current.totalDifficulty
@@ -73,7 +74,7 @@ public struct WorkRules: ConsensusRules {
 
     // MARK: Work
 
-    /// What the work is done on: the header without its nonce.
+    /// The input of the proof of work: the hash of the header with a zero nonce.
     static func seed(of header: Header) -> Hash32 {
         var header = header
         header.nonce = 0
@@ -81,7 +82,7 @@ public struct WorkRules: ConsensusRules {
     }
 
     private static func hasWork(_ header: Header) -> Bool {
-        // With another mix hash, the hash of the header might leave something out.
+        // With a non-zero mix hash, the block hash might not cover the whole header.
         header.mixHash.isZero && header.extraData.count <= 32 && header.ommersHash == .emptyListHash
             && nonce(for: seed(of: header), difficulty: header.difficulty, from: header.nonce, attempts: 1) != nil
     }
