@@ -24,6 +24,7 @@ public enum CandidateRefusal: String, CaseIterable, Hashable, Sendable {
     case banned
     /// Its id has less proof of work than `PeerLimits.minNodeIDWork` requires.
     case insufficientWork
-    /// It is an unverified address from a peer, and that peer's quota or the quota of all peers is exhausted.
+    /// The candidate is an unverified address from a peer, and that peer's quota or the quota of all peers is
+    /// exhausted.
     case hearsayFull
 }

@@ -31,7 +31,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         self.jobs = jobs
     }
 
-    /// Returns what the context was lent.
+    /// Ends the call, and returns the host context and the job table that this context took over for it.
     @inlinable
     consuming func end() -> (node: HostContext<C.Event>, jobs: JobTable<C.JobResult>) { (node, jobs) }
 
@@ -52,7 +52,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     @inlinable
     public var availableUploadBytes: Int { node.availableUploadBytes }
 
-    /// Whether a response may be sent without `serve`: upload is unlimited, and the peer reads what it is sent.
+    /// Whether a response may be sent without `serve`: upload is unlimited, and the peer's connection isn't congested.
     package func mayRespondAtOnce(to peer: Peer) -> Bool {
         node.availableUploadBytes == .max && !node.congested.contains(peer.connection)
     }
@@ -74,7 +74,7 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         broadcast(message, to: receivers ?? peers, gossipKeys: [])
     }
 
-    /// Sends a message whose gossip items the connections enter into their `DuplicateFilter`.
+    /// Sends a message, and records `gossipKeys` in the `DuplicateFilter` of each receiver's connection.
     @inlinable
     package mutating func broadcast(_ message: C.Message, to receivers: [Peer], gossipKeys: [UInt64]) {
         for (offset, version) in slots.versions.enumerated() {
@@ -233,8 +233,8 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         node.effects.append(.topic(.publish(topic, bytes)))
     }
 
-    /// Forwards a message of a typed topic that this node can't validate, so that receivers don't penalize it for the content.
-    /// Call it instead of giving a verdict.
+    /// Forwards a message of a typed topic (`Topic.isTyped`) marked as unvalidated, so that receivers don't penalize
+    /// this node for the content. Call it instead of giving a verdict.
     package mutating func forwardUnvalidated(_ message: TopicMessage) { publish(message.bytes, on: message.topic) }
 
     /// Reports the validation result for a message for which `topicMessage` returned `later`.

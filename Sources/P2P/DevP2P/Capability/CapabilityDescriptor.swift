@@ -6,7 +6,8 @@ public struct CapabilityDescriptor: Sendable {
     public var messageCount: UInt8
     /// The per-peer limits on inbound messages.
     public var limits: IngressLimits
-    /// Recognizes an inbound message that only repeats what the connection has just sent. The connection drops it.
+    /// Returns whether an inbound message only repeats gossip that the connection has just sent. The connection drops
+    /// such a message.
     package var isDuplicate: (@Sendable (_ id: UInt8, _ payload: [UInt8], DuplicateFilter) -> Bool)?
 
     /// Creates the descriptor of one version of a capability that reserves `messageCount` message ids.

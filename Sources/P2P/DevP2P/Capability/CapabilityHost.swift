@@ -22,7 +22,7 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
     /// The message counts of each version, in the order of `descriptors`.
     public var metrics: [CapabilityMetrics] { counts }
 
-    // What each message passes is inlinable, so that the owner of a host compiles it for its capability.
+    // The per-message code is inlinable, so that the host's owner specializes it for the capability's type.
     @usableFromInline var joined: [Peer] = []
     @usableFromInline var due: Instant?
     @usableFromInline var counts: [CapabilityMetrics]
@@ -71,13 +71,13 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
     @inlinable
     public mutating func sent(_ message: OutboundMessage) { counts[message.capability - slots.first].sent(message) }
 
-    /// Calls the capability with a context. The owner of a host uses it for methods that only the capability's type
-    /// has.
+    /// Calls `body` with the capability and a context. The host's owner uses it to call methods that aren't part of the
+    /// `Capability` protocol.
     @inlinable
     public mutating func withContext<R>(
         _ node: inout HostContext<C.Event>, _ body: (inout C, inout CapabilityContext<C>) -> R
     ) -> R {
-        // Moved, not copied: it is changed while it is lent.
+        // The job table is moved into the context, because a copy would be reallocated when the capability adds a job.
         var lent = JobTable<C.JobResult>()
         swap(&lent, &jobs)
         var context = CapabilityContext<C>(
@@ -97,7 +97,7 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
         for effect in run(&node, { $0.topicEvent(event, &$1) }).effects { node.effects.append(effect.erased) }
     }
 
-    /// Handles one call, for an owner that knows the capability's type of event.
+    /// Handles one call without erasing the type of the capability's events.
     @inlinable
     public mutating func take(_ call: HostCall, _ node: inout HostContext<C.Event>) {
         switch call {

@@ -1,7 +1,8 @@
 public import SansIO
 
-/// The node's interface to its capabilities: a host has one capability of any type (`CapabilityHost`), or several that
-/// share state.
+/// A host: the object through which the node calls capabilities.
+///
+/// A host contains one capability of any type (`CapabilityHost`), or several that share state.
 public protocol CapabilityHosting: Sendable {
     /// The index of the first of `descriptors` in the node's list of capabilities; the others follow it. The node sets
     /// it when the host is registered.

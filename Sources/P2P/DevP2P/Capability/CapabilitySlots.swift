@@ -5,11 +5,11 @@ struct CapabilitySlots: Sendable {
     @usableFromInline var first: Int
     /// The name that all versions share.
     @usableFromInline let name: String
-    /// Ascending.
+    /// The supported versions, in ascending order.
     @usableFromInline let versions: [UInt64]
     /// The joined peers, each with its version.
     @usableFromInline var peers: [ConnectionID: Peer] = [:]
 
-    /// The version in which a peer is joined; nil if it isn't.
+    /// Returns the version negotiated with a peer; nil if the peer hasn't joined.
     @usableFromInline func version(of connection: ConnectionID) -> UInt64? { peers[connection]?.version }
 }

@@ -11,8 +11,8 @@ public struct ConnectionID: Hashable, Comparable, Sendable, CustomStringConverti
     public var description: String { "#\(rawValue)" }
 }
 
-// High bits of an accepted connection's id say how it arrived, so that inputs and recordings need no further field.
-// Bit 63 marks a relayed connection.
+// The high bits of an accepted connection's id record its transport, so that inputs and recordings need no extra field:
+// bit 63 marks a relayed connection, bit 62 a browser tab, and bit 61 any transport other than TCP.
 extension ConnectionID {
     /// Whether the peer is a browser tab.
     package var isBrowser: Bool { rawValue & 1 << 62 != 0 }

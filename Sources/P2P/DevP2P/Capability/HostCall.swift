@@ -14,7 +14,7 @@ public enum HostCall: Sendable {
     case left(ConnectionID, index: Int)
     /// The host's deadline is reached.
     case deadlineReached
-    /// A job of this host has ended.
+    /// The host's job with this ticket has completed (`Job.ticket`).
     case jobCompleted(ticket: UInt64)
     /// A message has arrived on a topic that this host subscribed to.
     case topicMessage(TopicMessage)

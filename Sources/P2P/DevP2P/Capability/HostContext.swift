@@ -14,11 +14,13 @@ public struct HostContext<Event: Sendable>: Sendable {
     public var availableUploadBytes: Int
     /// The connections whose peers read more slowly than this node sends.
     @usableFromInline package var congested: Set<ConnectionID> = []
-    /// When each slow transfer from a peer last progressed; nil if there is none. `lend` doesn't pass it on.
+    /// The time at which each peer's slow transfer last progressed (`TransferProgress`); nil if there is no such
+    /// transfer. `lend` doesn't pass it on.
     @usableFromInline package var transfers: [ConnectionID: Instant]? = nil
     /// The details of the offences in `effects`, in the same order; nil if there are none.
     @usableFromInline package var violations: [OffenceDetail]? = nil
-    /// The `received` calls that follow the current one, for the same host. The host may remove and handle some of them now.
+    /// The `received` calls for the same host that are queued behind the current one. The host may remove and handle
+    /// some of them during the current call.
     @usableFromInline package var pendingMessages: Deque<HostCall> = []
     /// The node's store, to be used in jobs.
     public let store: any KeyValueStore
@@ -38,9 +40,10 @@ public struct HostContext<Event: Sendable>: Sendable {
         self.store = store
     }
 
-    /// Calls a host with another type of event, with the same time and randomness.
+    /// Calls `body` with a context for another event type, which shares this context's time and random number
+    /// generator.
     ///
-    /// - Returns: the effects of that host.
+    /// - Returns: the effects that `body` has produced.
     @inlinable
     public mutating func lend<Other>(_ body: (inout HostContext<Other>) -> Void) -> [HostEffect<Other>] {
         var context = HostContext<Other>(

@@ -62,7 +62,7 @@ public struct HostProgress: Hashable, Sendable {
     public var isHeldUp: Bool
     /// Whether new blocks come from peers. Under proof of stake they come from the consensus client.
     package var expectsDeliveries: Bool = true
-    /// The peers that can't serve the current sync stage. They give way to other nodes, without a penalty.
+    /// The peers that can't serve the current sync stage. The peer book may replace them, without a penalty.
     package var unhelpfulPeers: Set<ConnectionID> = []
 
     /// Creates a progress report, which a host passes to the node with `HostEffect.progress`.
@@ -73,11 +73,11 @@ public struct HostProgress: Hashable, Sendable {
 }
 
 extension HostEffect {
-    /// The same effect with its event as `any Sendable`, for a node that has hosts of any type.
+    /// The same effect with its event erased to `any Sendable`, for a node whose hosts have different event types.
     @inlinable
     public var erased: HostEffect<any Sendable> { map { $0 } }
 
-    /// The same effect with another type of event.
+    /// Returns the same effect, with its event converted by the closure.
     @inlinable
     public func map<Other: Sendable>(_ event: (Event) -> Other) -> HostEffect<Other> {
         switch self {

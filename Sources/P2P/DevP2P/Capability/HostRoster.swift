@@ -71,7 +71,7 @@ extension CapabilityHosting {
         for offset in descriptors.indices { roster.capabilities.append((host, hasHandshake(at: index + offset))) }
     }
 
-    /// Passes a call to a host of any type. The context's own effects are left as they are.
+    /// Passes a call to a host of any type, and returns its output. The effects already in `node` are unchanged.
     @inlinable
     package mutating func dispatch(_ call: HostCall, _ node: inout HostContext<any Sendable>) -> HostOutput<
         any Sendable
@@ -89,7 +89,7 @@ extension CapabilityHost {
         (node.lend { take(call, &$0) }, deadline)
     }
 
-    /// Calls methods that only this capability has.
+    /// Calls `body` with the capability and a context, for methods that aren't part of the `Capability` protocol.
     @inlinable
     package mutating func run(
         _ node: inout HostContext<any Sendable>, _ body: (inout C, inout CapabilityContext<C>) -> Void

@@ -1,7 +1,7 @@
 /// Synchronous work that runs on a worker thread, such as disk I/O or a CPU-intensive computation.
 ///
-/// The simulator runs it inline with virtual latency, so it may use only what it captured. Its result goes to the
-/// `JobTable` of its owner, which looks it up by the ticket.
+/// The simulator runs a job inline with virtual latency, so `work` may use only the values that it has captured. The
+/// result goes to the `JobTable` of the job's owner, which looks it up by `ticket`.
 public struct Job: Sendable {
     /// The name of the job, for metrics and traces.
     public let name: StaticString
@@ -11,7 +11,7 @@ public struct Job: Sendable {
     public let ticket: UInt64
     /// The work itself. It stores its result in the owner's `JobTable`.
     public let work: @Sendable () -> Void
-    /// Whether nothing urgent waits for the job. Such jobs have their own threads, so they never delay the others.
+    /// Whether the job has low priority. Background jobs have their own threads, so they never delay other jobs.
     package var isBackground: Bool = false
 
     /// Creates a job with a caller-assigned ticket. `JobTable.add` assigns the ticket and stores the result for you.
@@ -24,7 +24,8 @@ public struct Job: Sendable {
         self.work = work
     }
 
-    /// The same job under another ticket, for an owner of several tables.
+    /// Returns the same job with another ticket, so that an owner of several `JobTable`s can keep their tickets
+    /// distinct.
     public func renamed(_ ticket: UInt64) -> Job {
         var job = Job(name: name, ticket: ticket, outlivesStop: outlivesStop, work: work)
         job.isBackground = isBackground

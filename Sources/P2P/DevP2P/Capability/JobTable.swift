@@ -4,7 +4,7 @@ public import Synchronization
 /// The running jobs of one owner, each with a slot for its result. Results stay typed, while the node and the driver
 /// handle only tickets.
 public struct JobTable<Result: Sendable>: Sendable {
-    /// Written once, by the worker thread.
+    /// The storage for one job's result. The worker thread writes it once.
     @usableFromInline
     final class Slot: Sendable {
         @usableFromInline let result = Mutex<Result?>(nil)
@@ -12,7 +12,7 @@ public struct JobTable<Result: Sendable>: Sendable {
         @inlinable init() {}
     }
 
-    /// `connection` is the peer that the job answers; nil for a job that answers nobody.
+    /// `connection` is the peer for which the job builds a response; nil for any other job.
     @usableFromInline typealias Entry = (slot: Slot, connection: ConnectionID?)
 
     @usableFromInline var entries: [UInt64: Entry] = [:]

@@ -1,7 +1,7 @@
-/// The protocol, message and rule of an offence.
+/// The details of an offence: the protocol, the message, and the rule that was violated.
 ///
-/// The released enums that report offences have no room for it. So it travels with the `Peer` (`Peer.violating`), and beside a
-/// `HostEffect` in `HostContext.violations`.
+/// The public enum cases that report offences can't gain a field without breaking the API. So the details are attached
+/// to the `Peer` (`Peer.violating`), and then stored beside the `HostEffect` in `HostContext.violations`.
 @usableFromInline
 package struct OffenceDetail: Sendable, Hashable {
     package let connection: ConnectionID
@@ -32,7 +32,8 @@ package struct OffenceDetail: Sendable, Hashable {
 }
 
 extension Peer {
-    /// Returns the peer with the details of the offence that is about to be reported.
+    /// Returns a copy of the peer that carries the details of an offence, to pass to `report`. A peer that already
+    /// carries details is returned unchanged.
     ///
     /// - Parameters:
     ///   - rule: by default, the definition of the offence.
@@ -66,7 +67,7 @@ extension HostContext {
         report(error.offence, by: peer.violating("\(error)", in: "message \(id)"), of: protocolName)
     }
 
-    /// Names the message in the violations that its handler has reported without one.
+    /// Sets the message name in those of the connection's violations that were reported without one.
     @usableFromInline
     mutating func attributeViolations(to message: some VersionedMessage, from connection: ConnectionID) {
         let mirror = Mirror(reflecting: message)

@@ -9,7 +9,7 @@ extension OutboundMessage {
         self.init(message, version: 0, capability: capability)
     }
 
-    /// Encodes and compresses a message in the form of one version.
+    /// Encodes a message for one version of its capability, and compresses it.
     ///
     /// - Parameter capability: the index of that version in the node's list.
     public init(_ message: some VersionedMessage, version: UInt64, capability: Int) {

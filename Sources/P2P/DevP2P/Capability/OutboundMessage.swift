@@ -12,7 +12,8 @@ public struct OutboundMessage: Sendable {
     public let payload: [UInt8]
     /// How the upload budget treats the message.
     public let uploadClass: UploadClass
-    /// Whether it answers a request. In devp2p protocols, its ID then follows the request's.
+    /// Whether the message is a response. This is inferred from its id: in devp2p protocols, a response's id is its
+    /// request's plus one.
     package var isResponse: Bool = false
     /// The stream that the message belongs to, within the capability (`VersionedMessage.stream`).
     public var stream: UInt64?

@@ -4,7 +4,7 @@ public import Primitives
 ///
 /// Peers are compared and hashed by connection, so a node that reconnects is a different peer.
 public struct Peer: Sendable {
-    /// Behind one reference, because each part of a node has a table of peers.
+    /// The immutable fields, shared by reference because many components of a node store copies of a peer.
     private final class Details: Sendable {
         let id: NodeID
         let publicKey: PublicKey

@@ -4,31 +4,32 @@ package struct PeerTraits: Sendable {
     package var isConfigured: Bool = false
     /// Whether the peer is one of `NodeConfiguration.privatePeers`, which other nodes must not learn of.
     package var isPrivate: Bool = false
-    /// Whether this node sought the connection: by a dial, by hole punching or through a relay.
+    /// Whether this node initiated the connection: by dialing, by hole punching or through a relay.
     package var isInitiator: Bool = false
     /// The round trip, estimated from the duration of the handshakes. A peer can inflate it.
     package var roundTrip: Duration = .zero
     /// `NodeConfiguration.timeoutScale`.
     package var timeoutScale: Int = 1
-    /// For how long a concurrent dial to the same node may replace this connection; zero if there is none.
+    /// How long a simultaneous connection to the same node may still replace this one; zero if there is none.
     package var contestedFor: Duration = .zero
     /// The capabilities in the peer's Hello, including those that this node doesn't share.
     package var offered: [CapabilityName] = []
 
-    /// Set only in the report of an offence.
+    /// The details of an offence. Set only in the copy of the peer that `Peer.violating` returns.
     package var violation: OffenceDetail?
 
     package init() {}
 }
 
 extension Peer {
-    /// The default timeouts allow for the lower bound. The upper bound limits what a peer gains by a slow handshake.
+    /// The part of a measured round trip that extends timeouts. The default timeouts already allow for the lower bound,
+    /// and the upper bound limits what a peer gains by delaying its handshake.
     private static let measuredRoundTrips: ClosedRange<Duration> = .milliseconds(500) ... .seconds(4)
 
     /// Adapts a request timeout to a slow link: multiplies it by `NodeConfiguration.timeoutScale`, and adds four times
     /// the part of the measured round trip that exceeds 0.5 s, for TCP's slow start.
     ///
-    /// A peer can obtain up to 14 s more by delaying its handshake. So don't make other work wait for this timeout.
+    /// A peer can gain up to 14 s by delaying its handshake, so don't make other work wait for this timeout.
     public func timeout(_ base: Duration) -> Duration { scaled(base) + latencyAllowance }
 
     /// The part of `timeout` that comes from the measured round trip.

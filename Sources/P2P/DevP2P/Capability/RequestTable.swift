@@ -29,10 +29,10 @@ public struct RequestTable<Pending: Sendable>: Sendable {
     private struct Entry: Sendable {
         let connection: ConnectionID
         let pending: Pending
-        /// The timeout, of which `extendTimeouts` grants multiples.
+        /// The request's timeout, capped at 60 s. `extendTimeouts` limits its extensions to multiples of this.
         let unit: Duration
         let sentAt: Instant
-        /// When the peer's own transfer last progressed, or `sentAt`.
+        /// When a slow transfer from this peer last progressed; initially `sentAt`.
         var progressedAt: Instant
     }
 
@@ -59,7 +59,8 @@ public struct RequestTable<Pending: Sendable>: Sendable {
     /// - Parameters:
     ///   - maxPerPeer: the maximum number of pending requests per peer.
     ///   - maxCount: the maximum number of pending requests of all peers together.
-    ///   - firstID: the id of the first request; later ones are higher. Tables of one capability need ranges of their own.
+    ///   - firstID: the id of the first request; later ones count up from it. If a capability has several tables, their
+    ///     id ranges must not overlap.
     public init(maxPerPeer: Int, maxCount: Int, firstID: UInt64 = 1) {
         nextID = firstID
         self.maxPerPeer = maxPerPeer
@@ -83,7 +84,7 @@ public struct RequestTable<Pending: Sendable>: Sendable {
         entries[id].map { ($0.pending, $0.connection) }
     }
 
-    /// Records a request to `peer` and returns the id to send with it; nil if the table or the peer's share is full.
+    /// Records a request to `peer` and returns the id to send with it; nil if `maxCount` or `maxPerPeer` is reached.
     public mutating func add(_ pending: Pending, to peer: Peer, timeout: Duration, now: Instant) -> UInt64? {
         let owed = count(of: peer)
         guard owed < maxPerPeer, entries.count < maxCount else { return nil }
@@ -108,7 +109,8 @@ public struct RequestTable<Pending: Sendable>: Sendable {
         return .expected(entry.pending)
     }
 
-    /// Postpones the timeouts of requests whose responses may still be arriving, or queued behind other peers' on the local link.
+    /// Postpones the timeouts of requests whose responses may still be arriving, or may be queued on this node's
+    /// downlink behind other peers' data.
     ///
     /// - Parameter transfers: `HostContext.transfers`.
     /// - Complexity: O(n log n).

@@ -43,7 +43,7 @@ public struct RequestTracker<Pending: Sendable>: Sendable {
     /// Returns a peer's response statistics; nil before the first request to it, and after it has disconnected.
     public func record(of peer: Peer) -> ResponseRecord? { records[peer.connection] }
 
-    /// Records a request and returns the id to send with it; nil if the table or the peer's share is full.
+    /// Records a request and returns the id to send with it; nil if `maxCount` or `maxPerPeer` is reached.
     public mutating func ask(_ pending: Pending, of peer: Peer, timeout: Duration, now: Instant) -> UInt64? {
         let request = Request(pending: pending, sentAt: now)
         guard let id = table.add(request, to: peer, timeout: timeout, now: now) else { return nil }

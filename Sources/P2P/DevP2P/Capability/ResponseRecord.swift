@@ -10,11 +10,12 @@ public struct ResponseRecord: Sendable {
     private var next = 0
 
     private var bytes = 0.0
+    /// The time in seconds during which at least one request was pending.
     private var busy = 0.0
     /// Since when the peer has had at least one pending request.
     private var busySince: Instant?
 
-    /// After this many busy seconds, older bytes and time count half, so that old throughput fades.
+    /// Once `busy` exceeds this many seconds, it and `bytes` are halved, so that old measurements lose weight.
     private static let busyMemory = 30.0
 
     init() {}
@@ -27,7 +28,8 @@ public struct ResponseRecord: Sendable {
         outcomes.isEmpty ? nil : Double(outcomes.count { $0 != nil }) / Double(outcomes.count)
     }
 
-    /// The throughput: response bytes per second in which a request was pending; nil before the first response.
+    /// The throughput in response bytes per second, counting only the time in which a request was pending; nil until a
+    /// request has been answered or has timed out.
     public var bytesPerSecond: Double? { busy > 0 ? bytes / busy : nil }
 
     /// The latency at a percentile, by nearest rank; nil if no response has arrived. For `percent` 95, 95 % of the

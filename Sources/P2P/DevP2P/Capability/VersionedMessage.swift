@@ -17,13 +17,14 @@ public protocol VersionedMessage: Sendable {
     /// The priority of the message when the node's upload is limited. The default is `relay`.
     var uploadClass: UploadClass { get }
 
-    /// The stream that a relayed message belongs to, a number chosen by the capability; nil for none.
+    /// The stream of a message in the `relay` class; nil for none. A stream is a group of messages, numbered by the
+    /// capability, that `endedStreams` can cancel while they wait for the upload budget.
     var stream: UInt64? { get }
 
-    /// The streams that end with this message: their messages that still wait for the same peer are dropped.
+    /// The streams that this message ends. Their messages that are still queued for the same peer are dropped.
     var endedStreams: [UInt64] { get }
 
-    /// Appends the payload in the form of one version: one RLP item.
+    /// Appends the payload, one RLP item, in the encoding of the given version.
     func encode(version: UInt64, into writer: inout RLPWriter)
 
     /// Decodes a payload that a peer has sent. The bytes are untrusted.

@@ -9,8 +9,8 @@ extension WireError {
         }
     }
 
-    /// The reason in the Disconnect that the peer gets. It follows go-ethereum's `eth`, as measured: 0x02 for a payload
-    /// that doesn't decode, 0x10 for one that decodes but breaks the rules.
+    /// The reason in the Disconnect that is sent to the peer. It matches the observed behavior of go-ethereum's `eth`:
+    /// 0x02 for a payload that doesn't decode, and 0x10 for one that decodes but violates the protocol.
     public var disconnectReason: DisconnectReason {
         switch self {
         case .malformed: .protocolBreach

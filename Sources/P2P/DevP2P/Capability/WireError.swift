@@ -13,7 +13,7 @@ public enum WireError: Error, Hashable, Sendable {
 }
 
 extension WireError {
-    /// Why a payload doesn't decode. Too many elements are another offence than a wrong structure.
+    /// Converts an RLP error. `tooMany` becomes `limitExceeded`, which is a different offence than `malformed`.
     package init(_ error: RLPError) {
         self = if case .tooMany(let limit) = error { .limitExceeded(limit: limit) } else { .malformed(error) }
     }

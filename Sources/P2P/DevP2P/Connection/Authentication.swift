@@ -3,7 +3,7 @@ import RLPx
 /// The first phase of a connection, in which both ends prove their node keys.
 enum Authentication: Sendable {
     case rlpx(Handshake)
-    /// On a stream that encrypts by itself.
+    /// A signature that replaces the RLPx handshake on a transport that is already encrypted, such as QUIC.
     case proof(KeyProof)
 
     /// Adds bytes from the peer. Returns nil while more are needed, and otherwise the result and the bytes to send.

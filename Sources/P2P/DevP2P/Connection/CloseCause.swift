@@ -13,7 +13,7 @@ public enum CloseCause: Hashable, Sendable {
     /// The peer broke the rules of the transport or of the base protocol.
     case protocolError(ConnectionError)
 
-    /// What the connection was waiting for. The durations are those of `ConnectionLimits.standard`.
+    /// The event that the connection was waiting for. The durations are those of `ConnectionLimits.standard`.
     public enum Phase: String, Hashable, Sendable {
         /// The key exchange: 5 s.
         case handshake

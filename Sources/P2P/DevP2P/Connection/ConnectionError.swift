@@ -38,8 +38,8 @@ extension ConnectionError: CustomStringConvertible {
         }
     }
 
-    /// The peer's offence. Nil for a wrong MAC, because an attacker who injects data into the TCP connection or replays
-    /// a recorded key exchange could use it to frame another node.
+    /// The peer's offence. It is nil for a wrong MAC, because an attacker who injects data into the TCP connection or
+    /// replays a recorded key exchange could otherwise get an innocent node penalized.
     public var offence: Offence? {
         switch self {
         case .frame(.badHeaderMAC), .frame(.badFrameMAC): nil

@@ -11,7 +11,7 @@ public struct ConnectionLimits: Sendable {
     public var idle = Duration.seconds(30)
     /// The interval between this node's pings.
     public var pingInterval = Duration.seconds(15)
-    /// The timeout for any frame from a peer that seems to have lost the connection.
+    /// The timeout for any frame from the peer during a liveness check (`PeerConnection.demandAnswer`).
     public var answer = Duration.seconds(3)
     /// The time in which the peer must read some of the waiting output.
     public var write = Duration.seconds(20)

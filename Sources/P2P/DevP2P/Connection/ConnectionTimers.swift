@@ -11,7 +11,7 @@ struct ConnectionTimers: Sendable {
     /// When the socket is closed after the end of the connection, even if output remains.
     var flush = Instant.distantFuture
 
-    /// Whether output waits behind earlier bytes, which the peer is reading.
+    /// Whether the peer is reading, but so slowly that further output is queued.
     private var isOutputSlow: Bool = false
     private let limits: ConnectionLimits
 
@@ -29,7 +29,7 @@ struct ConnectionTimers: Sendable {
 
     mutating func frameReceived(_ now: Instant) { read = now + limits.idle }
 
-    /// Makes a ping due, after which the peer has little time for any frame.
+    /// Makes a ping due now, and shortens the read deadline to at most `limits.answer`.
     mutating func demandAnswer(_ now: Instant) {
         guard ping != nil else { return }
         ping = now
@@ -43,7 +43,8 @@ struct ConnectionTimers: Sendable {
         isOutputSlow = false
     }
 
-    /// Restarts the timeouts while output waits. The peer can't answer a ping that it hasn't got, and may not be read meanwhile.
+    /// Restarts the read and write timeouts while output is queued. The read timeout restarts too, because the peer
+    /// can't answer a ping that is still queued, and this node may have stopped reading from it.
     mutating func outputProgressed(_ now: Instant) {
         guard write != nil, ping != nil else { return }
         write = now + limits.write
@@ -51,20 +52,20 @@ struct ConnectionTimers: Sendable {
         isOutputSlow = true
     }
 
-    /// The earliest deadline. While this node doesn't read, it can't blame the peer for silence.
+    /// Returns the earliest deadline. The read deadline doesn't apply while this node isn't reading.
     func next(isReading: Bool) -> Instant {
         min(isReading ? read : .distantFuture, ping ?? .distantFuture, write ?? .distantFuture)
     }
 
-    /// Whether a ping is due. If so, the next one is scheduled.
+    /// Returns whether to send a ping now. If one is due, the next is scheduled, even if this one is skipped.
     mutating func takePing(_ now: Instant) -> Bool {
         guard let ping, ping <= now else { return false }
         self.ping = now + limits.pingInterval
-        // Pings would pile up behind a long transfer, and arrive as a flood.
+        // Skip the ping: pings would pile up behind a long transfer, and arrive as a flood.
         return !isOutputSlow
     }
 
-    /// What has timed out; nil for nothing.
+    /// Returns the timeout that has expired; nil if none has.
     func timedOut(_ now: Instant, phase: PeerConnection.Phase, isReading: Bool) -> CloseCause.Phase? {
         if let write, write <= now { return .write }
         guard isReading, read <= now else { return nil }

@@ -2,9 +2,9 @@ package import SansIO
 
 /// The gossip items that a connection has sent within the last second.
 ///
-/// Two peers often get an item at about the same time, and send it to each other. Such a message tells the node nothing
-/// that it needs, so the connection drops it before it reaches the home loop. The filter is a direct-mapped cache: it may
-/// forget an item early, and then the node handles the duplicate itself.
+/// Two peers often receive an item at about the same time, and send it to each other. The copy that comes back is of no
+/// use, so the connection drops it before it reaches the node's home loop. The filter is a direct-mapped cache: it may
+/// evict an item early, and then the node handles the duplicate itself.
 package struct DuplicateFilter: Sendable {
     /// Shorter than any interval at which a peer sends an item again because the node may have lost it.
     private static let lifetime: Duration = .seconds(1)
@@ -21,12 +21,12 @@ package struct DuplicateFilter: Sendable {
     /// Whether the item was sent recently.
     package func contains(_ key: UInt64) -> Bool { key != 0 && !slots.isEmpty && slots[slot(of: key)] == key }
 
-    /// Whether `contains` may be consulted now.
+    /// Whether the entries are still valid. Check this before calling `contains`, which ignores their age.
     package func isCurrent(now: Instant) -> Bool { now < expiry }
 
     package mutating func insert(_ keys: [UInt64], now: Instant) {
         if !isCurrent(now: now) {
-            // The size follows the rate of the previous period.
+            // Size the cache for the number of keys that were inserted in the previous period.
             let wanted: Int = 1 << (Int.bitWidth - insertedCount.leadingZeroBitCount)
             let count: Int = min(max(wanted, slotCounts.lowerBound), slotCounts.upperBound)
             (slots, insertedCount, expiry) = (Array(repeating: 0, count: count), 0, now + Self.lifetime)

@@ -13,8 +13,8 @@ struct IngressBudget: Sendable {
     private var bytes = 0
     private var maxBytes = Int.max
 
-    /// Whether the share of one capability, or that of all together, is used up. Frames arrive in order, so then all
-    /// capabilities have to wait.
+    /// Whether one capability's limit or the total limit is reached. Frames arrive in order, so all capabilities then
+    /// have to wait.
     private(set) var isExhausted = false
 
     init() {}
@@ -27,7 +27,7 @@ struct IngressBudget: Sendable {
         self.maxBytes = maxBytes
     }
 
-    /// Counts a waiting message of the capability at `place`.
+    /// Counts a waiting message. `place` is its capability's position in `MessageCodes.ranges`.
     mutating func add(place: Int, bytes count: Int) {
         shares[place].bytes += count
         shares[place].messages += 1

@@ -42,7 +42,7 @@ extension PeerConnection {
     /// Sends Hello at once, without waiting for the peer's Hello or for the node's decision about the peer. That saves
     /// a round trip; a Disconnect may still follow.
     private mutating func beginHello(_ completed: Handshake.Completed, _ now: Instant) {
-        // The code takes one byte, the payload the rest.
+        // The frame holds a one-byte message code and the Hello.
         codec = FrameCodec(completed.secrets, maxContentBytes: 1 + Hello.maxBytes)
         codec?.append(completed.rest[...])
         remoteKey = completed.remoteKey
@@ -55,7 +55,7 @@ extension PeerConnection {
 
     // MARK: Frames
 
-    /// Decodes buffered frames until more bytes are needed or the node is behind.
+    /// Decrypts and handles buffered frames until more bytes are needed or the ingress budget is exhausted.
     mutating func openFrames(_ now: Instant) {
         do {
             while !ingress.isExhausted {

@@ -20,7 +20,7 @@ extension PeerConnection {
         do {
             try codec?.seal(code: code, payload: payload.span, into: &output)
         } catch {
-            // A capability of this node tries to send more than a frame can hold: the peer would wait for it in vain.
+            // The message is too large for a frame. Disconnect, because the peer may be waiting for it.
             end(.local(.subprotocolError), telling: .subprotocolError, now: now)
             return
         }

@@ -11,7 +11,8 @@ extension PeerConnection {
         package let deadline: Instant?
     }
 
-    /// The getter is mutating so that it works in place. Any other getter copies an optional connection, with its cipher state.
+    /// A snapshot of these properties. The getter is mutating so that it works in place: on an optional connection, a
+    /// non-mutating getter would copy the whole connection, including its cipher state.
     package var status: Status {
         mutating get {
             Status(

@@ -7,7 +7,7 @@ public import SansIO
 ///
 ///     handshake --ack or auth--> hello --Hello--> ready --Disconnect, error, timeout--> ended
 ///
-/// After every call the driver checks the results:
+/// The *driver* is the code that owns the socket and the timer. After every call it checks:
 ///
 /// - `takeBytes`: when the socket is writable;
 /// - `takeEvents`: when the node is ready for events, until there are none;
@@ -110,7 +110,8 @@ public struct PeerConnection: ~Copyable, Sendable {
         begin(with: first, now: now)
     }
 
-    /// Creates an end on a stream that encrypts by itself, and has exported `binding` (`KeyProof`).
+    /// Creates an end on a transport that is already encrypted. The nodes authenticate by signing `binding`, the keying
+    /// material exported from the transport's TLS session (`KeyProof`).
     ///
     /// - Parameter remoteKey: the key of the dialed peer; nil at the recipient.
     package init(
@@ -154,7 +155,8 @@ public struct PeerConnection: ~Copyable, Sendable {
     /// Whether `takeEvents` would return anything.
     public var hasEvents: Bool { !events.isEmpty }
 
-    /// Whether to read the socket. False while the node is behind with events, or the peer with reading.
+    /// Whether to read the socket. False after the end, while too many events wait for the node, and while the
+    /// connection is congested.
     public var wantsRead: Bool {
         !wantsClose && !ingress.isExhausted && output.count < limits.pausingOutputBytes
     }
@@ -211,7 +213,8 @@ public struct PeerConnection: ~Copyable, Sendable {
         return taken
     }
 
-    /// Returns whether a slow transfer from the peer has progressed since the last call. That happens at most once a second.
+    /// Returns whether a slow transfer from the peer has progressed since the last call (`TransferProgress`). It is
+    /// true at most once a second.
     package mutating func takeProgress() -> Bool { exchange(&progress.isUnreported, with: false) }
 
     /// The maximum capacity of an empty output buffer that is kept for reuse.
@@ -262,7 +265,8 @@ public struct PeerConnection: ~Copyable, Sendable {
 
     /// Ends the connection once; later calls change nothing.
     ///
-    /// - Parameter reason: the reason for the peer's Disconnect, sent if there are session keys; nil to close silently.
+    /// - Parameter reason: the reason in the Disconnect to send, which needs a completed key exchange; nil to close
+    ///   without one.
     mutating func end(_ cause: CloseCause, telling reason: DisconnectReason? = nil, now: Instant) {
         guard ending == .open else { return }
         let tells = reason != nil && codec != nil

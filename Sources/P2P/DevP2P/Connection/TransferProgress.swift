@@ -1,14 +1,17 @@
 import SansIO
 
-/// Detects that frames are arriving slowly but steadily, so that timeouts measure the lack of progress and not a message's size.
+/// Detects that a peer's frames are arriving slowly but steadily, so that a large message on a slow link doesn't cause
+/// a timeout.
 package struct TransferProgress: Sendable {
-    /// Anything slower is trickling, and counts as silence.
+    /// The minimum rate that counts as progress. A slower peer counts as silent.
     package static let minBytesPerSecond: Double = 1_024
-    /// For how long progress postpones the timeouts of requests.
+    /// The time after the latest progress during which requests do not time out, subject to the two limits below.
     package static let grace: Duration = .seconds(5)
-    /// A peer can keep its link busy with other messages, so a request's timeout grows by this factor at most.
+    /// The maximum factor by which a request's timeout grows. Without it, a peer could delay a response forever by
+    /// sending other messages.
     package static let maxTimeoutFactor: Int = 16
-    /// Other peers' slow transfers may fill the local link, so they excuse a peer's silence, for this many timeouts at most.
+    /// The number of timeouts for which a silent peer is excused while other peers' slow transfers may be saturating
+    /// this node's downlink.
     static let maxSilenceFactor: Int = 4
     private static let interval: Duration = .seconds(1)
 
@@ -19,7 +22,8 @@ package struct TransferProgress: Sendable {
     /// Whether the driver has yet to learn of the latest progress.
     var isUnreported: Bool = false
 
-    /// Records a read. Returns true after each second that was spent within frames, unless too few bytes arrived in it.
+    /// Records a read of `count` bytes. Returns true after each second spent waiting for the rest of a frame, if the
+    /// rate in that time was at least `minBytesPerSecond`.
     mutating func record(_ count: Int, endsWithinFrame: Bool, now: Instant) -> Bool {
         guard let since = exchange(&waitingSince, with: endsWithinFrame ? now : nil) else { return false }
         waited += now - since

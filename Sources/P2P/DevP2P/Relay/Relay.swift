@@ -1,7 +1,8 @@
-/// A proxy capability: it forwards every event to a program and performs that program's commands.
+/// A proxy capability: it forwards every event to a *program*, and performs that program's commands.
 ///
-/// AsyncCapability and capabilities outside the node's process build on it. While no program is attached, peers see a
-/// capability that is negotiated and silent.
+/// The program is the code that implements the protocol outside the node's home loop: an `AsyncCapability` or an
+/// external plugin. While no program is attached, peers negotiate the capability but get no messages. This type is
+/// unrelated to the relays of NAT traversal.
 public struct Relay<Content: CapabilityMessage>: Capability {
     /// The messages of the relayed capability, with their sizes.
     public typealias Message = RelayedMessage<Content>
@@ -18,14 +19,14 @@ public struct Relay<Content: CapabilityMessage>: Capability {
 
     public var descriptors: [CapabilityDescriptor] { [descriptor] }
 
-    /// The number of the attached program; nil if none is attached.
+    /// The identifier of the attached program; nil if none is attached.
     public private(set) var attachment: UInt64?
 
     private var peers: [ConnectionID: Peer] = [:]
     /// The topics that the attached program has subscribed to, in that order.
     private var topics: [Topic] = []
 
-    /// - Parameter attachment: the number of a program that is attached from the start.
+    /// - Parameter attachment: the identifier of a program that is attached from the start.
     public init(_ descriptor: CapabilityDescriptor, attachment: UInt64? = nil) {
         self.descriptor = descriptor
         self.attachment = attachment
@@ -86,7 +87,7 @@ public struct Relay<Content: CapabilityMessage>: Capability {
         }
     }
 
-    /// Ends all subscriptions of a program that is replaced or detached: nobody would judge the messages.
+    /// Ends all subscriptions of a program that is replaced or detached, because nothing would validate their messages.
     private mutating func closeTopics(_ node: inout CapabilityContext<Self>) {
         for topic in topics { node.unsubscribe(from: topic) }
         topics = []
@@ -95,8 +96,8 @@ public struct Relay<Content: CapabilityMessage>: Capability {
 
 /// An event that a relay reports to its program.
 public enum RelayEvent<Content: CapabilityMessage>: Sendable {
-    /// The program with this number is attached, and receives all events that follow. These peers are connected
-    /// already.
+    /// The program with this identifier is attached, and receives all events that follow. `peers` are already
+    /// connected.
     case attached(UInt64, peers: [Peer])
     /// A peer that shares the capability has connected.
     case joined(Peer)
@@ -110,9 +111,9 @@ public enum RelayEvent<Content: CapabilityMessage>: Sendable {
 
 /// A command that a program sends to its relay.
 public enum RelayCommand<Content: CapabilityMessage>: Sendable {
-    /// Attaches the program with this number, replacing the previous one. It receives all subsequent events.
+    /// Attaches the program with this identifier, replacing the previous one. It receives all subsequent events.
     case attach(UInt64)
-    /// Detaches the program with this number and ends its subscriptions. Ignored if it is not the attached one.
+    /// Detaches the program with this identifier and ends its subscriptions. Ignored if it is not the attached one.
     case detach(UInt64)
     /// Sends a message to one peer. Ignored if the peer has disconnected.
     case send(Content, to: ConnectionID)

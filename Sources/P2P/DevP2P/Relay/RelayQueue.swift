@@ -1,6 +1,6 @@
 import DequeModule
 
-/// The bounded queue between a node and a program that may be slow.
+/// The bounded queue of events from a `Relay` to its program, which may be slow.
 ///
 /// Messages beyond the bounds are dropped, and the program learns how many. Joins and leaves are never dropped, but a
 /// peer that joins and leaves before the program reads the queue disappears from it.
@@ -93,6 +93,7 @@ public struct RelayQueue<Content: CapabilityMessage>: Sendable {
         }
     }
 
+    /// Removes a peer's `joined` item and its direct messages from the queue.
     private mutating func forget(_ peer: Peer) {
         var kept = Deque<(item: Item, bytes: Int)>()
         for (item, size) in items {

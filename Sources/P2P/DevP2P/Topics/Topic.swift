@@ -19,7 +19,8 @@ public struct Topic: Hashable, Comparable, Sendable, CustomStringConvertible {
 
     /// The capability that a peer must offer, in any version, to take part in the topic; nil admits every peer.
     package var scope: String?
-    /// Whether a `MessageProtocol` owns the topic. It gets the `TopicFlow` after each publication, and may `forwardUnvalidated`.
+    /// Whether the topic is a typed topic, which a `MessageProtocol` owns. Its owner is notified of the `TopicFlow`
+    /// after each publication, and may call `forwardUnvalidated`.
     package var isTyped: Bool = false
 
     package func admits(_ peer: Peer) -> Bool {

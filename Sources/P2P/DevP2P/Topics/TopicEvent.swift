@@ -73,11 +73,12 @@ public struct TopicEvent: Sendable, CustomStringConvertible {
     }
 }
 
-/// The progress of a node's own messages on a topic.
+/// The delivery state of the messages that this node has published on a topic.
 package enum TopicFlow: Sendable {
-    /// All neighbours have acknowledged them.
+    /// All neighbours have acknowledged all of these messages.
     case idle
-    /// At least one neighbour is ready for more.
+    /// Some messages are unacknowledged, and at least one neighbour is ready for more.
     case sending
+    /// No neighbour is ready for more, or messages are queued for `topics/1` peers.
     case congested
 }

@@ -24,8 +24,9 @@ extension DisconnectReason {
 
     /// Reads the reason in a peer's Disconnect, compressed or not; nil if it is unknown.
     ///
-    /// The payload should be compressed after Hello and plain before it, but clients differ: a full Nethermind sends it
-    /// plain after Hello. A list with a reason is never a valid snappy block, so the two forms can be told apart.
+    /// The payload should be compressed after Hello and uncompressed before it, but clients differ: Nethermind sends it
+    /// uncompressed after Hello when it has no free slot. A list with a reason is never a valid snappy block, so the
+    /// two forms can be told apart.
     init?(received payload: [UInt8]) {
         let plain = payload.withUnsafeBytes { try? Snappy.decompress($0, limit: Hello.maxBytes) }
         if let plain, !plain.isEmpty {

@@ -48,7 +48,7 @@ extension Hello: RLPEncodable, RLPDecodable {
         }
     }
 
-    /// Elements after the key are ignored, and so is the version (EIP-8).
+    /// Decodes a Hello. As EIP-8 requires, any version is accepted, and elements after the key are ignored.
     init(from reader: inout RLPReader) throws(RLPError) {
         var list = try reader.readList()
         version = try list.read()
@@ -61,7 +61,7 @@ extension Hello: RLPEncodable, RLPDecodable {
 }
 
 extension String {
-    /// Decodes text from a peer for logs and pages: hidden characters and invalid UTF-8 become U+FFFD.
+    /// Decodes text from a peer for logs and the dashboard: invisible characters and invalid UTF-8 become U+FFFD.
     fileprivate init(printing bytes: ArraySlice<UInt8>) {
         self.init()
         for scalar in String(decoding: bytes, as: UTF8.self).unicodeScalars {

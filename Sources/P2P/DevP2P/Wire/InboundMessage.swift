@@ -29,14 +29,14 @@ enum InboundMessage {
     private static func base(_ code: UInt64, _ payload: Span<UInt8>) -> Self {
         switch code {
         case BaseMessage.disconnect: disconnect(payload.withUnsafeBufferPointer { Array($0) }, payload)
-        // Their payload carries nothing, so it isn't decompressed.
+        // The payloads of Ping and Pong carry no information, so they aren't decompressed.
         case BaseMessage.ping: .ping
         default: .ignored
         }
     }
 
-    /// Any payload ends the session. Only an oversized compressed one is an offence; an uncompressed list may look like
-    /// that, and is none.
+    /// Decodes a Disconnect, which ends the session whatever its payload. Only a payload that declares an oversized
+    /// length is an offence, unless it is valid RLP: an uncompressed payload can look like such a snappy block.
     private static func disconnect(_ bytes: [UInt8], _ payload: Span<UInt8>) -> Self {
         if case .failure(.oversizedMessage(let size, let limit)) = decompress(payload, limit: Hello.maxBytes),
             (try? RLPValidator.validate(bytes[...])) == nil

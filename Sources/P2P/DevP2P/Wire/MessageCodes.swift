@@ -40,6 +40,7 @@ struct MessageCodes: Sendable {
     /// The maximum size of a frame's content, code and payload, that the limits of the shared capabilities allow.
     var maxContentBytes: Int {
         let largest = ranges.map { Snappy.maxCompressedCount($0.limits.maxMessageBytes) }.max() ?? 0
+        // The RLP encoding of a message code takes at most 9 bytes.
         return min(FrameCodec.largestContentBytes, max(Hello.maxBytes, largest) + 9)
     }
 
