@@ -2,7 +2,7 @@ import DequeModule
 import DevP2P
 import SansIO
 
-/// What the mesh remembers of a received message. The owner stores the content.
+/// The mesh's metadata about one message. The mesh's owner stores the content.
 struct MeshMessage: Sendable {
     let topic: Int
     let bytes: Int
@@ -11,14 +11,14 @@ struct MeshMessage: Sendable {
     let arrived: Instant
     /// The peer that sent it first; nil for a message of this node.
     var source: Int?
-    /// Whether it was requested, so that the mesh didn't deliver it.
+    /// Whether this node had to request it, because no mesh neighbour pushed it in time.
     var isPulled = false
     var isAccepted = false
     /// Whether the owner has dropped its content, so that it is requested again.
     var isLost = false
-    /// The heartbeat from which on it is announced; nil until then.
+    /// The heartbeat at which announcing began; nil while the message isn't announced.
     var announcedFrom: UInt32?
-    /// Peers that have the message: they have sent, announced or refused it.
+    /// Peers that have the message: they have sent it, announced it, or sent `dontWant` for it.
     var holders = PeerSet()
     /// Peers that this node has sent it to.
     var receivers = PeerSet()
@@ -27,7 +27,7 @@ struct MeshMessage: Sendable {
     /// Peers that have announced it, and haven't sent it.
     var announcers = PeerSet()
 
-    /// Records a copy from a peer, and the announcers for whom it was waited.
+    /// Records a copy from a peer. If the message was announced first, `promise` supplies its announcers.
     mutating func arrived(from slot: Int, _ promise: WantedMessage?) {
         if let promise { announcers = promise.announcers }
         holders = holders.union(announcers)

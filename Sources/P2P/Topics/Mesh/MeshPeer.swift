@@ -10,7 +10,7 @@ struct MeshPeer: Sendable {
     var isOutbound = false
     /// Counts broken promises and breaches of the protocol; decays.
     var penalty = 0.0
-    /// The number of messages requested from it.
+    /// The number of pending requests to the peer, counted in messages.
     var wanted = 0
     // Counted since the last heartbeat:
     var haves = 0
@@ -30,7 +30,7 @@ struct MeshPeer: Sendable {
     }
 }
 
-/// What a peer has done in a topic, and its backoff.
+/// A peer's score counters and backoff in one topic.
 struct TopicStanding: Sendable {
     /// Messages that it delivered first; decays.
     var firstDeliveries = 0.0
@@ -43,7 +43,7 @@ struct TopicStanding: Sendable {
     /// When it left the mesh.
     var prunedAt: Instant?
     var backoffUntil: Instant?
-    /// The end of the backoff that this node's own prunes have demanded.
+    /// The end of the backoff that this node has imposed with its own prunes. Only a breach of this one is an offence.
     var demandedUntil: Instant?
 
     mutating func beginBeat(_ limits: TopicLimits) {
@@ -66,7 +66,7 @@ struct MeshTopic: Sendable {
     var subscribers = PeerSet()
     /// The mesh neighbours: they exchange all messages in full.
     var mesh = PeerSet()
-    /// By the peer's slot.
+    /// The standing of each peer, indexed by its slot.
     var standings: [TopicStanding] = []
 
     func standing(_ slot: Int) -> TopicStanding {

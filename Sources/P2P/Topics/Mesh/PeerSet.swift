@@ -1,5 +1,5 @@
-/// A set of peers as one bit for each slot in a mesh's list. It takes 64 bytes without an allocation, and always
-/// iterates in the same order.
+/// A set of peers, as a bitset of their slots (indices into `TopicMesh.peers`). It takes 64 bytes, needs no allocation,
+/// and always iterates in the same order.
 struct PeerSet: Hashable, Sendable, Sequence {
     static let capacity = 512
 

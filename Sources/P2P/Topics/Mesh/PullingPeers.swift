@@ -1,5 +1,6 @@
-/// The peers that request an announced message at once, and the round trips to all peers. It decides which of these
-/// peers get a message unasked.
+/// The *pulling* peers, which request an announced message at once, and the round-trip times to all peers.
+///
+/// This type decides to which pulling peers a message is pushed, that is, sent without a request.
 ///
 /// While few nodes have a message, almost every copy is new to its receiver; later almost none is. So a node pushes
 /// while few of its peers have the message, and only announces it afterwards (R. Karp, C. Schindelhauer, S. Shenker,
@@ -8,9 +9,9 @@ struct PullingPeers: Sendable {
     var members = PeerSet()
     /// The shortest measured round trip, by slot.
     private var roundTrips: [Duration?] = []
-    /// The messages for which these peers were sent `dontWant` since the last heartbeat.
+    /// The number of messages since the last heartbeat for which pulling peers were sent `dontWant`.
     var noticeCount = 0
-    /// The messages that were pushed or announced to them since the last heartbeat.
+    /// The number of messages since the last heartbeat that were pushed or announced to pulling peers.
     var spreadCount = 0
 
     func roundTrip(_ slot: Int) -> Duration? { roundTrips.indices.contains(slot) ? roundTrips[slot] : nil }
@@ -28,15 +29,17 @@ struct PullingPeers: Sendable {
 
     mutating func beginBeat() { (noticeCount, spreadCount) = (0, 0) }
 
-    /// Peers by ascending round trip, those without one last. Near peers come first because they pass a message on
-    /// while the copies for far ones still wait for the line.
+    /// Returns the peers by ascending round-trip time, with unmeasured ones last. Near peers come first because they
+    /// can forward a message while the copies for distant peers are still queued on the uplink.
     func nearestFirst(_ set: PeerSet) -> [Int] {
         set.compactMap { slot in roundTrip(slot).map { ($0, slot) } }.sorted(by: <).map(\.1)
             + set.filter { roundTrip($0) == nil }
     }
 
-    /// Those of `candidates` to which a copy is probably the first. That is none if many peers have the message, and
-    /// none that is about as far away as a far peer that has it: their part of the world has probably been reached.
+    /// Returns the candidates that probably don't have the message yet.
+    ///
+    /// The result is empty if many peers have the message. It also excludes candidates with about the same round-trip
+    /// time as a distant holder, because the message has probably reached their region.
     func worthPushing(_ candidates: PeerSet, holders: PeerSet, _ limits: TopicLimits) -> PeerSet {
         guard holders.count <= limits.earlyHolders else { return PeerSet() }
         let reached = holders.compactMap(roundTrip).filter { $0 > limits.nearRoundTrip }

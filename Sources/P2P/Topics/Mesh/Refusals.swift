@@ -1,8 +1,8 @@
 import DevP2P
 
-/// The peers that don't want a message, because they have it, for messages that this node doesn't have yet.
+/// The *refusals* (`dontWant` messages) that peers have sent for messages that this node hasn't received yet.
 ///
-/// They are kept for at least one generation, of which there are two.
+/// There are two generations of entries, so each entry is kept for at least one interval between calls of `age`.
 struct Refusals: Sendable {
     private var current: [TopicMessageID: PeerSet] = [:]
     private var previous: [TopicMessageID: PeerSet] = [:]
@@ -12,7 +12,7 @@ struct Refusals: Sendable {
     /// The peers, by slot, that don't want a message.
     subscript(_ id: TopicMessageID) -> PeerSet { (current[id] ?? PeerSet()).union(previous[id] ?? PeerSet()) }
 
-    /// Adds a peer, unless this is the first one for the message and a generation has `limit` messages.
+    /// Records a peer's refusal. It is dropped if the current generation already has `limit` other messages.
     mutating func insert(_ slot: Int, for id: TopicMessageID, limit: Int) {
         guard current[id] != nil || current.count < limit else { return }
         current[id, default: PeerSet()].insert(slot)
@@ -24,6 +24,6 @@ struct Refusals: Sendable {
         for id in previous.keys { previous[id]?.remove(slot) }
     }
 
-    /// Begins a new generation, and drops the one before the last.
+    /// Begins a new generation, and drops the older of the two.
     mutating func age() { (previous, current) = (current, [:]) }
 }

@@ -1,8 +1,8 @@
 import DequeModule
 import SansIO
 
-/// What the mesh remembers of nodes that have disconnected, so that reconnecting doesn't clear a score. When it is
-/// full, the oldest entries are dropped.
+/// The penalties and backoffs of nodes that have disconnected, kept so that reconnecting doesn't clear a score. Beyond
+/// the capacity, the oldest entries are dropped.
 struct RetainedPeers: Sendable {
     struct Past: Sendable {
         var penalty = 0.0

@@ -1,6 +1,6 @@
 public import DevP2P
 
-/// What a mesh asks its owner to do. Topics are named by the numbers that the owner has given them.
+/// An action that a mesh's owner must perform. Topics are identified by the numbers that the owner has assigned.
 public enum TopicAction: Hashable, Sendable {
     /// Tell a peer that this node has added it to its mesh of a topic.
     case graft(Int, ConnectionID)

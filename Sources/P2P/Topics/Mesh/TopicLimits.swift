@@ -1,45 +1,47 @@
-/// The parameters of topic meshes, with their reasons. `v1.0`, `v1.1` and `v1.2` are the versions of gossipsub
-///.
+/// The parameters of topic meshes. `v1.0`, `v1.1` and `v1.2` refer to the versions of the gossipsub specification.
 public struct TopicLimits: Hashable, Sendable {
     // MARK: Degrees
 
-    /// The number of neighbours that a node grafts in a topic's mesh. v1.0 has 6. Each further neighbour adds a copy of
-    /// every message and saves little time, because the first hop goes to all peers of the publisher. With a thousand
-    /// nodes of 50 peers, 10 to 150 ms apart, 95 % have a message of 9 KB after 323 ms with degree 6, 302 with 7, 294
-    /// with 8, 273 with 10, and 254 with flooding.
+    /// The target number of neighbours in a topic's mesh (gossipsub's D; 6 in v1.0).
+    ///
+    /// Each further neighbour adds a copy of every message and saves little time, because a publisher sends to all its
+    /// peers anyway. With 1,000 nodes of 50 peers each, 10 to 150 ms apart, a 9 KB message reaches 95 % of the nodes in
+    /// 323 ms with degree 6, 302 ms with 7, 294 ms with 8, 273 ms with 10, and 254 ms with flooding.
     public var degree = 8
-    /// Below this, the next heartbeat grafts peers up to `degree`. v1.0 has two below the degree.
+    /// The mesh size below which the next heartbeat grafts peers up to `degree` (D_low; in v1.0, the degree minus two).
     public var minDegree = 6
-    /// Above this, the heartbeat cuts the mesh back, and only a dialed node's graft is accepted. v1.0 has twice the
-    /// degree. A lower value means fewer copies, a higher one fewer prunes while a network starts.
+    /// The mesh size above which a heartbeat prunes down to `degree` (D_high; in v1.0, twice the degree). A mesh of
+    /// this size accepts grafts only from outbound peers. A lower value means fewer copies, and a higher one fewer
+    /// prunes while a network starts.
     public var maxDegree = 12
     /// The minimum number of neighbours that this node has dialed: an attacker can fill the inbound slots, but not
     /// these (v1.1).
     public var outboundDegree = 2
-    /// When a mesh is cut back, this many of the best neighbours stay. The others are chosen at random, so that a good
-    /// score alone can't buy a mesh (v1.1).
+    /// The number of best-scoring neighbours that stay when a mesh is pruned (D_score in v1.1). The others are chosen
+    /// at random, so that attackers with good scores can't take over a mesh.
     public var scoredDegree = 4
-    /// The minimum number of peers outside the mesh that get announcements at each heartbeat. They heal a mesh that
-    /// attackers have taken over. Ids are small.
+    /// The minimum number of peers outside the mesh that get announcements at each heartbeat (D_lazy). Announcements
+    /// are small, and let messages bypass a mesh that attackers have taken over.
     public var lazyDegree = 6
-    /// The minimum share of the peers outside the mesh that get announcements at each heartbeat. If three of four nodes
-    /// don't relay, 97 % of the others have a block within 4 s with 0.6, and 73 % with v1.1's 0.25 (`starling compare attacks`).
+    /// The minimum fraction of the peers outside the mesh that get announcements at each heartbeat (the gossip factor).
+    /// If three quarters of the nodes don't relay, a block reaches 97 % of the others within 4 s with 0.6, but only 73
+    /// % with v1.1's 0.25 (`starling compare attacks`).
     public var lazyShare = 0.6
 
-    // MARK: Peers that pull
+    // MARK: Pulling peers (see `PullingPeers`)
 
-    /// A node pushes a message to the peers that pull if at most this many of its peers have it: the sender and one
-    /// more. Each further one costs more than half as many bytes again, and saves a few milliseconds.
+    /// The maximum number of peers that may already have a message for it to be pushed to pulling peers: the sender and
+    /// one more. Raising it by one adds more than 50 % to the bytes sent, and saves only a few milliseconds.
     package var earlyHolders = 2
-    /// Up to this round trip, a peer is in the same part of the world.
+    /// The round-trip time up to which a peer counts as being in this node's region.
     package var nearRoundTrip = Duration.milliseconds(20)
-    /// Far peers whose round trips differ by less than this share are taken to be near each other.
+    /// The relative difference in round-trip time below which two distant peers count as being in the same region.
     package var sameDistance = 0.15
-    /// The messages between two heartbeats whose arrival is told to the peers that pull. Anybody can cause an arrival,
-    /// so this must be far below the peers' `maxDontWantIDs`.
+    /// The maximum number of messages per heartbeat for which pulling peers are sent `dontWant`. Any node can trigger
+    /// one by sending a message, so this must be far below the peers' `maxDontWantIDs`.
     package var maxNotices = 16
-    /// The messages between two heartbeats that are announced to them at once; it must be far below their `maxHaves`.
-    /// Further messages go to the mesh.
+    /// The maximum number of messages per heartbeat that are announced at once to pulling peers. It must be far below
+    /// the peers' `maxHaves`. Further messages are pushed to the mesh instead.
     package var maxSpread = 16
 
     // MARK: Time
@@ -53,20 +55,22 @@ public struct TopicLimits: Hashable, Sendable {
     public var leaveBackoff = Duration.seconds(10)
     /// The maximum backoff that a peer may impose.
     public var maxBackoff = Duration.seconds(600)
-    /// A graft that arrives this soon after the prune may have crossed it: it is refused, but is no offence. A graft
-    /// this soon before the end of the backoff is accepted, because the other side's clock started at another moment.
+    /// The tolerance at both ends of a backoff. A graft that arrives this soon after the prune may have crossed it in
+    /// transit: it is refused, but is no offence. A graft this close to the end of the backoff is accepted, because the
+    /// two sides started their timers at different moments.
     public var graftGrace = Duration.seconds(3)
-    /// How long an announced message may still arrive without a request: one hop with its validation.
+    /// The delay before an announced message is requested, in case the mesh delivers it: the time for one hop,
+    /// including validation.
     public var wantDelay = Duration.milliseconds(150)
-    /// The interval after which further announcers are asked. A longer one would give peers that announce and never
-    /// deliver more time.
+    /// The interval between rounds of requests to a message's announcers. A longer one would let peers that announce
+    /// but never deliver delay a message more.
     public var wantInterval = Duration.milliseconds(500)
     /// The timeout of a request, after which the announcement is a broken promise: two intervals, enough for the
     /// largest message at 10 Mbit/s.
     public var wantTimeout: Duration { wantInterval + wantInterval }
-    /// The number of announcers that are asked first; each later round asks four times as many. Each of them may send a
-    /// redundant copy, but only of messages that the mesh didn't deliver, which is rare. With one at a time, fewer
-    /// false announcers than honest nodes hold a block back for 4 s (`starling compare attacks`).
+    /// The number of announcers that get a request in the first round; each later round has four times as many. Each
+    /// may send a redundant copy, but only of messages that the mesh failed to deliver, which is rare. With one request
+    /// at a time, even a minority of false announcers delays a block by 4 s (`starling compare attacks`).
     public var firstAsked = 2
     /// The maximum number of announcers asked at a time.
     public var maxAsked = 32
@@ -75,8 +79,8 @@ public struct TopicLimits: Hashable, Sendable {
 
     // MARK: Messages
 
-    /// The number of heartbeats for which a message can be requested. v1.0 has 5. It is longer here, because a
-    /// validation that takes longer than this has no effect.
+    /// The number of heartbeats for which a message is cached and can be requested. It is more than v1.0's 5, because a
+    /// verdict has no effect once its message has left the cache.
     public var cachedBeats: UInt32 = 12
     /// The number of heartbeats for which a message is announced to peers outside the mesh (v1.0).
     public var announcedBeats: UInt32 = 3
@@ -91,8 +95,8 @@ public struct TopicLimits: Hashable, Sendable {
     public var seenLifetime = Duration.seconds(120)
     /// The maximum size of a message, in bytes.
     public var maxMessageBytes = 1 << 20
-    /// From this size on, a node tells its mesh neighbours with `dontWant` as soon as it has a message (v1.2). Below
-    /// it, that would cost as much as the copies it saves.
+    /// The minimum size of a message for which a node sends `dontWant` to its mesh neighbours on receipt (v1.2). For a
+    /// smaller message, `dontWant` would cost as much as the copies it saves.
     public var dontWantBytes = 1_024
 
     // MARK: Limits for one peer
@@ -118,8 +122,8 @@ public struct TopicLimits: Hashable, Sendable {
     public var publishBurst = 16.0 * 1_048_576
     /// The bytes of messages that a peer may publish per second.
     public var publishPerSecond = 4.0 * 1_048_576
-    /// The prunes with contacts that a peer may send at once: one for each topic (`Topic.maxCount`), because the meshes
-    /// of a starting network are cut back together.
+    /// The burst limit for a peer's prunes with contacts (*referrals*). It allows one for each topic
+    /// (`Topic.maxCount`), because all meshes of a starting network are pruned at the same time.
     public var referralBurst = 64.0
     /// The prunes with contacts that a peer may send per second. The backoff allows one per minute and topic.
     public var referralsPerSecond = 2.0
@@ -137,20 +141,20 @@ public struct TopicLimits: Hashable, Sendable {
     public var maxFirstDeliveries = 20.0
     /// The maximum score from all topics together, so that good messages can't offset an offence.
     public var maxTopicScore = 40.0
-    /// The weight of the squared failures above `meshFailureTolerance`. A single message that the mesh failed to
-    /// deliver has no effect. A second one soon after removes a neighbour that has delivered nothing lately, and five
-    /// remove one that has.
+    /// The weight of the squared number of mesh failures above `meshFailureTolerance` (`TopicStanding.meshFailures`).
+    /// One failure has no effect. A second one soon after prunes a neighbour without recent first deliveries, and five
+    /// prune a neighbour that has them.
     public var meshFailureWeight = -2.0
     /// See `meshFailureWeight`.
     public var meshFailureTolerance = 1.5
-    /// The weight of the squared number of invalid messages: two outweigh everything.
+    /// The weight of the squared number of invalid messages. Two of them outweigh `maxTopicScore`.
     public var invalidWeight = -20.0
-    /// The weight of the squared penalty above `penaltyTolerance`, for broken promises and breaches of the backoff. The
-    /// first one is forgotten after a minute; three outweigh the first deliveries of a topic.
+    /// The weight of the squared penalty above `penaltyTolerance`, for broken promises and breaches of the backoff. A
+    /// single one decays to the tolerance in about a minute; three outweigh the first deliveries of a topic.
     public var penaltyWeight = -5.0
     /// See `penaltyWeight`.
     public var penaltyTolerance = 0.5
-    /// The penalty for floods, which are never accidents: it outweighs everything.
+    /// The penalty for exceeding a per-heartbeat limit, which never happens by accident. It outweighs `maxTopicScore`.
     public var floodPenalty = 10.0
     /// The share of each counter that remains after a heartbeat. The half-lives are 69 s, 23 s, 138 s and 69 s.
     public var firstDeliveryDecay = 0.99

@@ -8,11 +8,12 @@ extension TopicMesh {
         guard let slot = slots[peer], isJoined(topic), let state = topics[topic] else { return }
         guard !state.mesh.contains(slot) else { return }
         let standing = state.standing(slot)
-        // The side that pruned counts the backoff from then, the other side from receiving the prune. So near the end
-        // of the backoff it may be over for the peer.
+        // The pruning side starts the backoff when it sends the prune, and the other side when it receives it. So near
+        // the end, the backoff may already be over for the peer.
         if standing.isBackedOff(now + limits.graftGrace) {
             let hasCrossed = standing.prunedAt.map { now - $0 < limits.graftGrace } ?? false
-            // The peer's own prune proves nothing: a bad link may have delayed it by any time.
+            // A backoff from the peer's own prune is no evidence, because a bad link may have delayed that prune
+            // arbitrarily.
             let isDemanded: Bool = standing.demandedUntil.map { now + limits.graftGrace < $0 } ?? false
             if isDemanded, !hasCrossed { offend(slot, .backoffBreach, penalty: 1) }
             return prune(slot, from: topic, backoff: limits.pruneBackoff, now: now)
@@ -59,8 +60,8 @@ extension TopicMesh {
         _ slot: Int, from topic: Int, backoff: Duration, instead: [ConnectionID] = [], now: Instant
     ) {
         guard let connection = peers[slot].connection else { return }
-        // Only a peer that was in the mesh can send a graft that crosses the prune. A refused one knows about the
-        // backoff.
+        // Only a peer that was in the mesh can send a graft that crosses the prune. A peer whose graft is refused
+        // already knows of the backoff.
         let wasIn = topics[topic]?.mesh.contains(slot) == true
         topics[topic]?.mesh.remove(slot)
         topics[topic]?.change(slot) { standing in

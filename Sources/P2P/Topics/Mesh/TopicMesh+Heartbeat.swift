@@ -32,6 +32,7 @@ extension TopicMesh {
             && peers.allSatisfy(\.isAtRest)
     }
 
+    /// Maintains a topic's mesh at a heartbeat: prunes peers with negative scores, then restores the target size.
     private mutating func tend(_ topic: Int, now: Instant, random: inout NodeRandom) {
         for slot in topics[topic]?.mesh ?? PeerSet() where score(slot) < 0 {
             prune(slot, from: topic, backoff: limits.pruneBackoff, now: now)
@@ -110,6 +111,7 @@ extension TopicMesh {
         }
     }
 
+    /// Announces to a peer those of the messages that it isn't known to have or to have heard of.
     private mutating func tell(_ slot: Int, _ ids: [TopicMessageID], topic: Int) {
         guard let connection = peers[slot].connection else { return }
         var news: [TopicMessageID] = []

@@ -2,6 +2,9 @@ public import DevP2P
 public import SansIO
 
 /// A message that was announced and hasn't arrived.
+///
+/// As in gossipsub, an announcement is a *promise* to deliver the message on request. Requests go out in rounds,
+/// `TopicLimits.wantInterval` apart.
 struct WantedMessage: Sendable {
     /// Announcers that haven't failed to deliver it.
     var announcers: PeerSet
@@ -9,14 +12,15 @@ struct WantedMessage: Sendable {
     var asked = PeerSet()
     /// Peers asked in the round before, which may still respond.
     var late = PeerSet()
-    /// Peers that pull, asked as soon as they announced it. They count as asked in the next round.
+    /// Pulling peers that were asked as soon as they announced it, outside a round. The next round adds them to
+    /// `asked`.
     var rushed = PeerSet()
-    /// When the last of these should deliver; nil if none was asked.
+    /// When the response of the latest `rushed` peer is expected; nil if there was no such request.
     var expected: Instant?
     /// The number of rounds so far.
     var rounds = 0
 
-    /// Peers with a pending request of a round: the message hasn't come in the usual time.
+    /// Peers with a pending request from a round, which is sent only if the message hasn't arrived in the usual time.
     var overdue: PeerSet { asked.union(late) }
     /// Peers with a pending request.
     var awaited: PeerSet { overdue.union(rushed) }
@@ -54,7 +58,8 @@ extension TopicMesh {
     }
 
     mutating func noteAnnouncer(_ slot: Int, of id: TopicMessageID, now: Instant) {
-        // A peer that pulls may send nothing but this announcement, so it has a share that others can't take.
+        // A pulling peer may never push the message, so its first announcements in each heartbeat are exempt from
+        // `maxWanted`, which other peers could exhaust.
         let hasShare = pulling.members.contains(slot) && peers[slot].haveIDs <= limits.maxSpread
         if wanted[id] != nil {
             wanted[id]?.announcers.insert(slot)
@@ -110,9 +115,9 @@ extension TopicMesh {
         return promise
     }
 
-    /// A peer has sent what it announced, but in a form that isn't complete yet.
+    /// Ends the pending request to a peer that has sent the message in an incomplete form (see `arrived`).
     ///
-    /// - Returns: whether it was asked for the message in a round.
+    /// - Returns: whether the peer was asked for the message in a round.
     mutating func keepPromise(_ id: TopicMessageID, _ slot: Int, now: Instant) -> Bool {
         let before = wanted[id]
         wanted[id]?.remove(slot)
@@ -155,8 +160,8 @@ extension TopicMesh {
         }
     }
 
-    /// Some of the announcers that can be asked: first those that this node has dialed, because an attacker can't
-    /// choose them. The order is random, so that announcing first gives no advantage.
+    /// Chooses the announcers to ask in the next round. Outbound peers come first, because an attacker can't choose
+    /// them. Otherwise the order is random, so that announcing first gives no advantage.
     private func announcers(_ promise: WantedMessage, random: inout NodeRandom) -> ArraySlice<Int> {
         let able = promise.announcers.filter {
             peers[$0].wanted < limits.maxWantedPerPeer && score($0) >= limits.gossipScore

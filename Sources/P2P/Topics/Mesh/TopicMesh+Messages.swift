@@ -22,9 +22,9 @@ extension TopicMesh {
     /// Handles a message from a peer. Call it once for each copy.
     ///
     /// - Parameters:
-    ///   - isPulled: whether it was requested, if `arrived` was called before and returned that.
-    ///   - refuses: whether to tell the mesh neighbours that a large message is here (`dontWant`). Pass false if the
-    ///     content may turn out to be wrong: then nobody would send the right one.
+    ///   - isPulled: the result of an earlier `arrived` for this message, if there was one.
+    ///   - refuses: whether to send the mesh neighbours `dontWant` for a large message. Pass false if the content may
+    ///     prove wrong, because they would then not send the right one. Pulling peers get `dontWant` either way.
     public mutating func received(
         _ id: TopicMessageID, bytes: Int, topic: Int, from peer: ConnectionID, isPulled: Bool = false,
         refuses: Bool = true, now: Instant
@@ -51,7 +51,8 @@ extension TopicMesh {
     /// Applies the verdict of the topic's owner on a message that was `new`. `later` changes nothing.
     ///
     /// - Parameters:
-    ///   - isAnnounced: whether peers may request the message from now on. If not, call `announce` later.
+    ///   - isAnnounced: whether to announce an accepted message at heartbeats from now on. If not, call `announce`
+    ///     later.
     ///   - isReported: whether a rejection is reported as an offence of the sender; false if the owner reports it
     ///     itself.
     public mutating func validated(
@@ -67,7 +68,8 @@ extension TopicMesh {
             }
             forward(id, isAnnounced: isAnnounced)
         case .reject:
-            // Peers that only announced or refused the message may have rejected it too. The one that sent it has not.
+            // Only the sender is penalized. Peers that announced the message or sent `dontWant` may have rejected it
+            // too.
             if let source = message.source {
                 topics[message.topic]?.change(source) { $0.invalid += 1 }
                 if isReported { offend(source, .invalidMessage) }
@@ -76,8 +78,8 @@ extension TopicMesh {
         }
     }
 
-    /// Sends a message of this node to all subscribers, in the mesh or not. So no neighbour can hold it back, and its
-    /// path doesn't reveal its origin.
+    /// Sends a message of this node to all subscribers with at least `gossipScore`, in the mesh or not, so that the
+    /// mesh neighbours can't censor it (gossipsub's flood publishing).
     public mutating func publish(_ id: TopicMessageID, bytes: Int, topic: Int, now: Instant) {
         enter(id, bytes: bytes, topic: topic, now: now)
         guard let message = cache[id], !message.isAccepted, let subscribers = topics[topic]?.subscribers else { return }
@@ -85,13 +87,13 @@ extension TopicMesh {
         forward(id, to: willing.subtracting(message.holders), isAnnounced: true)
     }
 
-    /// Relays a message that arrived outside the mesh, or whose validation took longer than it is stored.
+    /// Relays a message that arrived outside the mesh, or that left the cache while it was being validated.
     public mutating func relay(_ id: TopicMessageID, bytes: Int, topic: Int, isAnnounced: Bool, now: Instant) {
         enter(id, bytes: bytes, topic: topic, now: now)
         validated(id, .accept, isAnnounced: isAnnounced)
     }
 
-    /// Announces an accepted message, and lets peers request it from now on.
+    /// Starts announcing a message that was accepted with `isAnnounced` false.
     public mutating func announce(_ id: TopicMessageID) {
         guard let message = cache[id], message.isAccepted, message.announcedFrom == nil else { return }
         cache[id]?.announcedFrom = beat
@@ -103,8 +105,8 @@ extension TopicMesh {
         if limits.hurriesPulled, cache[id]?.isPulled == true, urgent.count < limits.maxWanted { urgent.append(id) }
     }
 
-    /// Handles a message that has arrived in an incomplete form; `received` follows once it is complete. Until then
-    /// other announcers are asked for it, because this form may prove false.
+    /// Handles a message that has arrived in an incomplete form, such as a compact block. Call `received` once it is
+    /// complete. Until then other announcers are still asked for it, because this copy may prove invalid.
     ///
     /// - Returns: whether this peer was asked for the message.
     public mutating func arrived(_ id: TopicMessageID, from peer: ConnectionID, now: Instant) -> Bool {

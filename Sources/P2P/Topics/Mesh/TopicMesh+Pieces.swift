@@ -3,8 +3,8 @@ package import SansIO
 
 // The mesh as the fallback for messages that travel over `st.piece/1`.
 extension TopicMesh {
-    /// Records that a message is being exchanged in pieces with these peers. It isn't requested for the duration of
-    /// `patience`, and these peers get an announcement instead of the full message.
+    /// Records that a message is being exchanged in pieces with these peers. The mesh doesn't request the message until
+    /// `patience` has passed, and sends these peers an announcement instead of the full message.
     package mutating func expect(_ id: TopicMessageID, peers: [ConnectionID], patience: Duration, now: Instant) {
         guard !isAccepted(id) else { return }
         expected.insert(ExpectedMessages.Entry(id: id, peers: peers, deadline: now + patience), now: now)
@@ -18,7 +18,7 @@ extension TopicMesh {
         for slot in pulling.nearestFirst(promise.announcers) { rush(id, from: slot, now: now) }
     }
 
-    /// When to request a message that is announced now.
+    /// Returns the time of the first request for a message that is announced now.
     func firstRequest(of id: TopicMessageID, now: Instant) -> Instant {
         max(now + limits.wantDelay, expected[id]?.deadline ?? now)
     }

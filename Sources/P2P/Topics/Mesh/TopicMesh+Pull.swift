@@ -1,7 +1,8 @@
 package import DevP2P
 package import SansIO
 
-// Peers that pull: they get a message unasked only while it is new to most nodes, otherwise an announcement at once.
+// Pulling peers (`PullingPeers`): a message is pushed to them only while few nodes have it, and otherwise announced to
+// them at once.
 extension TopicMesh {
     /// Records that a peer pulls: it announces messages when it relays them, requests announced ones at once, and sends
     /// `dontWant` as soon as it has a message, before it has validated it.
@@ -14,7 +15,8 @@ extension TopicMesh {
         if let slot = slots[peer] { pulling.measured(slot, roundTrip) }
     }
 
-    /// Requests a message again whose content was wrong or was dropped. Peers that pull won't send it unasked.
+    /// Requests a message again after its content proved wrong or was dropped. Pulling peers wouldn't push another
+    /// copy.
     package mutating func lost(_ id: TopicMessageID, now: Instant) {
         disowned(id)
         guard let message = cache[id], !message.isAccepted else { return }
@@ -25,27 +27,29 @@ extension TopicMesh {
     /// Whether another copy of a message is wanted after `lost`.
     func isLost(_ id: TopicMessageID) -> Bool { cache[id]?.isLost == true }
 
-    /// The peers that pull and are told that a message has arrived. They judge by this how far it has spread.
+    /// Returns the pulling peers to notify with `dontWant` that a message has arrived, and counts it against
+    /// `maxNotices`. They estimate from these notices how far the message has spread.
     mutating func takeNoticed(_ topic: Int) -> PeerSet {
         guard pulling.noticeCount < limits.maxNotices else { return PeerSet() }
         pulling.noticeCount += 1
         return pullers(in: topic)
     }
 
-    /// Announces a message to the peers that pull, except those that get it unasked. A small one goes to the mesh: its
-    /// copies cost no more than announcements, and save round trips.
+    /// Chooses the peers to push a message to, and announces it to the remaining pulling peers. A small message simply
+    /// goes to the mesh, because its copies cost no more than announcements, and save round trips.
     ///
-    /// - Returns: all peers that get it unasked.
+    /// - Returns: the peers to push the message to.
     mutating func spread(_ id: TopicMessageID, _ message: MeshMessage, mesh: PeerSet) -> PeerSet {
         let neighbours = mesh.subtracting(message.holders)
         guard !pulling.members.isEmpty, message.bytes >= limits.dontWantBytes, pulling.spreadCount < limits.maxSpread
         else { return neighbours }
         pulling.spreadCount += 1
         let pullers = pullers(in: message.topic)
-        // Where announcements have been false, the claims to have a message may be false too: the mesh gets it anyway.
+        // If announcements may have been false, so may the peers' claims to have the message. Then pulling peers in the
+        // mesh get a push too.
         let isWary = message.source == nil || message.isPulled || peers.contains { $0.penalty > 0 }
         var receivers = isWary ? neighbours : neighbours.subtracting(pullers)
-        // Of a message that came in another way, the mesh doesn't know how old it is.
+        // If the message has no sender in the mesh, its age is unknown, so it isn't pushed beyond the mesh.
         if message.source != nil {
             receivers = receivers.union(pulling.worthPushing(pullers, holders: message.holders, limits))
         }
@@ -56,8 +60,8 @@ extension TopicMesh {
         return receivers
     }
 
-    /// Requests an announced message at once from a peer that pulls, if none is awaited, or if this peer needs less than
-    /// half of the time that the awaited one still needs.
+    /// Requests an announced message from a pulling peer at once. If an earlier such request was made, this peer's
+    /// round trip must be less than half of the time that remains until that response is expected.
     mutating func rush(_ id: TopicMessageID, from slot: Int, now: Instant) {
         guard pulling.members.contains(slot), let roundTrip = pulling.roundTrip(slot), let promise = wanted[id],
             let connection = peers[slot].connection, peers[slot].penalty == 0,

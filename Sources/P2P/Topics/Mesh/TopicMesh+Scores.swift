@@ -20,7 +20,7 @@ extension TopicMesh {
         return min(earned, limits.maxTopicScore) + owed
     }
 
-    /// What is remembered of a peer that disconnects.
+    /// Returns the penalties and the backoff to retain for a peer that disconnects.
     func past(of slot: Int, now: Instant) -> RetainedPeers.Past {
         var past = RetainedPeers.Past(penalty: peers[slot].penalty)
         for topic in topics {

@@ -1,17 +1,20 @@
 public import DevP2P
 public import SansIO
 
-/// Spreads messages of topics over a mesh (gossipsub v1.0 to v1.2, with its own wire format). A
-/// node relays messages in full to its mesh neighbours, and announces them to some other peers, which may request them.
+/// A gossip mesh: gossipsub v1.0 to v1.2, with a different wire format.
+///
+/// A node relays messages in full to its mesh neighbours, and announces them to some other peers, which may request
+/// them.
 ///
 ///     a peer subscribes     -> graft, prune              -> the topic's mesh, adjusted at each heartbeat
 ///     a message arrives     -> received: new             -> its owner validates it -> validated -> the mesh
 ///     it is accepted        -> announced at heartbeats   -> peers outside the mesh -> want -> the message
 ///     a peer misbehaves     -> its score falls           -> out of the mesh
 ///
-/// The mesh knows ids and sizes of messages, not their content. Topics are small numbers chosen by the owner, peers are
-/// connections. Every call appends actions, which the owner removes with `takeActions`. `TopicLimits` bound all state.
-/// The same calls with the same randomness lead to the same actions.
+/// The mesh's *owner* is the capability that contains it. The mesh knows only the ids and sizes of messages; the owner
+/// stores their content, and assigns each topic a small number. Every call appends actions, which the owner removes
+/// with `takeActions`. `TopicLimits` bounds all state. The same calls with the same randomness lead to the same
+/// actions.
 public struct TopicMesh: Sendable {
     /// The maximum number of peers.
     public static let maxPeers = PeerSet.capacity
@@ -24,7 +27,7 @@ public struct TopicMesh: Sendable {
 
     /// The topics by number; nil for a number that this node doesn't use.
     var topics: [MeshTopic?] = []
-    /// The peers by slot. Slots of disconnected peers are reused.
+    /// The peers, indexed by *slot*. The slots of disconnected peers are reused.
     var peers: [MeshPeer] = []
     var slots: [ConnectionID: Int] = [:]
     var cache = MeshCache()
@@ -35,7 +38,8 @@ public struct TopicMesh: Sendable {
     var pulling = PullingPeers()
     /// The peers that get every message, whether or not they are in the mesh (gossipsub's explicit peering).
     var direct: PeerSet = PeerSet()
-    /// The direct peers that forward nothing. They are kept out of the meshes, where they would displace nodes.
+    /// The direct peers that forward nothing (browser tabs). They are kept out of the meshes, where they would displace
+    /// peers that do.
     var leaves: PeerSet = PeerSet()
     var expected: ExpectedMessages = ExpectedMessages()
     var retained: RetainedPeers
@@ -59,8 +63,9 @@ public struct TopicMesh: Sendable {
         return actions
     }
 
-    /// When to call `deadlineReached` next; nil for never. It is the next heartbeat if there is a topic and also a peer
-    /// or a message, or the timeout of a request if that is earlier.
+    /// When to call `deadlineReached` next; nil for never. It is the earliest of the next request round, a pending
+    /// urgent announcement, and the next heartbeat. Heartbeats pause while the mesh is at rest, or has neither peers
+    /// nor messages.
     public var deadline: Instant? {
         mutating get {
             let beat = isAtRest || slots.isEmpty && cache.count == 0 ? nil : nextBeat
@@ -102,7 +107,8 @@ public struct TopicMesh: Sendable {
     ///
     /// - Parameters:
     ///   - identity: a part of its node id, which stays the same when the node reconnects.
-    ///   - isOutbound: whether this node has dialed it. Then its address is known, and it is this node's choice.
+    ///   - isOutbound: whether this node has dialed the peer, so that its address is known and an attacker didn't
+    ///     choose it.
     /// - Returns: false if there are `maxPeers` already. Then the peer is ignored.
     @discardableResult
     public mutating func peerJoined(
@@ -133,8 +139,8 @@ public struct TopicMesh: Sendable {
         return true
     }
 
-    /// Removes a peer that has disconnected. Others are asked for what it owed, and the next heartbeat fills the
-    /// meshes.
+    /// Removes a peer that has disconnected. Messages that were requested from it are requested from other announcers,
+    /// and the next heartbeat refills the meshes.
     public mutating func peerLeft(_ peer: ConnectionID, now: Instant) {
         guard let slot = slots.removeValue(forKey: peer) else { return }
         retained.insert(past(of: slot, now: now), for: peers[slot].identity, now: now, limits: limits)
@@ -154,7 +160,7 @@ public struct TopicMesh: Sendable {
         dropPromises(of: slot, now: now)
     }
 
-    /// Makes a peer a direct peer, which has few other sources.
+    /// Adds a peer with few other sources of messages to `direct`, so that it gets every message.
     mutating func makeDirect(_ peer: ConnectionID) {
         guard let slot = slots[peer] else { return }
         direct.insert(slot)

@@ -23,7 +23,7 @@ package struct PieceExchange: Sendable {
     private let maxRoundTrip: Duration
     private var channels: [PieceChannel] = []
     private var peers: [ConnectionID: PeerState] = [:]
-    /// The oldest first.
+    /// The transfers, oldest first.
     private var transfers: [PieceTransfer] = []
     private var reassignment: Instant?
     private var actions: [PieceAction] = []

@@ -40,7 +40,8 @@ package struct PieceManifest: Hashable, Sendable {
             && piece.withUnsafeBytes { Keccak256.hash($0) } == hashes[index]
     }
 
-    /// The prefix isn't valid RLP for a header, transaction or vote, so the signature can't be used as one of those.
+    /// Returns the hash to sign. Its prefix separates the domain: it isn't valid RLP for a header, transaction or vote,
+    /// so the signature can't be reused for one of those.
     private static func digest(
         _ channel: PieceChannel, _ subject: TopicMessageID, _ timestamp: UInt64, _ layout: PieceLayout,
         _ hashes: [Hash32]

@@ -2,15 +2,15 @@ import DevP2P
 import Primitives
 import SansIO
 
-/// The manifests and pieces of recent payloads, bounded in bytes with a share and a rate for each publisher.
+/// The manifests and pieces of recent payloads, with a total size limit, and a size and rate limit for each publisher.
 ///
-/// Shares are per publisher instead of per peer because only a trusted signature can make the node store anything.
+/// The limits are per publisher instead of per peer, because only a trusted signature can make the node store anything.
 struct PieceStore: Sendable {
     struct Entry: Sendable {
         let manifest: PieceManifest
         let publisher: Address
         let expiry: Instant
-        /// By index; empty for a missing piece.
+        /// The pieces by index; a missing piece is empty.
         var pieces: [[UInt8]]
 
         var isComplete: Bool { !pieces.contains { $0.isEmpty } }
@@ -18,9 +18,9 @@ struct PieceStore: Sendable {
 
     static let maxBytes: Int = 64 << 20
     static let maxPublisherBytes: Int = 16 << 20
-    /// As for one peer's Publish messages in `topics/1`.
+    /// The same rate as `topics/1` allows for one peer's Publish messages.
     private static let publisherBytesPerSecond: Double = 4 * 1_048_576
-    /// The minimum charge for a payload, which bounds their number.
+    /// The minimum size that a payload counts as, which bounds the number of entries.
     private static let minCharge: Int = 256 << 10
     /// Enough to fetch the largest payload at about 1 Mbit/s.
     static let lifetime: Duration = .seconds(30)
@@ -30,7 +30,7 @@ struct PieceStore: Sendable {
 
     init(timeoutScale: Int = 1) { self.timeoutScale = timeoutScale }
 
-    /// The oldest first.
+    /// The entries, oldest first.
     private(set) var entries: [Entry] = []
     private var rates: [Address: TokenBucket] = [:]
 

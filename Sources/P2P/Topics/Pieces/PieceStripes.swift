@@ -1,7 +1,8 @@
-/// Divides the piece indices among peers, so that every latency class carries each piece once.
+/// Divides the piece indices among peers, so that each latency class pushes every piece once.
 ///
-/// Peers with similar round-trip times are probably in the same region. Whichever region a payload starts in, a node's
-/// peers there push one complete copy between them, and each of them uploads only its share.
+/// A peer's *stripes* are the indices of the pieces that it pushes to this node without a request. A *latency class* is
+/// a group of peers with similar round-trip times, which are probably in the same region. Whichever region a payload
+/// starts in, this node's peers there push one complete copy between them, and each uploads only its share.
 enum PieceStripes {
     /// Bounds the number of pushed copies.
     private static let maxClasses: Int = 6

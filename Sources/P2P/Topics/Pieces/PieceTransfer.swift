@@ -30,11 +30,13 @@ struct PieceTransfer: Sendable {
     private static let stallTimeout: Duration = .milliseconds(400)
     /// The largest round-trip time of a near peer, in nanoseconds. Requests to near peers are cheap.
     private static let nearRoundTrip: Int64 = 30_000_000
-    /// The largest round-trip time of a peer that gets pieces outside its stripes in the first two hops.
+    /// The largest round-trip time of a peer that gets pieces outside its stripes in the first two hops, in
+    /// nanoseconds.
     private static let earlyRoundTrip: Int64 = 80_000_000
-    /// With more pieces than this, bandwidth dominates, and duplicates cost near peers more than requests do.
+    /// The maximum number of pieces for which stripes are pushed to near peers. In larger payloads bandwidth dominates,
+    /// and duplicates cost near peers more than requests do.
     private static let maxNearStripedCount: Int = 32
-    /// The request window is two pieces, plus one for each of these intervals in the peer's round-trip time.
+    /// The round-trip time in nanoseconds that adds one piece to a request window. The base window is two pieces.
     private static let windowStep: Int64 = 8_000_000
 
     let id: TopicMessageID
@@ -65,8 +67,8 @@ struct PieceTransfer: Sendable {
 
     func lacks(_ index: Int) -> Bool { all.subtracting(stored).contains(index) }
 
-    /// Sends one copy of an own payload to each latency class: near peers first, then the larger classes, which lead
-    /// to more nodes.
+    /// Starts sending a payload that this node publishes, one copy to each latency class. Near peers come first, then
+    /// the larger classes, which lead to more nodes.
     mutating func publish(mayPush: Bool, now: Instant, _ actions: inout [PieceAction]) {
         stored = all
         haveDeadline = mayPush ? now + Self.publisherDelayPerPiece * all.count : now

@@ -33,7 +33,7 @@ package struct PiecesCapability: Capability {
     private var store: PieceStore
     private var subscriptions: [PieceChannel: Subscription] = [:]
     private var peers: [ConnectionID: PeerState] = [:]
-    /// Accepted manifests, for longer than their timestamps are valid.
+    /// The IDs of accepted manifests. They are kept for longer than their timestamps are valid, which prevents replays.
     private var seen: RecentSet<TopicMessageID> = RecentSet(capacity: 16_384, lifetime: .seconds(130))
     private var completedCount: UInt64 = 0
     private var failedCount: UInt64 = 0
@@ -77,7 +77,8 @@ package struct PiecesCapability: Capability {
 
     /// Publishes a payload of this node.
     ///
-    /// - Returns: the peers that take part; nil if the manifest was refused, as these peers would refuse it.
+    /// - Returns: the peers that take part; nil if the manifest is a duplicate, or fails the checks that peers would
+    ///   apply.
     package mutating func publish(
         _ manifest: PieceManifest, payload: [UInt8], _ node: inout CapabilityContext<Self>
     ) -> [ConnectionID]? {

@@ -1,7 +1,7 @@
 public import Primitives
 public import RLP
 
-/// The address and key of a node, as claimed by a peer: `[ip, port, key]`.
+/// The address and key of a node that a peer suggests in a prune (gossipsub's peer exchange): `[ip, port, key]`.
 public struct MeshContact: Hashable, Sendable {
     /// IP address and TCP port.
     public var endpoint: Endpoint

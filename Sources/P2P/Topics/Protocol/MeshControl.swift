@@ -1,7 +1,7 @@
 package import DevP2P
 
-/// The control messages of a mesh. Each capability encodes them in its own way; one with a single topic doesn't name
-/// it.
+/// The control messages of a mesh. Each capability has its own encoding, which omits the topic if the capability has
+/// only one.
 package protocol MeshControl: VersionedMessage {
     /// The sender has added the receiver to its mesh of a topic.
     static func graft(of topic: Int) -> Self

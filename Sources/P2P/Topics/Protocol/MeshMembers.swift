@@ -2,7 +2,7 @@ package import DevP2P
 import Primitives
 import SansIO
 
-/// The peers of a capability with a mesh: the part between mesh and wire that all such capabilities share.
+/// The adapter between a `TopicMesh` and its peers, shared by all capabilities that have a mesh.
 ///
 ///     a peer joins or leaves  -> join, leave   -> the mesh
 ///     a prune arrives         -> received      -> the mesh; its contacts become dial candidates
@@ -21,7 +21,8 @@ package struct MeshMembers: Sendable {
     /// The peer of a connection; nil if it has disconnected.
     package subscript(connection: ConnectionID) -> Peer? { members[connection]?.peer }
 
-    /// - Returns: false if the mesh is full. Then it ignores the peer.
+    /// Adds a peer to the mesh. Returns false if the mesh already has `TopicMesh.maxPeers` peers, and so ignores this
+    /// one.
     package mutating func join<C: Capability>(
         _ peer: Peer, _ mesh: inout TopicMesh, _ node: inout CapabilityContext<C>
     ) -> Bool {
@@ -42,8 +43,8 @@ package struct MeshMembers: Sendable {
         mesh.peerLeft(peer.connection, now: node.now)
     }
 
-    /// Handles a prune. An honest node cuts its meshes once per second, and then leaves the pruned peer alone for a
-    /// minute. So more prunes with contacts than the limit are spam.
+    /// Handles a prune. An honest node prunes at most once per heartbeat, and then observes a minute's backoff, so
+    /// prunes with contacts above the rate limit are spam.
     ///
     /// - Returns: the contacts, if they can be used.
     package mutating func received<C: Capability>(

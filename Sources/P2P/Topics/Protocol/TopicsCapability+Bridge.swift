@@ -1,9 +1,9 @@
 package import DevP2P
 
-// `topics/1` beside `topics/2`, for browser tabs and earlier releases.
+// The bridge from `topics/2` to peers that have only `topics/1`: browser tabs and earlier releases.
 extension TopicsCapability {
-    /// Creates the capability of a node. Its bursts allow for an honest peer's traffic during the longest pause that a
-    /// connection survives.
+    /// Creates the capability with a node's limits. The burst limits admit the traffic that an honest peer accumulates
+    /// during the longest stall that a connection survives.
     package init(timeoutScale: Int) {
         var limits = TopicLimits().scaled(by: timeoutScale)
         let pause = Int(ConnectionLimits.standard.idle.components.seconds) * timeoutScale
@@ -12,7 +12,7 @@ extension TopicsCapability {
         self.init(limits: limits)
     }
 
-    /// Whether the message arrived here, and is still stored.
+    /// Whether this capability stores the message's content.
     package func stores(_ id: TopicMessageID) -> Bool { contents.keys.contains(id) }
 
     /// Sends a message that `topics/2` has accepted to all subscribers.

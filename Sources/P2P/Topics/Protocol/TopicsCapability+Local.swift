@@ -69,7 +69,7 @@ extension TopicsCapability {
         carryOut(&node)
     }
 
-    /// Lets further copies of a message arrive, because its owner couldn't check this one.
+    /// Discards a message that its owner couldn't validate, so that the next copy is requested and delivered again.
     package mutating func discard(_ id: TopicMessageID, _ node: inout CapabilityContext<Self>) {
         mesh.lost(id, now: node.now)
         carryOut(&node)

@@ -31,8 +31,8 @@ extension TopicsCapability {
         }
     }
 
-    /// This node's number for a topic that a peer's message names by the peer's number; nil if either of them is no
-    /// longer subscribed. It is an offence only if the peer never subscribed the number.
+    /// Translates a peer's topic number to this node's number; nil if either side isn't subscribed. It reports an
+    /// offence only if the peer never subscribed with that number.
     func meaning(of number: UInt64, from peer: Peer, _ node: inout CapabilityContext<Self>) -> Int? {
         guard let state = states[peer.connection] else { return nil }
         guard let topic = state.topics[number] else {

@@ -10,18 +10,17 @@ public struct TopicsCapability: Capability {
     /// The messages of `topics/1`.
     public typealias Message = TopicsMessage
 
-    /// What the capability tells the node.
+    /// The events that the capability emits to the node.
     public enum Event: Sendable {
         /// A message on a topic, for the capability that owns the topic.
         case message(TopicMessage, owner: Int)
-        /// Nodes that a useful peer has named, as dial candidates. This is hearsay: the peer may not know the addresses
-        /// itself.
+        /// Dial candidates from a prune of a peer with a good score. The addresses are unverified.
         case contacts([MeshContact], from: Peer)
     }
 
     /// `topics/1`.
     public static let name = CapabilityName("topics", version: 1)
-    /// Room for a message of the largest size, with its framing.
+    /// The ingress limits, which admit a message of the maximum size plus its envelope.
     public static let limits = IngressLimits(
         maxMessageBytes: (1 << 20) + 1_024, maxBufferedBytes: 4 << 20, maxBufferedMessages: 256)
 
@@ -36,7 +35,8 @@ public struct TopicsCapability: Capability {
     struct PeerState: Sendable {
         /// The topics of the peer by its numbers.
         var topics: [UInt64: Topic] = [:]
-        /// Numbers of topics that the peer has left. Messages that still name them were sent before.
+        /// The numbers of topics that the peer has left. Messages that still use them are no offence: they were already
+        /// in flight.
         var closedTopics: Set<UInt64> = []
         var published: TokenBucket
     }

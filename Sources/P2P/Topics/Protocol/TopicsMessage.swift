@@ -57,7 +57,7 @@ extension TopicsMessage {
         }
     }
 
-    /// Mesh control is neither gossip nor a request.
+    /// Classifies a message. Subscriptions and mesh control messages count as `other`, so they are never dropped.
     public static func use(of id: UInt8) -> MessageUse {
         switch TopicsMessageID(rawValue: id) {
         case .have, .publish: .gossip
@@ -66,7 +66,8 @@ extension TopicsMessage {
         }
     }
 
-    /// The topic of a published message: after an Unsubscribe, waiting messages of the topic mean nothing to the peer.
+    /// The topic number of a Publish, so that an Unsubscribe drops the topic's queued messages, which the peer could no
+    /// longer interpret.
     public var stream: UInt64? { if case .publish(let topic, _) = self { topic } else { nil } }
 
     public var endedStreams: [UInt64] { if case .unsubscribe(let topics) = self { topics } else { [] } }

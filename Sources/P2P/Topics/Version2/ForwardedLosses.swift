@@ -2,7 +2,8 @@ import DequeModule
 import DevP2P
 import SansIO
 
-/// Paces the losses that a node reports to its neighbours on the word of others. Nothing validates these, so a stranger can invent them.
+/// Rate-limits the loss reports that this node forwards to its neighbours. Reports can't be validated, so any peer can
+/// forge them.
 struct ForwardedLosses: Sendable {
     typealias Loss = MessageFetcher.Loss
 
@@ -11,10 +12,11 @@ struct ForwardedLosses: Sendable {
 
     private var queue: Deque<Loss> = []
     private var allowance: TokenBucket
-    /// The number of losses that didn't fit, for each neighbour that doesn't know of them.
+    /// For each neighbour, the number of lost messages whose reports didn't fit into the queue.
     private var overflow: [ConnectionID: Int] = [:]
     private(set) var deadline: Instant?
-    /// False once the topic has forwarded a message without validating it. A stranger gains nothing from reports there.
+    /// Whether the rate limit applies. It is lifted once the topic has forwarded a message without validating it,
+    /// because an attacker could then flood the topic with messages just as well as with reports.
     var isPaced: Bool = true
 
     init(now: Instant) { allowance = TokenBucket(burst: Double(FlowLimits.maxReports), perSecond: 256, now: now) }
@@ -30,7 +32,8 @@ struct ForwardedLosses: Sendable {
 
     mutating func remove(_ neighbour: ConnectionID) { overflow[neighbour] = nil }
 
-    /// Returns the losses to report now, and the counts to report as a gap.
+    /// Returns the losses to report now, and each neighbour's count of omitted reports, which becomes a gap
+    /// (`LossReports`).
     mutating func takeDue(now: Instant) -> (losses: [Loss], omitted: [ConnectionID: Int]) {
         guard !queue.isEmpty, !isPaced || deadline ?? now <= now else { return ([], [:]) }
         var due: [Loss] = []

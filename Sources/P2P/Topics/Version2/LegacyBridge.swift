@@ -18,9 +18,10 @@ struct LegacyBridge: Sendable {
 
     private var queue: Deque<Message> = []
     private var cost: Int = 0
-    /// When the messages so far will have been sent at that rate.
+    /// When the messages released so far will have drained at `bytesPerSecond`.
     private var busyUntil = Instant(nanoseconds: 0)
-    /// `topics/1` can't tell a peer that it has lagged, so this is only a metric.
+    /// The number of messages dropped because the queue was full. It is only a metric, because `topics/1` has no loss
+    /// reports.
     private(set) var droppedCount: UInt64 = 0
 
     var isEmpty: Bool { queue.isEmpty }

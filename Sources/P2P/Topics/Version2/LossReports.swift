@@ -20,7 +20,8 @@ struct LossReports: Sendable {
     private var queue: Deque<Item> = []
     private var omitted: Int = 0
     private var unacknowledged: Int = 0
-    /// The last time at which the neighbour wasn't told of a message.
+    /// The last time at which a message was neither offered nor reported to the neighbour. For `RouterContext.memory`
+    /// after that, the neighbour gets no covers.
     private var lastOmission: Instant?
 
     init(lastOmission: Instant?) { self.lastOmission = lastOmission }
@@ -52,13 +53,13 @@ struct LossReports: Sendable {
         return omitted > 0
     }
 
-    /// Reports the omitted messages under this ID. If there are none, covers it.
+    /// Queues a gap with this ID for the omitted reports, or its cover if none were omitted.
     mutating func insertGap(_ id: TopicMessageID, _ context: RouterContext) {
         guard omitted > 0 else { return append(Item(id, 0), context) }
         if queue.count <= Self.capacity { queue.prepend(Item(id, exchange(&omitted, with: 0))) }
     }
 
-    /// Removes and returns the reports that the neighbour has room for.
+    /// Removes and returns up to `limit` reports, without exceeding `FlowLimits.maxReports` unacknowledged ones.
     mutating func take(upTo limit: Int) -> [Item] {
         let count = min(limit, queue.count, FlowLimits.maxReports - unacknowledged)
         guard count > 0 else { return [] }
@@ -73,7 +74,7 @@ struct LossReports: Sendable {
 }
 
 extension TopicMessageID {
-    /// Creates the ID of a gap. Its first half is zero, unlike a hash.
+    /// Creates a random ID for a gap. Its first eight bytes are zero, which distinguishes it from a hash.
     init(gapUsing random: inout NodeRandom) { self.init(0, random.next()) }
 
     var isGap: Bool { self < TopicMessageID(1, 0) }

@@ -13,7 +13,7 @@ struct MessageFetcher: Sendable {
 
     private struct Missing: Sendable {
         let since: Instant
-        /// More than 1 for a gap.
+        /// The number of messages that the entry stands for: 1, or the count of a gap (`LossReports`).
         var count: Int = 1
         /// The smallest announced size, so that a false announcement can't lengthen the timeouts.
         var bytes: Int = FlowLimits.maxMessageBytes
@@ -35,7 +35,8 @@ struct MessageFetcher: Sendable {
     /// The transfer rate that a retry allows for.
     private static let expectedBytesPerSecond: Double = 512 * 1_024
     private static let ackDelay: Duration = .milliseconds(500)
-    /// Above this number, losses that no neighbour's window bounds are reported without `lossDelay`.
+    /// The number of missing messages above which one without announcers counts as lost at once, without `lossDelay`.
+    /// This bounds the entries that no neighbour's flow control limits.
     private static let maxMissing: Int = 65_536
 
     private let timeoutScale: Int
@@ -45,7 +46,8 @@ struct MessageFetcher: Sendable {
     private var missing: [TopicMessageID: Missing] = [:]
     private var deadlines = DeadlineHeap<TopicMessageID>()
     private var ackDeadline: Instant?
-    /// The smoothed duration of requests. On this node's own slow link, early retries would only add duplicates.
+    /// The smoothed response time of requests. Retries wait for a multiple of it, because if this node's own link is
+    /// slow, early retries would only add duplicates.
     private var latency: Duration = .zero
     /// The messages that are arriving over `st.piece/1`, with the time from which they are requested anyway.
     private var transfers: [TopicMessageID: Instant] = [:]
@@ -116,7 +118,7 @@ struct MessageFetcher: Sendable {
         sources[connection]?.assemble(bytes, offset: offset, total: total)
     }
 
-    /// Handles Gone.
+    /// Handles a Gone: the neighbour can't deliver a requested message.
     mutating func refused(_ id: TopicMessageID, by connection: ConnectionID, _ context: inout RouterContext) {
         guard sources[connection]?.responded(id, isGone: true, context) != nil else { return }
         sources[connection]?.resolve(id)
@@ -132,7 +134,7 @@ struct MessageFetcher: Sendable {
             let end = context.now + min(sample, Self.retryDelays.upperBound)
             context.credits[connection]?.lateUntil = end
         }
-        // A response that another neighbour has overtaken says nothing about this node's link.
+        // Ignore the latency if another neighbour delivered the message first: it says nothing about this node's link.
         if missing.keys.contains(id) { latency += (min(sample, Self.retryDelays.upperBound) - latency) / 4 }
         return true
     }
@@ -195,12 +197,14 @@ struct MessageFetcher: Sendable {
         }
     }
 
+    /// Whether a report names a loss that is still undecided: it isn't a cover, the message hasn't arrived, and the
+    /// loss isn't settled.
     private static func isOpen(_ report: Item, _ context: RouterContext) -> Bool {
         guard report.amount > 0, !context.seen.contains(report.id) else { return false }
         return !context.settled.contains(report.id)
     }
 
-    /// Lets the first `count` announcers with room in their windows request a message.
+    /// Makes the message a candidate at each announcer. The first `count` with capacity in their windows get a request.
     private mutating func ask(_ count: Int, for id: TopicMessageID, _ context: RouterContext) {
         missing[id]?.openRequests = count
         guard let entry = missing[id] else { return }
@@ -234,6 +238,8 @@ struct MessageFetcher: Sendable {
         }
     }
 
+    /// Waits for a neighbour to announce a message that has no announcers, or declares it lost if none is left that
+    /// could.
     private mutating func awaitOffer(of id: TopicMessageID, _ context: inout RouterContext) {
         guard let informed = missing[id]?.informed else { return }
         // Without any neighbour, a new connection may still bring the message.

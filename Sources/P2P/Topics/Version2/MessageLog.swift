@@ -16,7 +16,8 @@ struct MessageLog: Sendable {
         var cost: Int { FlowLimits.cost(bytes.count) }
     }
 
-    /// A new neighbour is offered the messages since it subscribed, within these limits, so a replaced connection loses none.
+    /// The limits on the messages from before its Subscribe that a new neighbour is offered, so that replacing a
+    /// connection loses no messages.
     private static let replay: (age: Duration, count: Int) = (.seconds(10), 4_096)
 
     private var entries: Deque<Entry> = []
@@ -32,7 +33,11 @@ struct MessageLog: Sendable {
 
     func position(of id: TopicMessageID) -> Int? { positions[id] }
 
-    /// Returns a new neighbour's first position. It sent its subscription `delay` ago, at this age.
+    /// Returns the position at which a new neighbour starts reading.
+    ///
+    /// - Parameters:
+    ///   - age: the age of the neighbour's subscription when it sent Subscribe.
+    ///   - delay: the time since it sent Subscribe.
     func replayStart(age: Duration, delay: Duration, now: Instant) -> Int {
         max(
             position(within: delay + min(age, Self.replay.age), now: now),

@@ -5,7 +5,7 @@ import SansIO
 /// The receiving side of one topic on one connection: what the neighbour has announced or reported, and the requests to it.
 struct MessageSource: Sendable {
     private static let minWindow: Int = 4 << 10
-    /// Half of the backlog at which the neighbour stops pushing.
+    /// The resolved cost at which an Ack is sent at once: half of the backlog at which the neighbour stops pushing.
     private static let ackBatch: Int = 32 << 10
     /// Twice the number of announcements that can be unacknowledged.
     private static let maxCandidates: Int = 2 * FlowLimits.maxAnnounced / FlowLimits.cost(0)
@@ -15,7 +15,7 @@ struct MessageSource: Sendable {
     private(set) var offers: [TopicMessageID: Int] = [:]
     /// The loss reports that aren't settled.
     private var reports: Set<TopicMessageID> = []
-    /// The cost that may be requested at a time. It grows with prompt responses, so it also ranks the sources.
+    /// The maximum cost of pending requests. It grows with prompt responses, so it also ranks the sources.
     private(set) var window: Int = 32 << 10
 
     /// The offers that are ready to be requested. Some may be obsolete.
@@ -27,7 +27,7 @@ struct MessageSource: Sendable {
     /// The beginning of the message that is arriving in parts.
     private var partial: [UInt8] = []
     private var unacknowledged: (announced: Int, reports: Int) = (0, 0)
-    /// The part of that which the next Ack covers.
+    /// The part of `unacknowledged` that the next Ack covers.
     private var resolved: (announced: Int, reports: Int) = (0, 0)
 
     init(_ neighbour: Neighbour) { self.neighbour = neighbour }
@@ -82,15 +82,15 @@ struct MessageSource: Sendable {
     /// Whether enough of the window is free to be worth a Want.
     var isReady: Bool { !candidates.isEmpty && hasRoom(within: window / 4 * 3) }
 
-    /// Two requests keep a slow link busy, even if each is larger than the window.
+    /// Whether another request fits. Two requests are allowed even if they exceed the window, to keep a slow link busy.
     private func hasRoom(within limit: Int) -> Bool {
         !isStalled && requestedCost < (requests.count < 2 ? FlowLimits.maxRequested : limit)
     }
 
     /// Ends a request, and returns its duration; nil if there is none.
     ///
-    /// - Parameter isGone: whether the message wasn't sent. That widens the window, so that the requests overtake the expiry of the
-    ///   neighbour's messages.
+    /// - Parameter isGone: whether the response was Gone. That widens the window, so that later requests arrive before
+    ///   the neighbour's messages expire.
     mutating func responded(_ id: TopicMessageID, isGone: Bool = false, _ context: RouterContext) -> Duration? {
         guard let request = requests.removeValue(forKey: id) else { return nil }
         requestedCost -= request.cost

@@ -7,9 +7,10 @@ import SansIO
 struct NeighbourFeed: Sendable {
     private typealias Item = Topics2Message.Item
 
-    /// A neighbour with more unacknowledged announcements is behind. It gets no pushes, which would mostly be duplicates.
+    /// The cost of unacknowledged announcements above which a neighbour counts as behind. It then gets no pushes, which
+    /// would mostly be duplicates.
     private static let maxBacklog: Int = 64 << 10
-    /// The reports that go ahead of messages in each flush, so that neither starves the other.
+    /// The number of reports that precede the messages in each flush, so that neither starves the other.
     private static let urgentReports: Int = 64
 
     let neighbour: Neighbour
@@ -27,11 +28,12 @@ struct NeighbourFeed: Sendable {
     private var requestedCost: Int = 0
     /// The bytes of the first requested message that were sent in parts.
     private var sentOffset: Int = 0
-    /// The connection's total of used credit after the last push of an own message.
+    /// The value of `ConnectionCredit.totalSent` after the last push of a message that this node published.
     private var pushedThroughOwn: Int = 0
-    /// The number of announcements minus that of requests.
+    /// The number of messages that the neighbour may still request: announcements minus requests.
     private var requestable: Int = 0
-    // Total costs of announcements:
+    // The cumulative cost of announcements: all that were sent, those up to the last message that this node published,
+    // and those that the neighbour has acknowledged.
     private var announced: Int = 0
     private var announcedThroughOwn: Int = 0
     private var acknowledged: Int = 0
@@ -42,7 +44,8 @@ struct NeighbourFeed: Sendable {
         reports = LossReports(lastOmission: cursor > 0 ? now : nil)
     }
 
-    /// The progress of this node's own messages, which end before `ownEnd` in the log.
+    /// Returns the delivery state of the messages that this node has published, which precede position `ownEnd` in the
+    /// log.
     func flow(ownEnd: Int, _ context: RouterContext) -> TopicFlow {
         let backlog = announcedThroughOwn - acknowledged
         guard cursor >= ownEnd, backlog <= Self.maxBacklog else { return .congested }
@@ -97,8 +100,8 @@ struct NeighbourFeed: Sendable {
         while sendReports(upTo: FlowLimits.maxItems, &context) {}
     }
 
-    /// A message that exceeds the free window travels in parts. As one frame, it would block a slow link for longer than
-    /// requests and the connection itself wait.
+    /// Sends the requested messages. One that exceeds the free window is sent in parts, because as a single frame it
+    /// could block a slow link for longer than the request and connection timeouts.
     private mutating func sendRequested(_ context: inout RouterContext) {
         let window = context.window(of: neighbour.connection)
         // A much older message could circulate again, because other nodes forget its ID.
@@ -143,7 +146,8 @@ struct NeighbourFeed: Sendable {
         isDue = cursor < log.end
     }
 
-    /// A message that has waited has probably reached the neighbour in another way.
+    /// Whether to push an entry instead of announcing it. An entry older than the target delay is only announced,
+    /// because it has probably reached the neighbour by another path.
     private func pushes(_ entry: MessageLog.Entry, _ context: RouterContext) -> Bool {
         guard entry.isOwn || maxPushedBytes >= max(1, entry.bytes.count), context.mayPush, !entry.isInPieces,
             entry.cost <= context.window(of: neighbour.connection),
@@ -152,7 +156,7 @@ struct NeighbourFeed: Sendable {
         return (entry.isOwn ? announcedThroughOwn : announced) - acknowledged <= Self.maxBacklog
     }
 
-    /// Returns whether any were sent.
+    /// Sends up to `limit` loss reports, and returns whether it sent any.
     @discardableResult
     private mutating func sendReports(upTo limit: Int, _ context: inout RouterContext) -> Bool {
         let items = reports.take(upTo: min(limit, context.credit(of: neighbour.connection) / FlowLimits.itemCost))

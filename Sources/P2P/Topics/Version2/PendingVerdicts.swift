@@ -2,7 +2,7 @@ import DequeModule
 import DevP2P
 import SansIO
 
-/// The messages of a topic that its owner hasn't judged, oldest first.
+/// The messages of a topic that its owner hasn't validated yet, oldest first.
 struct PendingVerdicts: Sendable {
     struct Message: Sendable {
         let entry: MessageLog.Entry
@@ -14,7 +14,7 @@ struct PendingVerdicts: Sendable {
     }
 
     private var messages: [TopicMessageID: Message] = [:]
-    /// The first ID is pending; later ones may have been judged.
+    /// The IDs in order of arrival. The first is always pending; later ones may already have a verdict.
     private var order: Deque<TopicMessageID> = []
     private(set) var cost: Int = 0
 

@@ -5,7 +5,7 @@ struct PublicationBurst: Sendable {
     private static let delay: Duration = .milliseconds(5)
     private static let maxCost: Int = 64 << 10
 
-    /// Messages within this rate leave at once.
+    /// The rate up to which messages are sent at once.
     private var allowance: TokenBucket
     private var heldCost: Int = 0
 
@@ -13,7 +13,7 @@ struct PublicationBurst: Sendable {
 
     var isHolding: Bool { heldCost > 0 }
 
-    /// Returns until when a message may wait; nil if it leaves now, along with those before it.
+    /// Returns the time until which to hold a message back; nil to send it now, along with those already held.
     mutating func hold(_ cost: Int, now: Instant) -> Instant? {
         let isHeld =
             cost <= PushSelection.smallBytes && (isHolding || !allowance.take(now: now))

@@ -9,14 +9,15 @@ struct PushSelection: Sendable {
     private struct Pusher: Sendable {
         let neighbour: Neighbour
         var lastDelivery: Instant
-        /// The cost of its duplicates since then.
+        /// The cost of the duplicates that it has pushed since `lastDelivery`.
         var duplicateCost: Int = 0
     }
 
     /// Above this size, duplicates cost more than the round trip of a request.
     static let smallBytes: Int = 16 << 10
     private static let maxPushers: Int = 6
-    /// About a hundred votes, or four messages of the largest pushed size.
+    /// The cost of duplicates above which a pusher is removed: about a hundred votes, or four messages of the largest
+    /// pushed size.
     private static let maxDuplicateCost: Int = 64 << 10
     /// A pusher that has delivered a message this recently isn't replaced.
     private static let tenure: Duration = .seconds(1)

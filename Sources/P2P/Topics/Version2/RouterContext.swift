@@ -11,7 +11,8 @@ struct RouterContext: Sendable {
     var credits: [ConnectionID: ConnectionCredit] = [:]
     /// The messages that were received or published.
     var seen: RecentSet<TopicMessageID>
-    /// The losses that were reported or disproved. They are separate from `seen`, so that a false report can't suppress a message.
+    /// The IDs of the losses that were reported or disproved. They are separate from `seen`, so that a false report
+    /// can't suppress a message.
     var settled: RecentSet<TopicMessageID>
 
     var outgoing: [(message: Topics2Message, receiver: ConnectionID)] = []
@@ -30,7 +31,8 @@ struct RouterContext: Sendable {
 
     func targetDelay(of connection: ConnectionID) -> Duration { credits[connection]?.targetDelay ?? .zero }
 
-    /// Estimates the queue that other connections cause on this node's downlink. A sender that fills the link aims at its target delay.
+    /// Estimates the queueing delay that other connections cause on this node's downlink. It is the largest target
+    /// delay of a late peer, because a sender that saturates the link sizes its window for that delay.
     func downlinkDelay(for connection: ConnectionID) -> Duration {
         guard credits[connection]?.isSlow(now: now) == true else { return .zero }
         return credits.reduce(.zero) {

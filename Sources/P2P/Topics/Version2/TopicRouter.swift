@@ -8,7 +8,7 @@ import SansIO
 struct TopicRouter: Sendable {
     typealias Item = Topics2Message.Item
 
-    /// Longer than the pause that a connection survives.
+    /// How long a message stays in the log: longer than the longest stall that a connection survives.
     private static let messageLifetime: Duration = .seconds(40)
     private static let verdictTimeout: Duration = .seconds(12)
     /// Announcements of small relayed messages are batched for this long.
@@ -29,17 +29,17 @@ struct TopicRouter: Sendable {
     private var fetcher: MessageFetcher
     private var pushers = PushSelection()
     private var batchDeadline: Instant?
-    /// Limits the covers that are forwarded, because nothing validates them.
+    /// Rate-limits the covers (`LossReports`) that are forwarded, because they can't be validated.
     private var covers: TokenBucket
     private var forwardedLosses: ForwardedLosses
     /// Whether a neighbour's omitted reports wait for a gap ID.
     private var needsGap: Bool = false
-    /// The position after this node's last own message.
+    /// The log position after the last message that this node has published and no longer holds back.
     private var ownEnd: Int = 0
     private var burst: PublicationBurst
-    /// The last state that was reported to the owner.
+    /// The flow state after the last input, to detect changes that the owner must be notified of.
     private var flow: TopicFlow = .idle
-    /// Whether the owner has subscribed or published since then.
+    /// Whether the owner has subscribed or published since `flow` was last updated.
     private var hasNewRequest: Bool = true
 
     init(_ topic: Topic, owner: Int, number: UInt64, timeoutScale: Int, now: Instant) {
@@ -229,7 +229,7 @@ struct TopicRouter: Sendable {
 
     /// Applies the owner's verdict, and returns the message if it is forwarded.
     ///
-    /// - Parameter verdict: nil forwards the message without vouching for it.
+    /// - Parameter verdict: nil forwards the message, marked as unvalidated.
     mutating func judge(_ id: TopicMessageID, _ verdict: TopicVerdict?, _ context: inout RouterContext)
         -> PendingVerdicts.Message?
     {
@@ -252,8 +252,8 @@ struct TopicRouter: Sendable {
         return message
     }
 
-    /// Takes back a message that the owner couldn't check. It is delivered again in the name of another neighbour that has it, or else
-    /// no longer counts as seen.
+    /// Discards a message that the owner couldn't validate. If another neighbour has the message, it is delivered again
+    /// as coming from that neighbour. Otherwise it no longer counts as seen, so that a later copy is delivered.
     mutating func discard(_ id: TopicMessageID, from sender: ConnectionID, _ context: inout RouterContext) {
         guard log.position(of: id) == nil else { return }
         let message = pending.remove(id)
@@ -262,7 +262,7 @@ struct TopicRouter: Sendable {
         else {
             return context.seen.remove(id)
         }
-        // The first sender's word must not count against the next one.
+        // Only the first sender claimed to have validated the message, so a rejection must not penalize the next one.
         entry.isValidated = false
         deliver(.init(entry: entry, source: next.connection, wasRequested: false, holders: others), next.peer, &context)
     }
@@ -282,7 +282,8 @@ struct TopicRouter: Sendable {
     }
 
     private mutating func forward(_ entry: MessageLog.Entry, holders: [ConnectionID], _ context: inout RouterContext) {
-        // A neighbour that doesn't get the pieces of a larger message has no other way to get it.
+        // A larger message travels only over `st.piece/1`. Report it as lost, so that a neighbour that doesn't get its
+        // pieces learns that it has missed a message.
         guard entry.bytes.count <= FlowLimits.maxMessageBytes else {
             return report(Item(entry.id, 1), except: holders, context)
         }
@@ -324,7 +325,7 @@ struct TopicRouter: Sendable {
 
 // Losses, timers and events.
 extension TopicRouter {
-    /// Drops the oldest message of the log or of those without a verdict, whichever takes more memory.
+    /// Drops the oldest message from `log` or from `pending`, whichever uses more memory.
     mutating func evict(_ context: RouterContext) {
         if pending.cost > log.cost { evictPending(context) } else { evictLogged(context) }
     }
@@ -373,7 +374,8 @@ extension TopicRouter {
 
     /// Sends the requests and emits the events that the last input has caused.
     ///
-    /// - Parameter isBridgeBusy: whether messages wait for `topics/1` peers. Those get no loss reports, so publishing waits.
+    /// - Parameter isBridgeBusy: whether messages are queued for `topics/1` peers. Those peers get no loss reports, so
+    ///   a topic that has any counts as congested meanwhile.
     mutating func finishInput(isBridgeBusy: Bool, random: inout NodeRandom, _ context: inout RouterContext) {
         fetcher.flush(&context)
         let losses = fetcher.takeLosses()

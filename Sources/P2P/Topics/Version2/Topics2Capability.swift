@@ -3,9 +3,10 @@ import SansIO
 
 /// `topics/2`: publish/subscribe with flow control (docs/specs/topics-2.md).
 ///
-/// A neighbour gets each message or a report of its loss, and no offence depends on time. This type has the sessions, and a
-/// `TopicRouter` for each subscription. It is the only source of messages and events for the topics' owners, so the node passes it
-/// what arrives over `topics/1` and `st.piece/1`.
+/// A neighbour gets each message or a report of its loss, and no offence depends on timing. This type holds the
+/// sessions, and a `TopicRouter` for each subscription. A topic's *owner* is the capability that has subscribed to it.
+/// Owners get all their messages and events from this type, so the node also passes it the messages that arrive over
+/// `topics/1` and `st.piece/1`.
 package struct Topics2Capability: Capability {
     package typealias Message = Topics2Message
     package typealias Context = CapabilityContext<Self>
@@ -29,7 +30,7 @@ package struct Topics2Capability: Capability {
 
     package static let name = CapabilityName("topics", version: 2)
     package static let limits: IngressLimits = TopicsCapability.limits
-    /// The least difference that is assumed between the two sides' starts of a session.
+    /// The minimum assumed difference between the times at which the two sides started a session.
     private static let minStartSkew: Duration = .milliseconds(50)
 
     private let timeoutScale: Int
@@ -114,7 +115,7 @@ package struct Topics2Capability: Capability {
         }
         let entry = MessageLog.Entry(id: id, bytes: bytes, time: node.now, isOwn: true, isInPieces: isInPieces)
         if routers[index].topic.isTyped, routers[index].pending.contains(id) {
-            // `CapabilityContext.forwardUnvalidated`
+            // Publishing a message that awaits its verdict is how `CapabilityContext.forwardUnvalidated` forwards it.
             apply(nil, to: id, at: index)
         } else if routers[index].publish(entry, &context) {
             sendToLegacyPeers(entry, at: index)
@@ -194,7 +195,8 @@ package struct Topics2Capability: Capability {
         finish(&node)
     }
 
-    /// Records whether the peer book ignores a peer's gossip. The node can't drop those messages itself, because they use credit.
+    /// Records whether the peer book ignores a peer's gossip. The node can't simply drop that peer's messages, because
+    /// their credit must still be counted and returned.
     package mutating func setIgnored(_ isIgnored: Bool, _ connection: ConnectionID) {
         sessions[connection]?.isIgnored = isIgnored
     }
@@ -305,7 +307,7 @@ package struct Topics2Capability: Capability {
             guard let peer = sessions[connection]?.peer else { continue }
             let rule = offence == .protocolBreach ? "it exceeds the flow control or subscription limits" : nil
             node.report(offence, by: peer.violating(rule, in: rule == nil ? "Publish" : nil))
-            // The two sides' accounts differ from now on, even if the peer book forgives the peer.
+            // The two sides' flow control counters now disagree, so disconnect even if the peer book wouldn't.
             if offence == .protocolBreach { node.disconnect(peer, .protocolBreach) }
         }
         for event in exchange(&context.events, with: []) {

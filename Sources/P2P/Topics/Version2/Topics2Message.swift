@@ -12,7 +12,8 @@ package enum Topics2Message: CapabilityMessage, Hashable {
         let number: UInt64
         let topic: Topic
         let ageMilliseconds: UInt32
-        /// The age of the sender's session, from which the receiver learns how long the message was delayed.
+        /// The age of the sender's session. The receiver compares it with its own to estimate how long the Subscribe
+        /// was delayed.
         let sessionMilliseconds: UInt64
 
         package init(number: UInt64, topic: Topic, ageMilliseconds: UInt32 = 0, sessionMilliseconds: UInt64 = 0) {
