@@ -1,5 +1,5 @@
 extension Disruption {
-    /// What it does, for people.
+    /// Returns a human-readable description of the fault.
     package func text(_ roster: Roster) -> String {
         let names = groups.map(roster.text)
         let nodes = names.first ?? ""
@@ -31,7 +31,7 @@ extension LinkFault {
     }
 }
 
-/// With three decimals at most.
+/// Formats a number with at most three decimal places.
 private func short(_ number: Double) -> String {
     let rounded = (number * 1000).rounded() / 1000
     return Int(exactly: rounded).map { "\($0)" } ?? "\(rounded)"

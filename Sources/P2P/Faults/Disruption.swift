@@ -1,6 +1,7 @@
 /// An active fault, in the simulator or in a cluster. Nodes are identified by their indices.
 ///
-/// Scenario files, `starling cluster disrupt`, the dashboard and disruptoor files are all read into this model.
+/// Scenario files, `starling cluster disrupt`, the dashboard and files for ethpandaops' disruptoor are all read into
+/// this model.
 package struct Disruption: Codable, Hashable, Sendable {
     /// The kind of a fault. The case names are the names that users write.
     package enum Effect: Codable, Hashable, Sendable {
@@ -41,7 +42,7 @@ package struct Disruption: Codable, Hashable, Sendable {
     package var name: String
     package let effect: Effect
     package let groups: [Set<Int>]
-    /// Whether it concerns only what an earlier group sends.
+    /// Whether the fault affects only packets from an earlier group to a later one, or those that a single group sends.
     package let isOneWay: Bool
 
     package init(_ name: String, _ effect: Effect, _ groups: [Set<Int>], isOneWay: Bool = false) {
@@ -51,7 +52,7 @@ package struct Disruption: Codable, Hashable, Sendable {
     /// Whether a node is in the first group.
     package func hits(_ node: Int) -> Bool { groups.first?.contains(node) ?? false }
 
-    /// Nil if it doesn't concern the link.
+    /// Returns the fault on the link from one node to another; nil if this disruption doesn't affect that link.
     fileprivate func link(from: Int, to: Int) -> LinkFault? {
         switch effect {
         case .partition:
@@ -74,12 +75,12 @@ package struct Disruption: Codable, Hashable, Sendable {
 }
 
 extension [Disruption] {
-    /// What all of them do to a link.
+    /// Returns the combined fault of all disruptions on the link from one node to another.
     package func link(from: Int, to: Int) -> LinkFault {
         reduce(.sound) { sum, one in one.link(from: from, to: to).map(sum.adding) ?? sum }
     }
 
-    /// What all of them do to a node.
+    /// Returns the combined fault of all disruptions on a node.
     package func fault(of node: Int) -> NodeFault {
         var fault = NodeFault()
         for disruption in self where disruption.hits(node) {

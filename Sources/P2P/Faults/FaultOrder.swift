@@ -9,25 +9,25 @@ package struct FaultOrder: Codable, Hashable, Sendable {
     }
 
     package var kind: Kind
-    /// Each text names a group.
+    /// The groups of nodes, each in the syntax of `Roster.select`.
     package var nodes: [String]
-    /// Nil for a name that the cluster chooses.
+    /// The name of the fault; nil lets the cluster choose one.
     package var name: String?
     package var delay: String?
     package var jitter: String?
     package var loss: String?
     package var bandwidth: String?
-    /// How far clocks are off.
+    /// The clock offset for `skew`, such as `30s` or `-2m`.
     package var by: String?
     package var isOneWay: Bool?
-    /// Nil until it is cleared.
+    /// The duration of the fault; nil if it lasts until it is cleared.
     package var lasts: String?
 
     package init(_ kind: Kind, nodes: [String], name: String? = nil) {
         (self.kind, self.nodes, self.name) = (kind, nodes, name)
     }
 
-    /// The fault, and its duration in seconds.
+    /// Validates the request, and returns the fault with its duration in seconds, which is nil if it has no end.
     package func resolved(_ roster: Roster) throws(Misstatement) -> (disruption: Disruption, lasts: Double?) {
         let given: [(String, Bool, [Kind])] = [
             ("delay", delay != nil, [.link]), ("jitter", jitter != nil, [.link]), ("loss", loss != nil, [.link]),
@@ -87,7 +87,8 @@ package struct FaultOrder: Codable, Hashable, Sendable {
         return percent / 100
     }
 
-    /// The units are those of tc(8), where `bps` means bytes, and those of `--max-upload`.
+    /// Parses a bandwidth. It accepts the units of `--max-upload` and those of tc(8), where `bps` means bytes per
+    /// second.
     private static func bytesPerSecond(_ text: String) throws(Misstatement) -> Double {
         let digits = text.prefix { $0.isNumber || $0 == "." }
         let unit = text.dropFirst(digits.count).lowercased()

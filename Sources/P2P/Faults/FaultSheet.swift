@@ -1,6 +1,6 @@
-/// The faults that one process of a cluster inflicts on itself.
+/// The faults that one process of a cluster injects into itself.
 package struct FaultSheet: Codable, Hashable, Sendable {
-    /// The two directions between this node and another.
+    /// The faults in both directions between this node and another.
     package struct Link: Codable, Hashable, Sendable {
         package var outbound = LinkFault.sound
         package var inbound = LinkFault.sound
@@ -11,7 +11,7 @@ package struct FaultSheet: Codable, Hashable, Sendable {
     }
 
     package var node = NodeFault()
-    /// The links that aren't sound, by the other node's port on loopback.
+    /// The faulty links, keyed by the other node's loopback port.
     package var links: [Int: Link] = [:]
 
     package init() {}

@@ -6,32 +6,35 @@ package struct FaultyStream<Piece> {
     private var held = Deque<(piece: Piece, bytes: Int, due: Instant)>()
     private var heldBytes = 0
     private var fault = LinkFault.sound
-    /// The way of the acknowledgements.
+    /// The fault in the reverse direction, which carries the acknowledgements.
     private var back = LinkFault.sound
+    /// The bytes delivered while the reverse direction is cut. Delivery stalls after TCP's initial window.
     private var unacknowledged = 0
     private var bottleneck = Bottleneck()
     private var random: NodeRandom
 
     package init(random: NodeRandom) { self.random = random }
 
-    /// Whether bytes may pass without `append`.
+    /// Whether the link has no fault and nothing is queued, so that bytes may bypass `append`.
     package var isClear: Bool { held.isEmpty && fault == .sound && !back.isCut }
 
-    /// Whether the sender should wait. The bound is Linux's largest send buffer, or what a slow link has under way.
+    /// Whether the sender should wait. The limit is 4 MiB, Linux's largest send buffer, or the bytes that a link with
+    /// limited bandwidth has in flight, if that is less.
     package var isFull: Bool {
         let underWay = fault.bandwidth.map { $0 * (0.25 + 2 * fault.delay) } ?? .infinity
         return Double(heldBytes) >= min(underWay, 4_194_304)
     }
 
-    /// The size of pieces with which a slow link delivers evenly.
+    /// The size into which to split data, so that a slow link delivers it evenly (a piece every 20 ms).
     package var pieceBytes: Int { fault.bandwidth.map { max(TCPModel.segmentBytes, Int($0 / 50)) } ?? 65_536 }
 
-    /// When `next` has a piece; nil if that takes a change of the link or another piece.
+    /// The time at which `next` returns a piece; nil if nothing is queued, or delivery is stalled until the link
+    /// changes.
     package var deadline: Instant? {
         fault.isCut || unacknowledged >= TCPModel.initialWindow ? nil : held.first?.due
     }
 
-    /// Changes the link. What is held sets out anew.
+    /// Sets the faults of both directions. If the forward fault changes, queued pieces are rescheduled as if sent now.
     package mutating func set(_ fault: LinkFault, back: LinkFault, now: Instant) {
         if !back.isCut { unacknowledged = 0 }
         self.back = back
@@ -55,7 +58,7 @@ package struct FaultyStream<Piece> {
         return first.piece
     }
 
-    /// Removes what hasn't arrived.
+    /// Removes and returns all undelivered pieces.
     package mutating func takeRest() -> [Piece] {
         defer { (held, heldBytes) = ([], 0) }
         return held.map(\.piece)

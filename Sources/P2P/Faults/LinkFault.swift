@@ -1,8 +1,8 @@
 package import SansIO
 
-/// What happens to the packets that one node sends to another. Times are in seconds.
+/// The fault on the packets that one node sends to another. Times are in seconds.
 package struct LinkFault: Codable, Hashable, Sendable {
-    /// Whether nothing arrives.
+    /// Whether all packets are dropped.
     package var isCut: Bool
     package var delay: Double
     /// Each packet's delay differs from `delay` by up to this much, uniformly.
@@ -12,6 +12,7 @@ package struct LinkFault: Codable, Hashable, Sendable {
     /// Bytes per second; nil for no limit.
     package var bandwidth: Double?
 
+    /// A link without any fault.
     package static let sound = LinkFault()
     /// The delays and jitters that users may ask for.
     package static let delays = 0.0...60
@@ -24,14 +25,14 @@ package struct LinkFault: Codable, Hashable, Sendable {
         (self.isCut, self.delay, self.jitter, self.loss, self.bandwidth) = (isCut, delay, jitter, loss, bandwidth)
     }
 
-    /// Both faults on one link: delays add up, and the worse loss and bandwidth count.
+    /// Combines two faults on one link: delays and jitters add up, and the worse loss and bandwidth apply.
     package func adding(_ other: LinkFault) -> LinkFault {
         LinkFault(
             isCut: isCut || other.isCut, delay: delay + other.delay, jitter: jitter + other.jitter,
             loss: max(loss, other.loss), bandwidth: [bandwidth, other.bandwidth].compactMap(\.self).min())
     }
 
-    /// The delay of one packet.
+    /// Returns a random delay for one packet.
     package func drawDelay(using random: inout NodeRandom) -> Duration {
         guard jitter > 0 else { return delay > 0 ? .seconds(delay) : .zero }
         return .seconds(max(0, delay + .random(in: -jitter...jitter, using: &random)))
@@ -39,7 +40,7 @@ package struct LinkFault: Codable, Hashable, Sendable {
 }
 
 extension NodeRandom {
-    /// Whether something with this probability happens. Nothing is drawn for what is impossible.
+    /// Returns true with the given probability. A probability of zero consumes no random number.
     package mutating func chance(_ share: Double) -> Bool {
         share > 0 && Double(next() >> 11) * 0x1p-53 < share
     }

@@ -1,6 +1,6 @@
-/// What is wrong with the machine of a node.
+/// The faults of a node's process, clock and disk.
 package struct NodeFault: Codable, Hashable, Sendable {
-    /// The state of its process. Of several, the last in this list counts.
+    /// The state of a node's process. If several faults overlap, the latest case in this declaration applies.
     package enum Life: Codable, Hashable, Comparable, Sendable {
         case running, paused, killed
         /// Killed, and the last unsynced writes are lost.
@@ -12,11 +12,11 @@ package struct NodeFault: Codable, Hashable, Sendable {
     }
 
     package var life = Life.running
-    /// How far its time of day is ahead, in seconds.
+    /// How far the node's wall clock is ahead, in seconds.
     package var skew = 0.0
     /// How much faster its clock runs, in parts per million.
     package var drift = 0
-    /// The bytes that its database can still write; nil for any number.
+    /// The number of bytes that the node's database can still write; nil for no limit.
     package var room: Int?
 
     /// The skews that users may ask for.

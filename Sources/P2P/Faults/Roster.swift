@@ -1,12 +1,13 @@
-/// The names by which people choose nodes: `node3` or `3`, `2-5`, a group such as `validators` or `europe`, and lists of these with commas.
+/// The names by which users select nodes: `node3` or `3`, a range such as `2-5`, a group such as `validators` or
+/// `europe`, and comma-separated lists of these.
 package struct Roster: Codable, Hashable, Sendable {
-    /// By index. Other clients follow the network's own nodes.
+    /// The names of the nodes, by index. External clients follow the network's own nodes.
     package private(set) var names: [String]
-    /// The number of the network's own nodes.
+    /// The number of the network's own nodes, which excludes external clients.
     package let ownCount: Int
     private var groups: [String: Set<Int>]
 
-    /// - Parameter regions: that of each node, if they have any.
+    /// - Parameter regions: the region of each node, by index; empty if the network has no regions.
     package init(nodes: Int, signers: Int, regions: [String] = []) {
         names = (0..<nodes).map(Self.name)
         ownCount = nodes
@@ -17,7 +18,7 @@ package struct Roster: Codable, Hashable, Sendable {
     /// The name of the network's own node with this index.
     package static func name(_ index: Int) -> String { "node\(index + 1)" }
 
-    /// Adds another client.
+    /// Adds an external client, such as Besu.
     package mutating func add(_ name: String) throws(Misstatement) {
         guard name.count <= 20, name.first?.isLetter == true, !name.hasPrefix("node"), (try? select(name)) == nil,
             name.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber) })
@@ -40,12 +41,13 @@ package struct Roster: Codable, Hashable, Sendable {
     /// The names of the present nodes and of the groups.
     package var selectableNames: [String] { all.sorted().map { names[$0] } + groupNames }
 
-    // The encoded form keeps the group's earlier name, which other releases read.
+    // The group `validators` is stored under its former name, `signers`, which other releases expect in the encoded
+    // form.
     private var groupNames: [String] { groups.keys.map { $0 == "signers" ? "validators" : $0 }.sorted() }
 
     private func group(_ name: String) -> Set<Int>? { groups[name == "validators" ? "signers" : name] }
 
-    /// The nodes that a text names; never none.
+    /// Returns the nodes that a text selects. The result is empty only if the text names nothing but empty groups.
     package func select(_ text: String) throws(Misstatement) -> Set<Int> {
         var nodes = Set<Int>()
         let words = text.split { $0 == "," || $0.isWhitespace }.map(String.init)
@@ -63,7 +65,8 @@ package struct Roster: Codable, Hashable, Sendable {
         return nodes
     }
 
-    /// The groups of a fault, of which each text names one.
+    /// Returns one group of nodes for each text, after checking that the groups suit the effect. For effects other than
+    /// `partition` and `link`, the groups are merged.
     package func groups(_ texts: [String], for effect: Disruption.Effect) throws(Misstatement) -> [Set<Int>] {
         let groups = try texts.map(select)
         guard let first = groups.first else { throw Misstatement("name the nodes, such as node1,node2") }
@@ -90,7 +93,7 @@ package struct Roster: Codable, Hashable, Sendable {
         }
     }
 
-    /// Some nodes as `select` reads them.
+    /// Formats a set of nodes in the syntax of `select`.
     package func text(_ nodes: Set<Int>) -> String {
         runs(nodes).map { names[$0.lowerBound] + ($0.count > 1 ? "-\($0.upperBound + 1)" : "") }.joined(separator: ",")
     }
@@ -117,7 +120,7 @@ package struct Roster: Codable, Hashable, Sendable {
     }
 }
 
-/// What is wrong with a fault or an assertion as it was written, and what to write instead.
+/// An error in a fault or an assertion that a user has written. Its description says what to write instead.
 package struct Misstatement: Error, Hashable, CustomStringConvertible {
     package let description: String
 
