@@ -14,13 +14,13 @@ public enum SidecarError: Error, Hashable, Sendable, CustomStringConvertible {
     case unsupportedVersion(UInt8)
     /// The socket serves another capability, of this name.
     case otherCapability(String)
-    /// The socket's capability is being served by another program.
+    /// Another plugin is already serving the socket's capability.
     case alreadyAttached
     /// A message id that is not below `count`, the number of ids that the capability reserves.
     case unknownMessageID(UInt8, count: UInt8)
     /// A message payload that is not exactly one canonical RLP item.
     case payloadIsNotRLP
-    /// A message or topic payload larger than the capability's `IngressLimits.maxMessageBytes`.
+    /// A payload larger than the capability's `IngressLimits.maxMessageBytes`, or a topic message larger than 1 MiB.
     case oversizedPayload(bytes: Int, limit: Int)
     /// A reported offence whose name is not a raw value of `Offence`.
     case unknownOffence(String)

@@ -2,9 +2,9 @@ import Primitives
 
 /// Splits the bytes of a Unix socket into frames: four bytes of length, big-endian, then that many bytes.
 ///
-/// Memory grows with the bytes received, not with the lengths that they state.
+/// Memory grows with the bytes received, not with the length that a frame declares.
 package struct SidecarFrames: Sendable {
-    /// The maximum size of a frame in bytes, without its length.
+    /// The maximum size of a frame in bytes, without its length prefix.
     package let maxBytes: Int
 
     private var buffer: [UInt8] = []

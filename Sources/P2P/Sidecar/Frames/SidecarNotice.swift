@@ -1,7 +1,7 @@
 import DevP2P
 import Primitives
 
-/// A frame from the node to the program (docs/specs/plugin-frames.md).
+/// A frame from the node to the plugin (docs/specs/plugin-frames.md).
 enum SidecarNotice: Sendable {
     case attached(CapabilityDescriptor, own: PublicKey)
     /// Why the node ends the connection; the last frame.
@@ -9,11 +9,11 @@ enum SidecarNotice: Sendable {
     case joined(Peer)
     case received(RawMessage, from: ConnectionID)
     case left(ConnectionID)
-    /// The number of messages dropped because the program is too slow.
+    /// The number of messages that were dropped because the plugin is too slow, or that one of its topics has missed.
     case lost(UInt64)
     case topicMessage(TopicMessage)
 
-    /// Appends the frame with its length.
+    /// Appends the frame with its length prefix.
     func write(to bytes: inout [UInt8]) {
         let start = bytes.count
         bytes.append(bigEndian: UInt32(0))

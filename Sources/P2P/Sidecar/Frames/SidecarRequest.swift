@@ -1,7 +1,7 @@
 import DevP2P
 import Primitives
 
-/// A frame from the program to the node (docs/specs/plugin-frames.md).
+/// A frame from the plugin to the node (docs/specs/plugin-frames.md).
 enum SidecarRequest: Hashable, Sendable {
     case attach(version: UInt8, name: String)
     case send(RawMessage, to: ConnectionID)
@@ -47,7 +47,7 @@ enum SidecarRequest: Hashable, Sendable {
         case 0x09:
             let topic = try fields.topic(count: Int(try fields.byte()))
             let bytes = fields.rest()
-            // A plugin's topics have no trusted publishers, which could send more.
+            // Topic messages above 1 MiB need trusted publishers (`Topic.publishers`), which a plugin can't set.
             let limit = min(capability.limits.maxMessageBytes, 1 << 20)
             guard bytes.count <= limit else { throw .oversizedPayload(bytes: bytes.count, limit: limit) }
             self = .publish(Array(bytes), on: topic)
@@ -91,7 +91,7 @@ private struct SidecarFields {
         return byte
     }
 
-    /// Eight bytes, big-endian.
+    /// Reads a connection ID: eight bytes, big-endian.
     mutating func peer() throws(SidecarError) -> ConnectionID {
         guard bytes.count >= 8 else { throw .malformedFrame(type: type) }
         defer { bytes = bytes.dropFirst(8) }
@@ -106,7 +106,7 @@ private struct SidecarFields {
         return id
     }
 
-    /// A topic whose name has `count` bytes, or is the rest if nil.
+    /// Reads a topic name of `count` bytes, or the rest of the frame if `count` is nil.
     mutating func topic(count: Int? = nil) throws(SidecarError) -> Topic {
         let name = bytes.prefix(count ?? bytes.count)
         guard name.count == count ?? bytes.count, let topic = Topic(bytes: name) else {
@@ -116,7 +116,7 @@ private struct SidecarFields {
         return topic
     }
 
-    /// The rest as UTF-8, at most 256 bytes.
+    /// Reads the rest of the frame as UTF-8 of at most 256 bytes.
     mutating func text() throws(SidecarError) -> String {
         guard bytes.count <= 256, let text = String(validating: rest(), as: UTF8.self) else {
             throw .malformedFrame(type: type)

@@ -1,13 +1,14 @@
 public import DevP2P
 public import Primitives
 
-/// The connection of one program to the Unix socket of a capability.
+/// The connection of a *sidecar*, an external plugin that serves a capability, to that capability's Unix socket.
 ///
 ///     greeting --attach--> asking --granted--> attaching --the relay's attached--> serving
 ///         any of them --an invalid frame, or refused--> ended
 ///
-/// Its input is bytes and events of the relay, its output commands for the relay and bytes. If the program is slow,
-/// events wait in a bounded `RelayQueue`, and are encoded only when the socket can take bytes.
+/// The session translates the plugin's bytes into commands for the capability's `Relay`, and the relay's events into
+/// bytes. If the plugin is slow, events wait in a bounded `RelayQueue`, and are encoded only when the socket is
+/// writable.
 public struct SidecarSession: Sendable {
     /// A command for the relay.
     public typealias Command = RelayCommand<RawMessage>
@@ -16,7 +17,7 @@ public struct SidecarSession: Sendable {
     public struct Outcome: Sendable {
         /// Commands to pass to the relay, in order.
         public internal(set) var commands: [Command] = []
-        /// Whether the program requests to be attached: respond with `grant` or `refuse`.
+        /// Whether the plugin requests to be attached: respond with `grant` or `refuse`.
         public internal(set) var wantsAttachment = false
     }
 
@@ -28,7 +29,7 @@ public struct SidecarSession: Sendable {
         case ended
     }
 
-    /// The version of the protocol between program and node.
+    /// The version of the protocol between the plugin and the node.
     public static let version: UInt8 = 1
 
     private let capability: CapabilityDescriptor
@@ -41,15 +42,16 @@ public struct SidecarSession: Sendable {
     /// The session of a new connection.
     ///
     /// - Parameters:
-    ///   - own: the node's public key, which is sent to the program.
-    ///   - maxQueuedBytes: the maximum bytes of messages that wait for the program.
+    ///   - own: the node's public key, which is sent to the plugin.
+    ///   - maxQueuedBytes: the maximum total size of the messages that are queued for the plugin.
     public init(
         _ capability: CapabilityDescriptor, own: PublicKey, maxQueuedMessages: Int = 4096,
         maxQueuedBytes: Int = 16 << 20
     ) {
         self.capability = capability
         self.own = own
-        // Room for: type, peer, id, payload; type, length, topic, message; texts of at most 256 bytes.
+        // The limit fits a payload or a text of 256 bytes, plus the largest header, that of a publish frame: the type,
+        // the topic's length and the topic.
         frames = SidecarFrames(maxBytes: max(capability.limits.maxMessageBytes, 256) + 2 + Topic.maxBytes)
         queue = RelayQueue(maxMessages: maxQueuedMessages, maxBytes: maxQueuedBytes)
     }
@@ -57,7 +59,7 @@ public struct SidecarSession: Sendable {
     /// Whether the session has ended: the socket is to be closed once all bytes are written.
     public var hasEnded: Bool { stage == .ended }
 
-    /// The number given to `grant`; nil unless the program is attached.
+    /// The number given to `grant`; nil unless the plugin is attached.
     public var attachment: UInt64? {
         switch stage {
         case .attaching(let number), .serving(let number): number
@@ -65,9 +67,9 @@ public struct SidecarSession: Sendable {
         }
     }
 
-    // MARK: From the program
+    // MARK: From the plugin
 
-    /// Handles bytes from the program, in pieces of any size. Bytes after the end are dropped.
+    /// Handles bytes from the plugin, in chunks of any size. Bytes after the end of the session are dropped.
     public mutating func receive(_ bytes: ArraySlice<UInt8>) -> Outcome {
         var outcome = Outcome()
         guard !hasEnded else { return outcome }
@@ -77,7 +79,7 @@ public struct SidecarSession: Sendable {
                 try take(SidecarRequest(frame, for: capability), &outcome)
             }
         } catch {
-            // Without an attachment, its commands are dropped.
+            // If the plugin was never attached, drop its request to attach and its commands.
             if let attachment { outcome.commands.append(.detach(attachment)) } else { outcome = Outcome() }
             refuse(error)
         }
@@ -104,9 +106,10 @@ public struct SidecarSession: Sendable {
         }
     }
 
-    /// Attaches the program to the capability, under a number that was never used before.
+    /// Attaches the plugin to the capability, under a number that was never used before.
     ///
-    /// - Returns: the command to pass to the relay, before those of `receive`.
+    /// - Returns: the command to pass to the relay before the commands from `receive`; nil unless the plugin is waiting
+    ///   to be attached.
     public mutating func grant(_ number: UInt64) -> Command? {
         guard stage == .asking else { return nil }
         stage = .attaching(number)
@@ -114,7 +117,7 @@ public struct SidecarSession: Sendable {
         return .attach(number)
     }
 
-    /// Sends the program the reason, and ends the session.
+    /// Sends the plugin the reason, and ends the session.
     public mutating func refuse(_ error: SidecarError) {
         guard !hasEnded else { return }
         stage = .ended
@@ -122,9 +125,9 @@ public struct SidecarSession: Sendable {
         SidecarNotice.refused(error.description).write(to: &output)
     }
 
-    // MARK: To the program
+    // MARK: To the plugin
 
-    /// Handles an event of the relay. Events for an earlier program are dropped.
+    /// Handles an event of the relay. Events for a previously attached plugin are dropped.
     public mutating func relay(_ event: RelayEvent<RawMessage>) {
         switch (stage, event) {
         case (.attaching(let number), .attached(let granted, _)) where granted == number:
@@ -136,13 +139,14 @@ public struct SidecarSession: Sendable {
         }
     }
 
-    /// Tells the program that one of its topics has missed messages.
+    /// Notifies the plugin that one of its topics has missed `count` messages.
     package mutating func relayLoss(of count: UInt64) { if case .serving = stage { queue.lose(count) } }
 
     /// Whether there are bytes to write.
     public var hasBytes: Bool { !output.isEmpty || !queue.isEmpty }
 
-    /// Removes and returns bytes to write, about `count` at most; to be called when the socket can take them.
+    /// Removes and returns the bytes to write: whole frames, until there are at least `count` bytes or none are left.
+    /// Call it when the socket is writable.
     public mutating func takeBytes(about count: Int = 1 << 16) -> [UInt8] {
         while output.count < count, let item = queue.popFirst() {
             switch item {
