@@ -2,7 +2,10 @@ public import EthCrypto
 public import Primitives
 import RLP
 
-/// A chain of up to three signed links from a founder's key to a node's key. Keys are identified by their addresses.
+/// A chain of up to three signed links from a founder's key to a node's key.
+///
+/// A *founder* is a key that nodes are configured to trust (`AdmissionPolicy.founders`), and a *member* is a key that
+/// holds an invitation. Keys are identified by their addresses.
 public struct Invitation: Hashable, Sendable {
     /// One key's invitation of another.
     public struct Link: Hashable, Sendable {
@@ -27,7 +30,8 @@ public struct Invitation: Hashable, Sendable {
 
     /// The signer of the first link.
     public var founder: Address { links[0].issuer }
-    /// The key that the founder invited. All nodes below it share its peer slots.
+    /// The *sponsor*: the key that the founder invited directly. It shares its peer slots (`Sponsor`) with all keys
+    /// that it invites, directly or indirectly.
     public var sponsor: Address { links[0].invitee }
     /// The key that the last link invites.
     public var holder: Address { links[links.count - 1].invitee }
@@ -55,7 +59,7 @@ public struct Invitation: Hashable, Sendable {
         return longer
     }
 
-    /// Reads a list of links. Their depths decrease, so a fourth link fails before its signature is read.
+    /// Decodes a list of links. Depths must decrease, so a fourth link fails before its signature is recovered.
     init(network: Hash32, links fields: inout RLPReader) throws(CredentialError) {
         self.network = network
         var list: RLPReader = try fields.list()

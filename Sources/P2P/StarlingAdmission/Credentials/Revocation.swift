@@ -2,7 +2,7 @@ public import EthCrypto
 public import Primitives
 import RLP
 
-/// A signed, permanent withdrawal of a key's membership, and of all invitations below that key.
+/// A signed, permanent withdrawal of a key's membership, and of all invitations that descend from that key.
 ///
 /// A founder can revoke any key except a founder's. A member's revocation applies only to invitations that descend from that member.
 public struct Revocation: Hashable, Sendable {
@@ -12,7 +12,8 @@ public struct Revocation: Hashable, Sendable {
     public let subject: Address
     /// The signer.
     public let issuer: Address
-    /// The signer's own invitation; nil for a founder. Nodes count the revocation against its sponsor's quota.
+    /// The signer's own invitation; nil for a founder. Its `Invitation.sponsor` determines the storage quota that the
+    /// revocation counts against (`RevocationList`).
     public let authority: Invitation?
     private let signature: Signature
 

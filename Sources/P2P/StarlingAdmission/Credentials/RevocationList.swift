@@ -4,14 +4,15 @@ import RLP
 
 /// The revocations that a node has accepted.
 ///
-/// Revocations never expire, so their number is limited. The founders and the members have separate quotas. Of the
-/// members' quota, each sponsor has one share and its invitees have another, so that they can't use up the sponsor's.
+/// Revocations never expire, so their number is limited. The founders and the members have separate quotas. Within the
+/// members' quota, each sponsor (`Invitation.sponsor`) has one share, and the keys that descend from it have another,
+/// so that they can't use up the sponsor's.
 public struct RevocationList: Sendable {
     /// A verified revocation. It keeps the recovered addresses, so that a restart needs no signature recovery.
     private struct Entry: Sendable, RLPCodable {
         let subject: Address
         let issuer: Address
-        /// The sponsor whose share it counts against; zero for a founder.
+        /// The sponsor of the signer's invitation; zero if the signer is a founder.
         let sponsor: Address
         let encoded: [UInt8]
 
@@ -49,6 +50,7 @@ public struct RevocationList: Sendable {
     static let sponsorShare: Int = 128
 
     private var entries: [Entry] = []
+    /// The keys that have revoked each subject.
     private var issuers: [Address: Set<Address>] = [:]
     private var counts: [Share: Int] = [:]
     private var encodings: Set<[UInt8]> = []
@@ -75,7 +77,7 @@ public struct RevocationList: Sendable {
 
     var count: Int { entries.count }
 
-    /// Whether the list has exactly these bytes, which then need no verification.
+    /// Whether the list has a revocation with exactly this encoding, which then needs no verification.
     func contains(encoded: [UInt8]) -> Bool { encodings.contains(encoded) }
 
     /// Returns a hash that doesn't depend on the order of arrival.
@@ -113,7 +115,7 @@ public struct RevocationList: Sendable {
         encodings.insert(entry.encoded)
     }
 
-    /// The form in the node's store.
+    /// The encoding of the list for the node's store.
     var stored: [UInt8] {
         var writer: RLPWriter = RLPWriter()
         writer.write(list: entries)

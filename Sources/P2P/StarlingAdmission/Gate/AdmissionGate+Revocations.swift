@@ -14,14 +14,15 @@ struct RevocationStore: Sendable {
     var digest: Hash32 = RevocationList().digest()
     var savedCount: Int = 0
     var isSaving: Bool = false
-    /// Whether the last write failed, which was reported.
+    /// Whether the last write failed, so that repeated failures are reported only once.
     var hasFailed: Bool = false
     /// Each node's allowance for revocations that need verification. It outlasts the node's connections.
     private var budgets: [NodeID: TokenBucket] = [:]
 
     var hasUnsaved: Bool { savedCount < list.count }
 
-    /// Charges a node for verifications. Returns false beyond one full list, plus twice the pace of an honest catch-up.
+    /// Charges a node for verifying `count` revocations, and returns false if it exceeds its budget. The burst is one
+    /// full list, and the rate is twice that at which an honest peer sends its list.
     mutating func spend(_ count: Int, of id: NodeID, now: Instant) -> Bool {
         if budgets[id] == nil, budgets.count >= 1024 { budgets = [:] }
         let full: TokenBucket = TokenBucket(burst: Double(2 * RevocationList.quota), perSecond: 256, now: now)
@@ -29,7 +30,8 @@ struct RevocationStore: Sendable {
     }
 }
 
-// Revocations are flooded to all peers. Peers that were offline catch up at the start of a session, when digests differ.
+// Revocations are flooded to all peers. A peer that was offline catches up at the start of a session: if the two
+// digests differ, each side sends its whole list.
 extension AdmissionGate {
     /// Reads the stored revocations. This can't wait for a job, because revoked nodes could connect in the meantime.
     mutating func loadRevocations(_ node: inout CapabilityContext<Self>) {
@@ -42,7 +44,8 @@ extension AdmissionGate {
         }
     }
 
-    /// Sends the next revocations to a peer that is catching up. The pace keeps a long list from delaying other messages.
+    /// Sends the next batch of revocations to a peer that is catching up. One batch per second keeps a long list from
+    /// delaying other messages.
     mutating func shareRevocations(with index: Int, _ node: inout CapabilityContext<Self>) {
         guard applicants[index].isAdmitted, let start = applicants[index].nextRevocation else { return }
         let batch: [[UInt8]] = revocations.list.encoded(from: start, limit: 2 * Message.maxRevocations)

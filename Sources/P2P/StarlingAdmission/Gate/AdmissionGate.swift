@@ -19,7 +19,7 @@ package struct AdmissionGate: Capability {
         case admitted(ConnectionID)
         /// The policy was replaced, so these refused nodes are worth another dial.
         case mayRetry([NodeID])
-        /// A line for the operator.
+        /// A log message for the operator.
         case notice(String)
         /// The stored revocations can't be read or written.
         case storageFailed(String)
@@ -44,13 +44,13 @@ package struct AdmissionGate: Capability {
     /// The label of a refusal in the peer journal and in metrics.
     package static let refusalLabel: String = "notAdmitted"
 
-    /// The time for a peer to present its credential, as for `eth`'s Status.
+    /// The time that a peer has to present its credential, the same as for `eth`'s Status.
     private static let timeout: Duration = .seconds(5)
     /// The interval at which all peers are checked again, because credentials expire and stakes change.
     private static let reviewInterval: Duration = .seconds(1)
 
     private(set) var options: AdmissionOptions
-    /// In the order of their arrival. When a sponsor loses slots, its oldest peers stay.
+    /// The connections, oldest first, so that a sponsor's oldest peers stay when it loses slots.
     var applicants: [Applicant] = []
     var revocations: RevocationStore = RevocationStore()
     package private(set) var refusals: RefusalLog = RefusalLog()
@@ -99,7 +99,8 @@ package struct AdmissionGate: Capability {
     package mutating func greeted(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
         applicants.append(Applicant(peer, timeout: peer.timeout(Self.timeout), now: node.now))
         guard let decision = review(applicants.count - 1, &node) else { return }
-        // One side has to present its credential first. The other reveals nothing until it has admitted the first.
+        // The initiator presents its credential first. The other side reveals its own only after admitting the
+        // initiator.
         if peer.traits.isInitiator { presentCredential(to: peer, &node) }
         if case .admitted(let sponsor) = decision { admit(applicants.count - 1, sponsor, &node) }
         node.deadline = node.deadline ?? node.now + Self.reviewInterval
@@ -181,7 +182,8 @@ package struct AdmissionGate: Capability {
         return true
     }
 
-    /// Returns the state that a connection is entitled to; nil after refusing it.
+    /// Consults the policy and returns the connection's new state. If the policy refuses it, disconnects it and returns
+    /// nil.
     private mutating func review(_ index: Int, _ node: inout CapabilityContext<Self>) -> Applicant.State? {
         let applicant: Applicant = applicants[index]
         var request: AdmissionRequest = request(
@@ -205,7 +207,8 @@ package struct AdmissionGate: Capability {
         return nil
     }
 
-    /// The number of other nodes with a prior claim to the sponsor's slots: all its peers for a newcomer, otherwise the older ones.
+    /// Returns the number of other nodes with a prior claim to the sponsor's slots. For a pending connection these are
+    /// all of the sponsor's admitted peers; for an admitted one, only the older ones.
     private func slotsInUse(of sponsor: Sponsor, before index: Int) -> Int {
         let rivals: ArraySlice<Applicant> = applicants[index].isAdmitted ? applicants[..<index] : applicants[...]
         let ids: [NodeID] = rivals.compactMap { rival in

@@ -14,13 +14,13 @@ struct Applicant: Sendable {
     var state: State
     /// Whether the peer shares `st.admit/1` and hasn't sent its Credential message yet.
     var isCredentialDue: Bool
-    /// Nil if the peer has presented none.
+    /// The peer's decoded credential, or the decoding error; nil if it has presented none.
     var credential: Result<Credential, CredentialError>?
     /// Whether the peer has admitted this node.
     var hasAdmittedUs: Bool = false
     /// Whether the peer has admitted this node, and keeps revocations.
     var wantsRevocations: Bool = false
-    /// The position in this node's revocations from which they remain to be sent; nil if none remain.
+    /// The index in this node's revocation list of the next one to send to the peer; nil if none remain.
     var nextRevocation: Int?
 
     init(_ peer: Peer, timeout: Duration, now: Instant) {
@@ -31,7 +31,7 @@ struct Applicant: Sendable {
 
     var isAdmitted: Bool { if case .admitted = state { true } else { false } }
 
-    /// Nil for a relayed session.
+    /// The peer's IP address; nil for a relayed session.
     var address: IPAddress? { peer.endpoint.ip.isUnspecified ? nil : peer.endpoint.ip }
 
     /// The account whose stake backs the peer.

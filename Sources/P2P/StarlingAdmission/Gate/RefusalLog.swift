@@ -16,7 +16,7 @@ package struct RefusalLog: Sendable {
 
     static let capacity: Int = 128
 
-    /// The oldest first.
+    /// The entries, oldest first.
     package private(set) var entries: [Entry] = []
 
     mutating func add(_ id: NodeID?, at address: IPAddress?, _ reason: String, unixTime: Instant) {

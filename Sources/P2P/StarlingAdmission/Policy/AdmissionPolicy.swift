@@ -13,7 +13,8 @@ public protocol AdmissionPolicy: Sendable {
     /// before the remote identity is known. True by default.
     func allows(_ address: IPAddress) -> Bool
 
-    /// The keys from which authority to revoke derives. The node stores and forwards no other revocations. Empty by default.
+    /// The keys that may revoke others, directly or through the members that they invite. The node stores and forwards
+    /// only revocations that derive from one of them. Empty by default.
     var founders: Set<Address> { get }
 }
 
@@ -60,7 +61,8 @@ public enum AdmissionDecision: Hashable, Sendable {
     case refuse(String)
 }
 
-/// The owner of a group of nodes that share a number of peer slots. The limit makes additional node IDs worthless.
+/// The owner of a group of nodes that share a number of peer slots: a key that a founder has invited, or an account
+/// with stake. The shared limit defeats Sybil attacks, because additional node IDs gain no slots.
 public struct Sponsor: Hashable, Sendable {
     /// The sponsor's identity, such as an account.
     public var id: Address

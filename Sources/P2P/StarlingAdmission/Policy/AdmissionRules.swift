@@ -77,7 +77,8 @@ public struct AdmissionRules: AdmissionPolicy, Hashable {
 }
 
 extension Credential {
-    /// The reason that the credential is invalid for the requesting node, regardless of its signer, as the end of a sentence.
+    /// Returns why the credential is invalid for the requesting node, such as "expired on …"; nil if it is valid. The
+    /// signer isn't checked. The text completes a sentence whose subject is the credential.
     package func problem(for request: AdmissionRequest) -> String? {
         let (network, holder, expiry): (Hash32, Address, UInt64)
         switch self {
