@@ -1,9 +1,11 @@
 package import NodeRecord
 
-/// The nodes in a text, as people keep them: one on each line or several, in quotes or not, with other columns of a spreadsheet
-/// beside them and a title above, or as a list in JSON. `#` begins a comment.
+/// A lenient parser for text files that list nodes.
+///
+/// A line may have several nodes, with or without quotes, and other spreadsheet columns. Title lines may precede the
+/// first node, and a JSON array works too. `#` begins a comment.
 package enum NodeLines {
-    /// A node or a list of nodes, and its line, counted from 1.
+    /// A node or a node list URL, with its line number, counted from 1.
     package struct Entry: Hashable, Sendable {
         package let line: Int
         package let node: Node
@@ -15,12 +17,14 @@ package enum NodeLines {
         case list(NodeListURL)
     }
 
-    /// The maximum length of a word that isn't a node. A node whose beginning is mistyped is longer, as it has a key.
+    /// The maximum length of a word that is skipped as not being a node. A longer one is an error: it is probably a
+    /// node with a mistyped scheme, because it is long enough to contain a key.
     private static let maxWord = 48
 
     /// Reads all nodes.
     ///
-    /// - Throws: for the first node that is malformed, and for a line without any, unless only titles are above it.
+    /// - Throws: for the first malformed node, and for a line without a node unless it is a title. A title precedes the
+    ///   first node and has no colon.
     package static func read(_ text: String) throws(NodeLinesError) -> [Entry] {
         var entries: [Entry] = []
         var firstTitle: Int?
@@ -41,17 +45,18 @@ package enum NodeLines {
             guard entries.isEmpty, !line.contains(":") else { throw NodeLinesError(line: index + 1, reason: .noNode) }
             firstTitle = firstTitle ?? index + 1
         }
-        // Titles above nothing are no titles.
+        // If no node follows, the supposed titles are errors.
         if entries.isEmpty, let firstTitle { throw NodeLinesError(line: firstTitle, reason: .noNode) }
         return entries
     }
 
-    /// Columns of spreadsheets, quotes of JSON and of word processors, angle brackets of mails.
+    /// Whether a character separates words: whitespace, CSV separators, straight and typographic quotes, the angle
+    /// brackets that emails put around URLs, and zero-width characters.
     private static func isBetweenWords(_ character: Character) -> Bool {
         character.isWhitespace || ",;|\"'`<>“”„‘’\u{feff}\u{200b}".contains(character)
     }
 
-    /// The node that a word is; nil if it is none.
+    /// Parses a word as a node or a node list URL; nil for an unrelated word.
     private static func node(_ word: Substring) throws(NodeLinesError.Reason) -> Node? {
         let start = word.prefix(10).lowercased()
         if start.hasPrefix("enr:") {
@@ -68,7 +73,7 @@ package enum NodeLines {
     }
 }
 
-/// Why a line of a text has no valid node.
+/// An error in one line of a text that `NodeLines` reads.
 package struct NodeLinesError: Error, Hashable, Sendable, CustomStringConvertible {
     package enum Reason: Error, Hashable, Sendable {
         case noNode

@@ -16,7 +16,7 @@ struct DNSReader {
 
     mutating func uint16() -> Int? { data(2)?.reduce(0) { $0 << 8 | Int($1) } }
 
-    /// The labels of a name in lower case.
+    /// Reads a domain name, following compression pointers, and returns its labels in lower case.
     ///
     /// - Complexity: O(1), because a name has at most 255 bytes, and each pointer must lead further back than the last one.
     mutating func name() -> [String]? {

@@ -10,17 +10,17 @@ public import SansIO
 public struct LocalSearch: Sendable {
     /// The port that all messages come from and go to (RFC 6762, section 3).
     public static let port: UInt16 = 5353
-    /// Where messages are sent to over IPv4: 224.0.0.251.
+    /// The IPv4 multicast group, 224.0.0.251.
     public static let groupV4 = Endpoint(ip: .v4(0xe000_00fb), port: port)
-    /// Where messages are sent to over IPv6: ff02::fb, on each interface.
+    /// The IPv6 multicast group, ff02::fb. Messages are sent to it on each interface.
     public static let groupV6 = Endpoint(ip: .v6(0xff02_0000_0000_0000, 0xfb), port: port)
 
-    /// The time between the first two questions; it doubles each time.
+    /// The interval between the first two queries. It doubles after each query, up to `longestPause`.
     private static let firstPause = Duration.seconds(1)
     private static let longestPause = Duration.seconds(300)
-    /// Answers to a question wait for a random time, so that not all nodes send at once (RFC 6762, section 6).
+    /// The random delay of a response, so that not all nodes respond at once (RFC 6762, section 6).
     private static let answerDelay = (least: Duration.milliseconds(20), span: Duration.milliseconds(100))
-    /// The minimum time between two answers (RFC 6762, section 6).
+    /// The minimum interval between two responses (RFC 6762, section 6).
     private static let answerInterval = Duration.seconds(1)
 
     private var pause = firstPause
@@ -48,7 +48,7 @@ public struct LocalSearch: Sendable {
             datagrams.append(MulticastMessage.questionBytes)
             nextQuestion = now + pause
             pause = min(pause + pause, Self.longestPause)
-            // Whoever is there learns of this node without asking.
+            // Announce this node with each query, so that other nodes learn of it without querying.
             nextAnswer = now
         }
         if let due = nextAnswer, due <= now {
@@ -60,8 +60,9 @@ public struct LocalSearch: Sendable {
 
     /// Handles a datagram, which may be this node's own.
     ///
-    /// - Returns: the nodes that it announces, at the address that it came from. Anybody on the local network can announce
-    ///   anybody. Over IPv6 that address is link-local, so a node that listens on one address only has that in its record.
+    /// - Returns: the announced nodes, each at the datagram's source address. They are unverified: any host on the
+    ///   local network can announce any node. If the source is a link-local IPv6 address, a routable IPv6 address in
+    ///   the record is used instead, because the node may listen only on that one.
     public mutating func received(
         _ bytes: [UInt8], from source: Endpoint, now: Instant, using random: inout NodeRandom
     ) -> [NodeContact] {

@@ -1,11 +1,11 @@
 import NodeRecord
 import Primitives
 
-/// A message of multicast DNS (RFC 6762) about the nodes of the local network: the question for them, or records of some.
+/// A multicast DNS message (RFC 6762): a query for the nodes on the local network, or a response with node records.
 ///
-/// Nodes are the instances of a service (RFC 6763). The TXT record of an instance is the text of its node record, in strings
-/// of at most 255 bytes as in EIP-1459. There are no SRV and address records: a node is at the address that the message came
-/// from, and its ports are in its record.
+/// Each node is an instance of a DNS-SD service (RFC 6763). An instance's TXT record holds its node record as text, in
+/// strings of at most 255 bytes as in EIP-1459. There are no SRV or address records: a node's address is the message's
+/// source address, and its ports are in its node record.
 enum MulticastMessage: Hashable, Sendable {
     case question
     /// The texts of node records (`enr:…`), not verified.
@@ -16,7 +16,7 @@ enum MulticastMessage: Hashable, Sendable {
     static let maxBytes = 9_000
     /// The maximum number of questions, and of records, in a message that is read.
     private static let maxEntries = 64
-    /// How long others may keep a record, in seconds (RFC 6762, section 10).
+    /// The TTL of the records: 4,500 seconds, big-endian (RFC 6762, section 10).
     private static let lifetime: [UInt8] = [0, 0, 0x11, 0x94]
 
     private enum RecordType {
@@ -27,7 +27,7 @@ enum MulticastMessage: Hashable, Sendable {
 
     // MARK: Reading
 
-    /// Parses a message; nil if it is malformed or about something else.
+    /// Parses a message; nil if it is malformed or concerns another service.
     init?(_ bytes: [UInt8]) {
         var reader = DNSReader(bytes)
         // Messages with another opcode or an error code are ignored (RFC 6762, section 18).
@@ -41,12 +41,14 @@ enum MulticastMessage: Hashable, Sendable {
             guard let name = reader.name(), let type = reader.uint16(), reader.uint16() != nil else { return nil }
             if name == Self.service, type == RecordType.pointer || type == RecordType.any { isAsked = true }
         }
+        // The QR bit distinguishes a response from a query.
         guard flags & 0x8000 != 0 else {
             guard isAsked else { return nil }
             self = .question
             return
         }
         var texts: [String] = []
+        // Each record has a name, a type, six bytes of class and TTL, and length-prefixed data.
         for _ in 0..<answers + authorities + others {
             guard let name = reader.name(), let type = reader.uint16(), reader.data(6) != nil,
                 let length = reader.uint16(), let data = reader.data(length)
@@ -60,7 +62,7 @@ enum MulticastMessage: Hashable, Sendable {
         self = .answer(texts)
     }
 
-    /// The strings of a TXT record, each of which has its length before it.
+    /// Concatenates the length-prefixed strings of a TXT record; nil if one is truncated.
     private static func joined(_ data: ArraySlice<UInt8>) -> String? {
         var text: [UInt8] = []
         var rest = data
@@ -74,10 +76,10 @@ enum MulticastMessage: Hashable, Sendable {
 
     // MARK: Writing
 
-    /// Asks which nodes there are.
+    /// The PTR query for all instances of the service.
     static let questionBytes: [UInt8] = header(questions: 1) + name(service) + entry(RecordType.pointer)
 
-    /// Announces a node: a pointer to its instance, and the text of that.
+    /// Returns the response that announces a node: a PTR record for its instance, and the instance's TXT record.
     static func announcement(of record: NodeRecord) -> [UInt8] {
         let instance = name([String(record.id.hex.prefix(32))] + service)
         let text = Array(record.description.utf8)
@@ -90,6 +92,7 @@ enum MulticastMessage: Hashable, Sendable {
     }
 
     private static func header(questions: UInt8 = 0, records: UInt8 = 0) -> [UInt8] {
+        // 0x84 sets the flags QR (response) and AA (authoritative answer).
         [0, 0, records > 0 ? 0x84 : 0, 0, 0, questions, 0, records, 0, 0, 0, 0]
     }
 

@@ -2,14 +2,14 @@ extension NodeList {
     /// The list as a zone file (RFC 1035). Texts of more than 255 bytes are split into strings.
     ///
     /// - Parameters:
-    ///   - ttl: how long name servers may keep an entry, in seconds. An entry never changes, but the root does: it may be
-    ///     kept for a thirtieth of the time.
-    ///   - nameServer: the name of the zone's name server, outside of the zone, for a file that is a whole zone; nil for TXT
-    ///     records only.
+    ///   - ttl: the TTL of the entries in seconds. Entries never change, but the root does, so its TTL is a thirtieth
+    ///     of this, and at least 60.
+    ///   - nameServer: the zone's name server, which must be outside the zone. With it, the file is a complete zone
+    ///     with SOA and NS records; nil writes only the TXT records.
     public func zone(ttl: Int, nameServer: String? = nil) -> String {
         var lines = ["$ORIGIN \(url.domain)."]
         if let nameServer {
-            // Name servers fetch a zone anew when its serial number has grown, which has 32 bits (RFC 1982).
+            // Secondary name servers transfer a zone again when its 32-bit serial number has increased (RFC 1982).
             let times = "\(sequence & 0xffff_ffff) 3600 600 1209600 \(max(60, ttl / 30))"
             lines.append("@ \(ttl) IN SOA \(nameServer). hostmaster.\(url.domain). \(times)")
             lines.append("@ \(ttl) IN NS \(nameServer).")
@@ -26,8 +26,8 @@ extension NodeList {
         return lines.joined(separator: "\n") + "\n"
     }
 
-    /// Characters that would end a string or a line are written as numbers (RFC 1035, section 5.1): entries of kinds that this
-    /// program doesn't know may have any text.
+    /// Escapes quotes, backslashes and unprintable bytes as `\DDD` (RFC 1035, section 5.1). Entries of unknown kinds
+    /// may contain any text.
     private func quoted(_ bytes: ArraySlice<UInt8>) -> String {
         bytes.map { byte in
             let isPlain = (0x20..<0x7f).contains(byte) && byte != UInt8(ascii: "\"") && byte != UInt8(ascii: "\\")
@@ -70,7 +70,7 @@ extension NodeList {
                 if origin.hasSuffix(".") { origin.removeLast() }
                 continue
             }
-            // The quotes enclose every second part.
+            // After splitting at quotes, the parts with odd indices are the quoted strings.
             let parts = fields[1].split(separator: "\"", omittingEmptySubsequences: false)
             guard parts.count > 1, parts[0].contains("TXT") else { continue }
             let text = stride(from: 1, to: parts.count, by: 2).map { unquoted(parts[$0]) }.joined()

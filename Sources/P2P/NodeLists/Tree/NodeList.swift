@@ -4,14 +4,14 @@ import Primitives
 
 /// A whole node list (EIP-1459): the records of nodes and links to other lists, as a signed tree of TXT records.
 public struct NodeList: Sendable {
-    /// The maximum number of entries that are read or written.
+    /// The maximum number of entries in a list that is read. A new list may have half as many nodes and links.
     public static let maxCount = 100_000
-    /// The maximum number of names in a branch: with these it fits into one UDP packet of 512 bytes.
+    /// The maximum number of names in a written branch, so that it fits into a DNS response of 512 bytes.
     private static let branchSize = 13
 
     /// The address of the list.
     public let url: NodeListURL
-    /// Grows with each change of the list.
+    /// The sequence number, which increases with each change of the list.
     public let sequence: UInt64
     /// The nodes, in the order of their ids.
     public let records: [NodeRecord]
@@ -49,7 +49,7 @@ public struct NodeList: Sendable {
         self.texts = texts
     }
 
-    // Adds the leaves and the branches above them; returns the name of the top.
+    // Adds the leaves and the branches above them, and returns the name of the subtree's root.
     private static func addTree(of leaves: [String], to entries: inout [EntryName: String]) -> EntryName {
         func add(_ text: String) -> EntryName {
             let name = EntryName(of: text)
@@ -69,7 +69,7 @@ public struct NodeList: Sendable {
 
     /// Reads a list from its TXT records, and verifies the signature and all hashes.
     ///
-    /// - Parameter texts: by domain name; others than those of the list are ignored.
+    /// - Parameter texts: the TXT records by domain name. Those that aren't part of the list are ignored.
     /// - Throws: the first fault found.
     public init(_ url: NodeListURL, verifying texts: [String: String]) throws(NodeListError) {
         var byName: [String: String] = [:]

@@ -5,16 +5,16 @@ import Primitives
 /// The name of an entry: the first bytes of the Keccak-256 hash of its text, in base32. So a name server can't change an
 /// entry.
 struct EntryName: Hashable, Comparable, Sendable {
-    /// Upper case.
+    /// The name in upper-case base32.
     let text: String
 
-    /// EIP-1459 allows to shorten the hash down to 12 bytes. Nil for anything else.
+    /// Parses a name; nil unless it is the base32 of 12 to 32 bytes. EIP-1459 allows abbreviated hashes.
     init?(_ text: String) {
         guard let bytes = BitText.base32.decode(text.utf8), (12...32).contains(bytes.count) else { return nil }
         self.text = text.uppercased()
     }
 
-    /// The name of an entry that this program makes: 16 bytes of the hash, like go-ethereum's.
+    /// Computes the name of an entry from the first 16 bytes of its hash, as go-ethereum does.
     init(of entry: String) {
         let hash = Keccak256.hash(entry.utf8)
         text = BitText.base32.encode(hash.bytes.prefix(16))
@@ -36,16 +36,16 @@ enum NodeListEntry: Hashable, Sendable {
     case node(NodeRecord)
     /// Another list.
     case link(NodeListURL)
-    /// An entry of a kind that this program doesn't know, or a record with an identity scheme that it doesn't know.
+    /// An entry of an unknown kind.
     case other
 
     static let branchPrefix = "enrtree-branch:"
-    /// The maximum number of names in a branch that is read. Writers make at most 13, and made 18 in 2020.
+    /// The maximum number of names in a branch that is read. Current tools write at most 13, but in 2020 they wrote 18.
     static let maxBranch = 64
 
     /// Parses the text of an entry.
     ///
-    /// - Returns: nil if an entry of a known kind is malformed.
+    /// - Returns: nil if an entry of a known kind is malformed, or is a node record with an unknown identity scheme.
     init?(_ text: String) {
         if text.hasPrefix(Self.branchPrefix) {
             let names = text.dropFirst(Self.branchPrefix.count).split(separator: ",", omittingEmptySubsequences: true)

@@ -10,9 +10,9 @@ public struct NodeListRoot: Hashable, Sendable {
     let nodes: EntryName
     /// The name of the entry from which all links to other lists can be reached.
     let links: EntryName
-    /// Grows with each change of the list.
+    /// The sequence number, which increases with each change of the list.
     public let sequence: UInt64
-    /// 65 bytes. Like go-ethereum, this ignores the last one, the recovery id, when it verifies.
+    /// The 65-byte signature. As in go-ethereum, verification ignores the last byte, the recovery id.
     private let signature: [UInt8]
 
     init(nodes: EntryName, links: EntryName, sequence: UInt64, signedBy key: PrivateKey) {
@@ -38,7 +38,7 @@ public struct NodeListRoot: Hashable, Sendable {
         self.signature = signature
     }
 
-    /// The root among the TXT records of a domain, which may have records of other kinds.
+    /// Finds the root among a domain's TXT records, which may include unrelated ones, and verifies its signature.
     ///
     /// - Throws: `missingRoot`, `malformedRoot`, `wrongSignature`.
     init(of url: NodeListURL, in texts: [String]) throws(NodeListError) {
@@ -50,7 +50,7 @@ public struct NodeListRoot: Hashable, Sendable {
     }
 
     private func isSigned(by url: NodeListURL) -> Bool {
-        // The recovery id isn't verified, and may have a value that `Signature` doesn't take.
+        // Replace the recovery id with 0: it isn't verified, and may have a value that `Signature` rejects.
         guard let signature = Signature(signature.prefix(64) + [0]) else { return false }
         return signature.verify(Keccak256.hash(Self.content(nodes, links, sequence).utf8), by: url.publicKey)
     }

@@ -8,7 +8,7 @@ public struct NodeListURL: Hashable, Sendable {
 
     /// The key that signs the root of the list.
     public let publicKey: PublicKey
-    /// The domain name at which the root is, in lower case.
+    /// The domain name of the root's TXT record, in lower case.
     public let domain: String
 
     /// The URL of a list at a domain, signed by this key.
@@ -34,7 +34,8 @@ public struct NodeListURL: Hashable, Sendable {
         try self.init(publicKey: publicKey, domain: text[text.index(after: at)...])
     }
 
-    /// Whether the text is a domain name at which a list can be. The longest name in DNS is 253 characters; the hash of an entry and a dot come before the domain.
+    /// Whether the text is a valid domain name for a list. It may have 200 characters, because DNS allows 253, and an
+    /// entry's name adds its hash and a dot.
     package static func isDomain(_ text: some StringProtocol) -> Bool {
         guard (1...200).contains(text.utf8.count) else { return false }
         return text.split(separator: ".", omittingEmptySubsequences: false).allSatisfy { label in

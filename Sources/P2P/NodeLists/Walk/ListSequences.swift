@@ -11,7 +11,7 @@ public struct ListSequences: Hashable, Sendable {
     /// Creates an empty set of sequence numbers.
     public init() {}
 
-    /// The numbers of the lists in use, and of earlier ones as far as there is room.
+    /// Combines the sequence numbers of the lists in use with those of `earlier`, which are kept only up to `maxCount`.
     init(of lists: [(url: NodeListURL, sequence: UInt64)], after earlier: ListSequences) {
         for (url, sequence) in lists.prefix(Self.maxCount) { numbers[url] = sequence }
         for (url, sequence) in earlier.sorted where numbers.count < Self.maxCount && numbers[url] == nil {

@@ -1,33 +1,34 @@
 import SansIO
 
-/// What a walk knows of one list.
+/// The state of a `NodeListWalk` for one list.
 struct ListState: Sendable {
     /// An entry that is to be looked up.
     struct Item: Hashable, Sendable {
         let name: EntryName
-        /// Whether it is below the root's links. Nodes there are ignored, and so are links below the nodes.
+        /// Whether the entry is in the link subtree. Nodes in that subtree are ignored, and so are links in the node
+        /// subtree.
         let isLink: Bool
     }
 
-    /// The maximum number of entries that are known by name only. A list can't fill the memory with more.
+    /// The maximum number of entries that wait to be looked up, so that a list can't exhaust the node's memory.
     private static let maxItems = 10_000
 
     let url: NodeListURL
-    /// The list that the operator has named and that led to this one; `url` if he has named this one.
+    /// The configured list whose links led to this one; `url` if this list is itself configured.
     let origin: NodeListURL
-    /// The number of links that led to it; 0 for a list that the operator has named.
+    /// The number of links that were followed to reach the list; 0 for a configured list.
     let depth: Int
-    /// The highest sequence number that was seen of it, perhaps in an earlier run.
+    /// The highest sequence number seen for the list, possibly in an earlier run.
     private(set) var sequence: UInt64?
     /// The time at which the root is to be looked up; nil while that lookup is pending.
     var rootDue: Instant?
     /// Nothing is looked up before this time.
     var restsUntil: Instant
     var failures = 0
-    /// The last failure of the root; nil once it was read.
+    /// The error of the last root lookup; nil once the root has been read.
     var failure: NodeListError?
     private var items: [Item] = []
-    /// Entries that no name server had since the root was read, and those for which there was no room.
+    /// The entries that couldn't be read since the root was read, and those that didn't fit into `items`.
     private(set) var missing: Set<Item> = []
     private var seen = RecentSet<EntryName>(capacity: 2 * Self.maxItems)
 
@@ -46,7 +47,8 @@ struct ListState: Sendable {
     /// Whether there are entries to look up.
     var hasItems: Bool { !items.isEmpty }
 
-    /// Takes a new root. What is below it and was seen already isn't looked up again, unless the list is `finished`.
+    /// Applies a newly read root. While entries are still queued, those that were already seen aren't queued again;
+    /// otherwise the walk of the tree starts over.
     mutating func update(_ root: NodeListRoot, now: Instant) throws(NodeListError) {
         if let sequence, sequence > root.sequence {
             throw .olderRoot(domain: url.domain, sequence: root.sequence, known: sequence)
@@ -74,7 +76,7 @@ struct ListState: Sendable {
     /// Notes an entry that couldn't be read.
     mutating func miss(_ item: Item) { if missing.count < Self.maxItems { missing.insert(item) } }
 
-    /// Puts back what is missing, as far as there is room. Returns false if nothing is.
+    /// Queues the missing entries again, up to `maxItems`. Returns false if none are missing.
     mutating func retryMissing() -> Bool {
         guard !missing.isEmpty else { return false }
         let again = missing.sorted { $0.name < $1.name }.prefix(Self.maxItems - items.count)
@@ -83,11 +85,11 @@ struct ListState: Sendable {
         return true
     }
 
-    /// Puts back an entry whose lookup failed.
+    /// Queues an entry again whose lookup couldn't be started.
     mutating func put(back item: Item) { if items.count < Self.maxItems { items.append(item) } }
 
-    /// The next entry: links first, because they lead to more lists; then a random one, so that nobody who knows the list
-    /// knows whom this node dials.
+    /// Removes and returns the next entry to look up. Links come first, because they lead to more lists. The others
+    /// come in random order, so that an attacker who knows the list can't predict which nodes this node dials.
     mutating func next(using random: inout NodeRandom) -> Item? {
         guard !items.isEmpty else { return nil }
         let index = items.firstIndex(where: \.isLink) ?? Int.random(in: items.indices, using: &random)

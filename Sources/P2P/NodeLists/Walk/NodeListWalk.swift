@@ -23,11 +23,11 @@ public struct NodeListWalk: Sendable {
         let deadline: Instant
     }
 
-    /// The maximum number of lists, with those that other lists link to.
+    /// The maximum number of lists, including those reached through links.
     private static let maxLists = 32
-    /// How far links are followed.
+    /// The maximum number of links that are followed from a configured list.
     private static let maxDepth = 3
-    /// The maximum number of lookups at once.
+    /// The maximum number of pending lookups, and the burst of the rate limit.
     private static let burst = 10.0
     /// After this time without an answer a lookup counts as failed. The system's resolver gives up earlier.
     private static let timeout = Duration.seconds(30)
@@ -45,8 +45,8 @@ public struct NodeListWalk: Sendable {
     private var rate: TokenBucket
 
     /// - Parameters:
-    ///   - urls: the lists that the operator has named.
-    ///   - sequences: those of an earlier walk. A list with a lower number is refused.
+    ///   - urls: the configured lists.
+    ///   - sequences: the sequence numbers from an earlier walk. A root with a lower number is refused.
     ///   - lookupsPerSecond: by default 3, like go-ethereum.
     public init(
         _ urls: [NodeListURL], after sequences: ListSequences = ListSequences(), lookupsPerSecond: Double = 3,
@@ -57,7 +57,7 @@ public struct NodeListWalk: Sendable {
         rate = TokenBucket(burst: Self.burst, perSecond: lookupsPerSecond, now: now)
     }
 
-    /// The lists that are known, with those that others link to.
+    /// The URLs of all known lists, including those reached through links.
     public var urls: [NodeListURL] { lists.map(\.url) }
 
     /// The sequence numbers to keep for the next walk.
@@ -70,13 +70,13 @@ public struct NodeListWalk: Sendable {
         pending.isEmpty && !lists.contains { $0.hasItems || $0.rootDue.map { $0 <= now } ?? false }
     }
 
-    /// The names of entries that no name server had since the roots were read, or that were one too many: nodes below them are
-    /// unknown. They are sorted.
+    /// The sorted domain names of the entries that couldn't be read or queued since the roots were read. The nodes
+    /// below these entries are unknown.
     package var missing: [String] {
         lists.flatMap { list in list.missing.map { "\($0.name.text).\(list.url.domain)" } }.sorted()
     }
 
-    /// Looks up again what is missing. Returns false if nothing is.
+    /// Queues the `missing` entries for another lookup. Returns false if there are none.
     package mutating func retryMissing() -> Bool {
         var isAnyMissing = false
         for index in lists.indices where lists[index].retryMissing() { isAnyMissing = true }
@@ -125,7 +125,7 @@ public struct NodeListWalk: Sendable {
         return lookups
     }
 
-    // What to look up of a list: its root if that is due (`.some(nil)`), an entry, or nothing (nil).
+    // Returns a list's next lookup: `.some(nil)` for its root if that is due, otherwise an entry; nil if there is none.
     private mutating func next(
         of list: Int, now: Instant, using random: inout NodeRandom
     ) -> ListState.Item?? {
@@ -159,7 +159,8 @@ public struct NodeListWalk: Sendable {
             }
         }
         guard let text = texts?.first(where: item.name.matches), let entry = NodeListEntry(text) else {
-            // The list has changed since, or the name server is broken: the next root will tell.
+            // The list has changed since its root was read, or the name server is faulty. The next root lookup restarts
+            // the walk.
             lists[request.list].miss(item)
             giveUp(request, isOutage: texts == nil, now: now)
             return .nothing
@@ -180,8 +181,8 @@ public struct NodeListWalk: Sendable {
         lists.append(ListState(link, sequence: earlier[link], linkedFrom: list, now: now))
     }
 
-    // An entry isn't tried again before the root has been: the root is looked up soon after five failures,
-    // or if no name server has responded.
+    // Counts a failed lookup, and returns the backoff. The entry isn't retried directly: instead, the root is looked up
+    // again after the backoff, if `isOutage` is true or at every fifth failure.
     @discardableResult
     private mutating func giveUp(_ request: Pending, isOutage: Bool = true, now: Instant) -> Duration {
         lists[request.list].failures += 1
