@@ -3,7 +3,7 @@ package import Execution
 package import Primitives
 package import Storage
 
-/// What a client changes of the block in which its calls are executed.
+/// A client's overrides for the context of the block in which its calls are executed.
 package struct BlockOverrides: Sendable {
     package var number: UInt64?
     package var time: UInt64?
@@ -14,16 +14,16 @@ package struct BlockOverrides: Sendable {
     package var randomness: Hash32?
     package var baseFee: UInt256?
     package var blobBaseFee: UInt256?
-    /// Only a simulated block has these two.
+    /// `beaconRoot` and `withdrawals` are only supported by `eth_simulateV1`.
     package var beaconRoot: Hash32?
     package var withdrawals: [Withdrawal]?
-    /// Clients can't set these two. They make a call see the block as the child of another one.
+    /// Clients can't set `parentHash` and `excessBlobGas`. They are set for a call in the block after the head.
     private var parentHash: Hash32?
     package private(set) var excessBlobGas: UInt64?
 
     package init() {}
 
-    /// The fields that follow from a block's parent and its timestamp.
+    /// Creates the overrides that describe the child of `parent` with the timestamp `time`.
     package init(after parent: ChainHead, time: UInt64, config: ChainConfig) {
         (number, self.time, parentHash) = (parent.number + 1, time, parent.hash)
         let fork: Fork = config.fork(number: parent.number + 1, time: time)
@@ -53,7 +53,7 @@ package struct BlockOverrides: Sendable {
         }
     }
 
-    /// Changes the context of a call that isn't in a simulated block.
+    /// Applies the overrides to the context of a call outside `eth_simulateV1`.
     package func apply(to context: inout BlockContext) throws(RPCError) {
         for (name, isGiven) in [("beaconRoot", beaconRoot != nil), ("withdrawals", withdrawals != nil)] where isGiven {
             throw .failed("block override \"\(name)\" is not supported for this RPC method")

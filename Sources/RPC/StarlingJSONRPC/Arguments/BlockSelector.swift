@@ -4,7 +4,8 @@ package import Primitives
 package enum BlockSelector: Hashable, Sendable {
     case earliest
     case latest
-    /// The next block in calls and estimates (`CallBlock`), and on a development chain (`RPCContext.including`); otherwise the same as `latest`.
+    /// The same as `latest`, except in calls and gas estimates (`CallBlock`) and on a development chain
+    /// (`RPCContext.including`), where it is the next block.
     case pending
     case safe
     case finalized

@@ -1,6 +1,6 @@
 package import Primitives
 
-// Reads values as the types of Ethereum's JSON-RPC, quantity and data. The texts of the errors are go-ethereum's.
+// Decodes the quantity and data types of Ethereum's JSON-RPC. The error messages are go-ethereum's.
 extension JSON {
     package func text() throws(ArgumentError) -> String {
         guard case .string(let text) = self else { throw .wrongKind("a string") }
@@ -38,7 +38,7 @@ extension JSON {
 
     /// - Parameter name: go-ethereum's name of the type, for the error.
     package func fixedBytes<Value: FixedBytes>(_ name: String) throws(ArgumentError) -> Value {
-        // Unlike `Value(hex:)`, this is specialized for each type.
+        // A fast path: unlike `Value(hex:)`, it is specialized for each type.
         if var text: String = string, text.utf8.starts(with: "0x".utf8),
             let bytes: [UInt8] = text.withUTF8(Hex.decode), let value: Value = Value(bytes)
         {

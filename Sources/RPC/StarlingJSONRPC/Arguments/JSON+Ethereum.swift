@@ -18,7 +18,7 @@ extension JSON {
     /// A hash or an address: `0x` and two hexadecimal digits for each byte.
     public static func data(_ value: some FixedBytes) -> JSON { .string(value.description) }
 
-    /// The value as `write` makes it; null if it is nil.
+    /// Returns `write(value)`, or JSON null if `value` is nil.
     package static func optional<Value>(_ value: Value?, _ write: (Value) -> JSON) -> JSON { value.map(write) ?? .null }
 
     /// The shortest decimal number that is read back as the same value; null for infinity and NaN.

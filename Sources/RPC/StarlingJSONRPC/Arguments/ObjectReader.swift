@@ -24,7 +24,7 @@ package struct ObjectReader {
         self.index = index
     }
 
-    /// As the other one; null is an object without members.
+    /// Like `init(_:_:)`, but treats null as an empty object.
     package init(_ json: JSON, orEmpty what: String) throws(ArgumentError) {
         try self.init(json == .null ? .object([]) : json, what)
     }
@@ -36,12 +36,12 @@ package struct ObjectReader {
     /// The value of a member; nil if it is missing.
     package subscript(name: String) -> JSON? { position(of: name).map { members[$0].value } }
 
-    /// The distinct names, in their order. With repetitions, a caller would decode one large value many times.
+    /// The distinct member names, in order. Without deduplication, a caller could decode one large value many times.
     package var names: [String] {
         members.indices.filter { position(of: members[$0].name) == $0 }.map { members[$0].name }
     }
 
-    /// Refuses members that aren't known, for objects in which a wrong name would change the result.
+    /// Rejects unknown members. Use it where ignoring a misspelled name would change the result.
     package func allow(_ known: Set<String>) throws(ArgumentError) {
         if let unknown = members.first(where: { !known.contains($0.name) })?.name {
             throw ArgumentError("unknown field '\(unknown)'")
@@ -60,7 +60,7 @@ package struct ObjectReader {
         }
     }
 
-    /// Reads a member that must be there.
+    /// Reads a required member.
     package func member<Value>(
         _ name: String, _ read: (JSON) throws(ArgumentError) -> Value
     ) throws(ArgumentError) -> Value {

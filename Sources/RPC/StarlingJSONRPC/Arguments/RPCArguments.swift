@@ -103,7 +103,7 @@ public struct RPCArguments: Sendable {
     }
 }
 
-/// What is wrong with a parameter.
+/// The reason why a parameter is invalid.
 package struct ArgumentError: Error {
     package let description: String
 

@@ -1,7 +1,7 @@
 import Primitives
 
 extension RPCContext {
-    /// The size of the largest request whose arguments are decoded in place. That takes about a millisecond.
+    /// The size in bytes of the largest request that is decoded on the calling thread, in about a millisecond.
     private static let maxBytesDecodedInPlace: Int = 32 << 10
 
     /// Runs `body`, which converts a call's arguments from JSON.

@@ -1,15 +1,16 @@
 package import Primitives
 package import StarlingHTTP
 
-/// Answers the body of an HTTP request or a WebSocket message: one call, or a batch of calls.
+/// Dispatches the body of an HTTP request or a WebSocket message: one call, or a batch of calls.
 ///
-/// It starts on the connection's event loop. A read, or a run of reads in a batch, goes to a worker thread and back at most once.
+/// Dispatch starts on the connection's event loop. A database read moves to a worker thread and back. Consecutive reads
+/// in a batch make that trip together.
 package final class Dispatcher: Sendable {
     /// The maximum size of a request that is parsed on the event loop. That takes less than a millisecond.
     private static let maxBytesOnLoop: Int = 32 << 10
-    /// The maximum number of calls that are made at once. A client that disconnects can't stop them.
+    /// The maximum number of calls in one `RPCMethod.Body.together` group. A disconnect can't cancel a running group.
     private static let maxTogether: Int = 512
-    /// The capacity of the response that is reserved for each of them, besides its id.
+    /// The response bytes reserved for each call of such a group, excluding its ID.
     private static let bytesTogether: Int = 512
 
     package let context: RPCContext
@@ -33,13 +34,13 @@ package final class Dispatcher: Sendable {
 
     /// Returns the response; nil for notifications, which get none, and for a client that has disconnected.
     ///
-    /// - Parameter stream: what subscriptions belong to; nil for HTTP.
+    /// - Parameter stream: records new subscriptions on a persistent connection; nil for HTTP.
     package func answer(to body: [UInt8], for client: IPAddress, stream: StreamCall? = nil) async -> RPCResponse? {
         let context: RPCContext = context.for(Caller(client: client, bytes: body.count), on: stream)
         do throws(RPCError) {
             guard body.count > Self.maxBytesOnLoop else { return try await answer(try Self.parse(body), context) }
             return try await ServerLoop.leave { () async throws(RPCError) in
-                // Consensus clients send blocks, which don't wait for their searches.
+                // Engine API payloads are parsed on the lookup threads, so that they don't queue behind scans.
                 let request: JSON = try await context.readCancellably(context.isEnginePort ? .lookup : .scan) {
                     (_, isOver) throws(RPCError) in
                     try Self.parse(body, isCancelled: isOver)
@@ -84,7 +85,7 @@ package final class Dispatcher: Sendable {
         return response.isEmpty ? nil : response
     }
 
-    /// Once this is negative, a batch's other calls aren't made.
+    /// The bytes left before the response size limit. Once it is negative, the rest of a batch isn't executed.
     private func capacity(of response: RPCResponse) -> Int { context.options.maxResponseBytes - response.byteCount }
 
     /// Returns a call's parts; nil unless it is a well-formed call of an enabled method.
@@ -95,7 +96,7 @@ package final class Dispatcher: Sendable {
         return (request.id, method, arguments)
     }
 
-    /// Answers the first calls, as far as the same worker threads can run them.
+    /// Runs the leading `BlockingCall`s of a batch, as long as they need the same kind of worker thread.
     ///
     /// - Returns: the number of calls answered.
     private func answerReads(
@@ -121,7 +122,7 @@ package final class Dispatcher: Sendable {
         return count
     }
 
-    /// Answers the first calls at once, as far as they are calls of one method that can do that, and their responses fit.
+    /// Runs the leading calls as one group, as long as they call the same `together` method and their responses fit.
     ///
     /// - Returns: the number of calls answered.
     private func answerTogether(_ calls: ArraySlice<JSON>, _ context: RPCContext, into response: inout RPCResponse)

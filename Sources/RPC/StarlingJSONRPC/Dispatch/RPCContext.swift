@@ -8,7 +8,7 @@ package import SansIO
 package import StarlingHTTP
 import Sync
 
-/// What the built-in methods work with: the node, and threads for each kind of work.
+/// The environment of the built-in methods: the node, its chain, and the worker threads.
 package struct RPCContext: Sendable {
     package let node: any NodeAccess
     package let workers: Workers
@@ -18,9 +18,9 @@ package struct RPCContext: Sendable {
     package let options: RPCOptions
     /// Whether this is the Engine API's server, whose clients are authenticated.
     let isEnginePort: Bool
-    /// Who makes the call.
+    /// The client that makes the current request.
     package var caller = Caller()
-    /// What the call belongs to on a connection that stays open; nil for HTTP.
+    /// The current message of a persistent connection (WebSocket or IPC); nil for HTTP.
     package var stream: StreamCall?
     package internal(set) var chain: ChainReader
     package let syncStart = SyncStart()
@@ -45,7 +45,7 @@ package struct RPCContext: Sendable {
         return context
     }
 
-    /// The node and its chain at this moment.
+    /// Returns a snapshot of the node and its chain.
     package func snapshot() async throws(RPCError) -> (node: NodeSnapshot, chain: ChainSnapshot) {
         let node = try await node.snapshot()
         guard let chain = node.chain else { throw .internalError("the node has no chain") }
@@ -53,12 +53,12 @@ package struct RPCContext: Sendable {
         return (node, chain)
     }
 
-    /// How long a call waits for the state after a new block. Without an executor it comes a moment after the block, and clients
-    /// ask for it at once.
+    /// The maximum time that a call waits for the state of a new block.
+    ///
+    /// On a node without an executor, the state is updated shortly after the block, but clients request it immediately.
     private static let stateDelay = Duration.seconds(2)
 
-    /// Runs `body` on a thread for this kind of work: never on an event loop or on a thread of the tasks' pool, which it would
-    /// block.
+    /// Runs `body` on a worker thread for `work`, because it would block an event loop or the cooperative thread pool.
     package func read<Value: Sendable>(
         _ work: Work = .lookup, _ body: @escaping @Sendable (ChainReader) throws(RPCError) -> Value
     ) async throws(RPCError) -> Value {
@@ -76,7 +76,7 @@ package struct RPCContext: Sendable {
         }
     }
 
-    /// Runs `body` again while the state of a new block is on its way.
+    /// Runs `body`, and retries it for up to `stateDelay` while the state of a new block isn't available yet.
     package func withState<Value>(_ body: () async throws(RPCError) -> Value) async throws(RPCError) -> Value {
         let end = ContinuousClock.now + Self.stateDelay
         while true {
@@ -89,7 +89,7 @@ package struct RPCContext: Sendable {
         }
     }
 
-    /// Runs `body` to its end, even if the client hangs up meanwhile: half of a decision is worse than one without a reader.
+    /// Runs `body` to completion even if the client disconnects, so that a change to the node is never left half done.
     package func decide<Value: Sendable>(
         _ body: @escaping @Sendable () async throws(RPCError) -> Value
     ) async throws(RPCError) -> Value {

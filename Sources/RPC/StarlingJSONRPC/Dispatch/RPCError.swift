@@ -1,17 +1,17 @@
-/// What a client gets instead of a result (JSON-RPC 2.0, section 5.1). Texts that wallets look for are go-ethereum's.
+/// A JSON-RPC error (JSON-RPC 2.0, section 5.1). Messages that wallets match are the same as go-ethereum's.
 public struct RPCError: Error, Hashable, Sendable {
-    /// -32768 to -32000 are reserved for the errors that JSON-RPC and Ethereum define.
+    /// The error code. -32768 to -32000 are reserved for the errors that JSON-RPC and Ethereum define.
     public var code: Int
-    /// One sentence for people.
+    /// A human-readable message of one sentence.
     public var message: String
-    /// More about the error, for programs, such as what a contract has returned; nil for most.
+    /// Machine-readable details, such as a contract's revert data; nil for most errors.
     public var data: [UInt8]?
-    /// Whether the same call may succeed a moment later.
+    /// Whether the error is transient, so that the same call may succeed a moment later.
     var isPassing = false
     /// The range of stored blocks, which is sent as `data` because clients match the message exactly.
     var storedBlocks: ClosedRange<UInt64>?
 
-    /// An error with a code of the method's own.
+    /// Creates an error with a method-specific code.
     public init(code: Int, message: String) {
         self.code = code
         self.message = message
@@ -20,7 +20,7 @@ public struct RPCError: Error, Hashable, Sendable {
     /// The body is not JSON.
     static let parseError = RPCError(code: -32700, message: "parse error")
 
-    /// JSON, but not a request.
+    /// The body is valid JSON, but not a valid request.
     static func invalidRequest(_ why: String) -> RPCError { RPCError(code: -32600, message: why) }
 
     static func unknownMethod(_ name: String) -> RPCError {
@@ -58,23 +58,23 @@ public struct RPCError: Error, Hashable, Sendable {
     /// Error -32603: the node itself has failed, for example its disk.
     public static func internalError(_ why: String) -> RPCError { RPCError(code: -32603, message: why) }
 
-    /// Error -32000: the request is valid and can't be fulfilled.
+    /// Error -32000: the request is valid, but can't be fulfilled.
     public static func failed(_ why: String) -> RPCError { RPCError(code: -32000, message: why) }
 
     /// The responses to a batch are larger than `RPCOptions.maxResponseBytes`.
     package static let responseTooLarge = RPCError(code: -32003, message: "response too large")
 
-    /// The time for the call is over; the words are go-ethereum's.
+    /// The call has exceeded its time limit. The message is go-ethereum's.
     static let timedOut = RPCError(code: -32002, message: "request timed out")
 
-    /// Too many calls wait (EIP-1474, "limit exceeded").
+    /// Too many calls are queued (EIP-1474, "limit exceeded").
     static let busy = RPCError(
         code: -32005, message: "limit exceeded: too many calls are queued, try again later")
 
-    /// The server ends, or the client has hung up.
+    /// The server is stopping, or the client has disconnected.
     package static let stopping = internalError("the server is stopping")
 
-    /// The node has dropped the block's body and receipts (EIP-4444).
+    /// The node has pruned the block's body and receipts (EIP-4444).
     ///
     /// - Parameter stored: the blocks whose history is complete; nil if there are none, or if they don't explain the error.
     static func prunedHistory(stored: ClosedRange<UInt64>?) -> RPCError {
@@ -83,7 +83,7 @@ public struct RPCError: Error, Hashable, Sendable {
         return error
     }
 
-    /// What is asked for doesn't exist (EIP-1474, "resource not found").
+    /// The requested item doesn't exist (EIP-1474, "resource not found").
     package static func notFound(_ why: String) -> RPCError { RPCError(code: -32001, message: why) }
 
     /// There is no block for a tag (ethereum/execution-apis, "unknown block").

@@ -1,7 +1,6 @@
 import StarlingHTTP
 
-/// A method of the JSON-RPC server: its name, its parameters, a sentence for the reference, and what computes the
-/// result.
+/// A JSON-RPC method: its name, its parameters, a summary for the reference documentation, and its handler.
 ///
 /// A program adds methods of its own to an ``RPCServer``. They are dispatched, limited and enabled like the built-in
 /// ones:
@@ -15,35 +14,36 @@ public struct RPCMethod: Sendable {
     public let name: String
     /// The names of the parameters in order; an optional one ends with `?`.
     public let parameters: [String]
-    /// One sentence.
+    /// A one-sentence description for the reference documentation.
     public let summary: String
     /// Whether a call changes what the node does, beyond adding a transaction. Such a method is only enabled if its
     /// namespace is in ``RPCOptions/namespaces``.
     public let changesNode: Bool
-    /// Whether read-only clients are refused: the method changes the node, or signs with its keys.
+    /// Whether this is a control method: one that changes the node or signs with its keys. Read-only clients can't call
+    /// it.
     package private(set) var isControl: Bool
     package let body: Body
 
     /// How a method computes its result.
     package enum Body: Sendable {
-        /// From the database, on a thread for this kind of work. Returns the text of the result.
+        /// Reads the database on a worker thread for the given `Work`, and returns the result as JSON text.
         case read(Work, @Sendable (ChainReader, RPCArguments) throws(RPCError) -> [UInt8])
-        /// From the running node, or from both.
+        /// Queries the running node, and may also read the database.
         case ask(@Sendable (RPCContext, RPCArguments) async throws(RPCError) -> JSON)
-        /// As `read` if the first function returns a call, and otherwise as `ask`. That function runs on an event loop.
+        /// Like `read` if the first closure, which runs on an event loop, returns a call. Otherwise like `ask`.
         case readOrAsk(
             @Sendable (RPCContext, RPCArguments) -> BlockingCall?,
             @Sendable (RPCContext, RPCArguments) async throws(RPCError) -> JSON)
-        /// As the text of a large value, which is written on the thread that has read it.
+        /// Like `ask`, but returns JSON text, so that a large result can be encoded on the thread that has read it.
         case write(@Sendable (RPCContext, RPCArguments) async throws(RPCError) -> [UInt8])
-        /// For several calls that follow each other in a batch at once, with a result for each. Results and errors are short.
-        /// It starts on an event loop, which it must not block.
+        /// Handles consecutive calls of this method in a batch as one group, and returns a short result or error for
+        /// each. It starts on an event loop, which it must not block.
         case together(Together)
     }
 
     package typealias Together = @Sendable (RPCContext, [RPCArguments]) async -> [Result<JSON, RPCError>]
 
-    /// A method of a program's own.
+    /// Creates a custom method.
     ///
     /// - Parameters:
     ///   - name: namespace, underscore, name, as in `toy_height`. The namespace is what ``RPCOptions/namespaces``
@@ -52,8 +52,8 @@ public struct RPCMethod: Sendable {
     ///   - parameters: the names of the parameters in order. Optional ones end with `?` and come last. A call with
     ///     fewer or more parameters is refused before `handler` is called.
     ///   - changesNode: whether a call changes what the node does.
-    ///   - handler: computes the result; any number of calls run at once. An `RPCError` that it throws is the client's
-    ///     answer. Any other error becomes an `RPCError` with code -32000 and the error's description.
+    ///   - handler: computes the result, and may be called concurrently. An `RPCError` that it throws is sent to the
+    ///     client. Any other error becomes an `RPCError` with code -32000 and the error's description.
     public init(
         _ name: String, _ summary: String, parameters: [String] = [], changesNode: Bool = false,
         handler: @escaping @Sendable (RPCArguments) async throws -> JSON
@@ -102,7 +102,7 @@ public struct RPCMethod: Sendable {
         self.body = body
     }
 
-    /// The same method with `isControl`, which is still enabled by default.
+    /// A copy that is marked as a control method. Unlike `changesNode`, this doesn't disable the method by default.
     package var asControl: RPCMethod {
         var method = self
         method.isControl = true
@@ -128,7 +128,7 @@ public struct RPCMethod: Sendable {
         }
     }
 
-    /// An older state may take thousands of reads to reach, so it isn't a point lookup.
+    /// Upgrades a point read to a lookup unless it is for `latest`: a historical state may take thousands of reads.
     private func work(_ work: Work, for arguments: RPCArguments) -> Work {
         guard work == .point, let index = parameters.firstIndex(of: "block?") else { return work }
         return arguments.isLatest(index) ? .point : .lookup
@@ -139,7 +139,7 @@ public struct RPCMethod: Sendable {
         return (try? arguments.block(index)) == .pending
     }
 
-    /// - Returns: the text of the result.
+    /// Calls the method, and returns the result as JSON text.
     package func call(_ parameters: [JSON], _ context: RPCContext) async throws(RPCError) -> [UInt8] {
         let arguments: RPCArguments = try RPCArguments(parameters, of: self)
         if let call = blockingCall(arguments, context) { return try await context.run(call) }

@@ -1,7 +1,7 @@
 import Files
 package import StarlingHTTP
 
-/// What an RPC server enables, and its limits for clients.
+/// The methods that an RPC server enables, and the limits that it imposes on clients.
 public struct RPCOptions: Sendable {
     /// The enabled namespaces, each with all of its methods, and single methods.
     ///
@@ -10,7 +10,7 @@ public struct RPCOptions: Sendable {
     public var namespaces: [String]?
     /// Whether the port refuses all control methods, whatever `namespaces` and a token allow.
     package var isReadOnly: Bool = false
-    /// Host names that requests may be addressed to; `*` allows all. Addresses are always allowed.
+    /// Host names that requests may be addressed to; `*` allows all. IP addresses are always allowed.
     ///
     /// This keeps out web pages whose host name resolves to this machine (DNS rebinding).
     public var allowedHosts = ["localhost"]
@@ -25,16 +25,17 @@ public struct RPCOptions: Sendable {
     /// Maximum size of the responses to a batch in bytes. The last response may exceed it; the calls after that one get
     /// an error.
     ///
-    /// It also limits a trace. The traces of a whole block may have this size for every 25 million gas, up to eight times.
+    /// It also limits the size of a trace. For the traces of a whole block, the limit is multiplied by the block's gas
+    /// in units of 25 million, up to a factor of eight.
     public var maxResponseBytes = 25_000_000
-    /// Maximum number of open connections. When a client connects beyond it, the connection that has been idle or
-    /// without a whole request for longest is closed, among those of the address with the most connections.
+    /// Maximum number of open connections. To admit another client, the server picks the IP address with the most
+    /// connections, and closes the one on which it has waited longest for a complete request.
     ///
-    /// By default 1,024, or a quarter of the process's limit of file descriptors if that is less: peers and the
-    /// database need the others.
+    /// The default is 1,024, or a quarter of the process's file descriptor limit if that is less, because peers and the
+    /// database need the rest.
     public var maxConnections = max(1, min(1024, FileDescriptors.limit / 4))
-    /// Maximum memory for requests that aren't answered yet and responses that aren't received yet, over all
-    /// connections, in bytes. At least the sum of `maxBodyBytes` and `maxResponseBytes`.
+    /// Maximum memory in bytes for unanswered requests and unsent responses, over all connections. It should be at
+    /// least the sum of `maxBodyBytes` and `maxResponseBytes`.
     ///
     /// The default holds the logs of a full block at a gas limit of 200 million, also as notifications.
     public var maxHeldBytes: Int = 256 << 20
@@ -44,29 +45,29 @@ public struct RPCOptions: Sendable {
     public var headTimeout = Duration.seconds(5)
     /// Maximum time from the end of a request's head to the end of its body.
     public var bodyTimeout = Duration.seconds(10)
-    /// Time that a client has to receive a response, beside the time that `minResponseRate` adds for its size.
+    /// Time that a client has to receive a response, in addition to the response's size divided by `minResponseRate`.
     public var responseTimeout = Duration.seconds(10)
     /// Minimum rate in bytes per second at which a client must receive a response.
     public var minResponseRate = 64 * 1024
     /// Maximum size of a subscriber's unread notifications in bytes, besides the notifications of two blocks.
     /// A slower reader loses its connection.
     package var maxBacklogBytes = 4 << 20
-    /// Maximum gas of a call of eth_call and its like, which nobody pays for; 0 for no limit.
+    /// Maximum gas of `eth_call` and similar methods, whose gas nobody pays for; 0 for no limit.
     package var gasCap: UInt64 = 50_000_000
-    /// Maximum time that the node's own EVM works on a call; zero for no limit.
+    /// Maximum execution time of a call on the built-in EVM; zero for no limit.
     package var callTime = Duration.seconds(5)
-    /// The threads and the time for each kind of work.
+    /// The thread count and the time limit of each kind of `Work`.
     package var work = WorkLimits()
-    /// Number of threads for calls that read little. Searches and calls of contracts have threads of their own.
+    /// Number of threads for small database reads. Scans and contract calls have their own threads.
     public var workerThreads: Int {
         get { work.lookups.threads }
         set { work.lookups.threads = newValue }
     }
 
-    /// The defaults.
+    /// Creates the default options.
     public init() {}
 
-    /// The limits of work, with time for the longest call that `callTime` allows.
+    /// `work`, with the time limit of contract calls raised to twice `callTime`, or to a day if that is unlimited.
     package var workLimits: WorkLimits {
         var limits = work
         limits.contracts.time = max(limits.contracts.time, callTime > .zero ? callTime * 2 : .seconds(86_400))

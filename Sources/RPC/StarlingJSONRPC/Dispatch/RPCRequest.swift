@@ -5,7 +5,7 @@ struct RPCRequest {
     let method: String
     let parameters: [JSON]
 
-    /// A value that is no request object, with the id for the response.
+    /// The error for an invalid request object, with the ID to use in the response.
     struct Malformed: Error {
         let id: JSON
         let error: RPCError

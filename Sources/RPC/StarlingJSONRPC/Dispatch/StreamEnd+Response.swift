@@ -2,7 +2,7 @@ import NIOCore
 import StarlingHTTP
 
 extension StreamEnd {
-    /// The error response that tells a client why its connection ends; nil if the server is stopping.
+    /// The error response that tells a client why its connection is closed; nil if the server is stopping.
     package var response: [UInt8]? {
         let error: RPCError? =
             switch self {

@@ -103,7 +103,7 @@ extension ChainReader {
         return .failed("the receipts of block \(number) are not in the database yet")
     }
 
-    /// A record that can't be read counts as missing, because the signatures give the same result.
+    /// Returns the stored senders. An unreadable record counts as missing, because they can be recovered instead.
     private func storedSenders(of block: Block) -> [Address?]? {
         guard let stored: [Address] = try? SenderTable(store).senders(of: block.id) else { return nil }
         return stored.count == block.transactions.count ? stored : nil

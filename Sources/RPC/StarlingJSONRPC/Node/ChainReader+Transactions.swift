@@ -15,7 +15,8 @@ package struct MinedTransaction: Sendable {
 
 // Single transactions and receipts. They come from the cache, or else are decoded without the rest of their block.
 extension ChainReader {
-    /// A request for one transaction caches its whole block this close to the head, where other clients will request the rest.
+    /// Within this many blocks of the head, a request for one transaction caches its whole block, because other clients
+    /// will request the rest.
     private static let prefetchedDepth: UInt64 = 8
 
     /// A transaction of the canonical chain with its whole block; nil if it isn't there.

@@ -5,21 +5,21 @@ import KeyValue
 package import Primitives
 package import Storage
 
-/// Reads the chain on disk for the methods. Each call may block: see `BlockingCall`.
+/// Reads the chain database for the RPC methods. Every read may block; see `BlockingCall`.
 package struct ChainReader: Sendable {
-    /// As in `NodeProfile`.
+    /// See `NodeProfile.hasUnknownFate`.
     package var hasUnknownFate: @Sendable (Hash32) -> Bool = { _ in false }
     package let store: ChainStore
     package let config: ChainConfig
-    /// Whether blocks are executed, so that there is a state.
+    /// Whether the node has an executor, and so executes blocks itself.
     package let isExecuted: Bool
-    /// The account that has the fees of a block.
+    /// Returns the account that receives a block's fees.
     package let author: @Sendable (Header) -> Address
-    /// Nil if the chain has none.
+    /// The executor of the chain's applications (docs/guides/applications.md); nil if it has none.
     package var applications: ApplicationExecutor?
-    /// Copies of the reader share it, so there is one for each server.
+    /// The block cache. Copies of the reader share it, so there is one per server.
     let recentBlocks: BlockCache = BlockCache()
-    /// The head's state, if `latest` is fixed at it.
+    /// The state to which `pinningHead` has fixed `latest`; nil if `latest` follows the head.
     var pinnedHead: StateReader?
 
     private static let noChain: RPCError = .internalError("the database holds no chain")
@@ -51,7 +51,7 @@ package struct ChainReader: Sendable {
 
     /// The hash of the block that a client asks for; nil if there is none.
     ///
-    /// - Throws: for `safe` and `finalized`, if the consensus has declared no block so, as go-ethereum does.
+    /// - Throws: for `safe` and `finalized` if there is no such block yet, as go-ethereum does.
     package func hash(_ selector: BlockSelector) throws(RPCError) -> Hash32? {
         switch selector {
         case .latest, .pending:
@@ -60,7 +60,7 @@ package struct ChainReader: Sendable {
                 throw Self.noChain
             }
             return hash
-        // The first block that is there as a whole, as in go-ethereum.
+        // The oldest block with complete history, as in go-ethereum.
         case .earliest:
             let number: UInt64 = min(try firstCompleteBlock(), try head().number)
             return try load { () throws(StorageError) in try store.canonicalHash(number) }
@@ -118,7 +118,7 @@ package struct ChainReader: Sendable {
 
     /// The encoded access list of a block.
     ///
-    /// - Throws: if the block has none, or if it was dropped.
+    /// - Throws: if the block predates access lists, or if its list isn't stored.
     package func accessList(of header: Header) throws(RPCError) -> [UInt8] {
         guard header.blockAccessListHash != nil else {
             throw .notFound("block \(header.number) has no access list, because it is before Amsterdam")
@@ -154,9 +154,9 @@ package struct ChainReader: Sendable {
         return try state(after: try header(selector))
     }
 
-    /// The state after a block, to be read or changed.
+    /// Returns the state after a block, for reading or for changes in memory.
     ///
-    /// - Throws: which blocks have a state if this one's isn't kept.
+    /// - Throws: an error that names the available range of blocks if this block's state isn't stored.
     package func state(after header: Header) throws(RPCError) -> WorldState {
         do throws(ExecutionError) {
             return try WorldState(after: header.hash, in: store)
@@ -167,7 +167,7 @@ package struct ChainReader: Sendable {
         }
     }
 
-    /// Reads the tables of the state after the block that a client asks for.
+    /// Runs `body` with a `StateReader` for the state after the selected block.
     package func reader<Value>(
         at selector: BlockSelector, _ body: (StateReader) throws(StateError) -> Value
     ) throws(RPCError) -> Value {
@@ -188,7 +188,7 @@ package struct ChainReader: Sendable {
                 isExecuted ? "this node has no state yet: it is still being loaded" : "\(ExecutionError.notExecuting)")
         }
         guard header.number > head.block.number else { return .statePruned(header, stored: head) }
-        // Without an executor, the state follows the chain by access lists.
+        // Without an executor, the node advances its state by applying block access lists (EIP-7928).
         let next = try load { () throws(StorageError) in try store.header(number: head.block.number + 1) }
         return .stateBehind(header, stored: head, isFollowing: isExecuted || next?.blockAccessListHash != nil)
     }

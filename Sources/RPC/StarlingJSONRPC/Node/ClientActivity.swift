@@ -1,26 +1,26 @@
 package import EthNode
 import Synchronization
 
-/// One call of a client.
+/// A completed RPC call.
 package struct ClientCall: Sendable {
-    /// Its name, or `unknown`.
+    /// The method name, or `unknown` if the server doesn't offer the method.
     package let method: String
     package let start: ContinuousClock.Instant
     package let end: ContinuousClock.Instant
     package let isError: Bool
 }
 
-/// What clients have asked of a node since its start, by JSON-RPC and by the Engine API, for `GET /metrics`.
+/// Statistics of the JSON-RPC and Engine API calls since the node's start, for `GET /metrics`.
 package final class ClientActivity: Sendable {
-    /// The calls of one method.
+    /// The statistics of one method.
     package struct Calls: Sendable {
-        /// A look-up takes less than a millisecond, a contract up to seconds.
+        /// The histogram's bucket bounds. A lookup takes less than a millisecond, and a contract call up to seconds.
         private static let bounds: [Duration] = [
             .milliseconds(1), .milliseconds(5), .milliseconds(25), .milliseconds(100), .milliseconds(500),
             .milliseconds(2500), .seconds(10),
         ]
 
-        /// The times from a call to its result.
+        /// The call latencies.
         package fileprivate(set) var times = DelayHistogram(bounds: bounds)
         package fileprivate(set) var errorCount: UInt64 = 0
     }
@@ -33,7 +33,7 @@ package final class ClientActivity: Sendable {
         var follower: AsyncStream<ClientCall>.Continuation?
     }
 
-    /// Stands for all methods that the server doesn't have, so that clients can't make the metrics longer.
+    /// The label for all unknown methods, so that clients can't create an unbounded number of metrics.
     static let unknownMethod = "unknown"
 
     package let forkMismatch = ForkMismatch()
@@ -55,23 +55,23 @@ package final class ClientActivity: Sendable {
         }
     }
 
-    /// The calls from now on, for one reader. If it falls behind, it loses the oldest.
+    /// Returns a stream of future calls, for a single consumer. If the consumer falls behind, the oldest are dropped.
     package func follow() -> AsyncStream<ClientCall> {
         let (calls, follower) = AsyncStream.makeStream(of: ClientCall.self, bufferingPolicy: .bufferingNewest(1024))
         state.withLock { $0.follower = follower }
         return calls
     }
 
-    /// A consensus client has chosen the head, or is expected to do so from now on.
+    /// Resets `forkchoiceAge`. Called when the Engine API starts, and on each fork choice update.
     package func noteForkchoice() { state.withLock { $0.forkchoice = .now } }
 
-    /// A request to the Engine API had no valid JWT.
+    /// Records that an Engine API request had no valid JWT.
     package func noteRejection(_ reason: JWTRejection) { state.withLock { $0.rejection = reason } }
 
     /// Returns the reason of the last rejected JWT since the previous call.
     package func takeRejection() -> JWTRejection? { state.withLock { $0.rejection.take() } }
 
-    /// The Engine API has refused a payload or a fork choice.
+    /// Records that the Engine API has refused a payload or a fork choice update.
     package func noteRefusal(_ text: String) {
         state.withLock { $0.refusal = ($0.refusal?.first ?? text, ($0.refusal?.count ?? 0) + 1) }
     }
@@ -86,6 +86,6 @@ package final class ClientActivity: Sendable {
         state.withLock { $0.calls }.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
-    /// The time since a consensus client has chosen the head, or since one was expected; nil if none is.
+    /// The time since the last fork choice update, or else since the Engine API started; nil without an Engine API.
     package var forkchoiceAge: Duration? { state.withLock { $0.forkchoice }.map { $0.duration(to: .now) } }
 }

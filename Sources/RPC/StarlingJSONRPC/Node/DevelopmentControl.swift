@@ -3,7 +3,7 @@ package import Execution
 package import Primitives
 package import Storage
 
-/// What the standard methods need of a development chain, which decides itself when to produce blocks.
+/// The interface between the standard methods and a development chain (`starling dev`), which mines its own blocks.
 package protocol DevelopmentControl: Sendable {
     /// The fields of the next block, including those that the user has chosen.
     var nextBlock: BlockOverrides { get async }

@@ -15,7 +15,7 @@ package final class ForkMismatch: Sendable {
 
     package init() {}
 
-    /// Records a call that doesn't fit this node's fork for a block with this timestamp.
+    /// Records an Engine API call that doesn't match the fork that this node expects at `blockTime`.
     package func record(_ warning: String, blockTime: UInt64, now: ContinuousClock.Instant = .now) {
         state.withLock { state in
             state.latest = (warning, blockTime, now)
@@ -45,6 +45,6 @@ package final class ForkMismatch: Sendable {
         state.withLock { $0.latest }.flatMap { now - $0.at < Self.interval ? $0.warning : nil }
     }
 
-    /// Returns the warning if it is due in the log.
+    /// Returns the warning if it should be logged now, which is at most once per `interval`.
     package func takeLogLine() -> String? { state.withLock { $0.unlogged.take() } }
 }

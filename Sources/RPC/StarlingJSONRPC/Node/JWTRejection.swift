@@ -1,4 +1,4 @@
-/// Why a token is refused. The descriptions are go-ethereum's.
+/// The reason why a JWT is rejected. The messages are go-ethereum's.
 package enum JWTRejection: String, Error {
     case missingToken = "missing token"
     case invalidToken = "invalid token"

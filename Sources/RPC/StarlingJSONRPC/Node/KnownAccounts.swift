@@ -18,6 +18,6 @@ package struct KnownAccounts: Sendable {
         keys = Dictionary(all.filter { funded.contains($0.0) }) { first, _ in first }
     }
 
-    /// Nil for all other accounts.
+    /// Returns an account's key; nil if the node doesn't sign for the account.
     package subscript(_ address: Address) -> PrivateKey? { keys[address] }
 }

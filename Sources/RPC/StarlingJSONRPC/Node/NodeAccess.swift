@@ -7,59 +7,63 @@ package import NodeRecord
 package import Primitives
 package import Storage
 
-/// What the RPC server needs of a node. `RunningNode` is a node on sockets; tests have nodes without any.
+/// The RPC server's interface to a node. `RunningNode` implements it for a real node; tests use nodes without sockets.
 ///
-/// All that the server shows of a node comes from one snapshot for each answer. Only what is too large for a snapshot
-/// has a method of its own.
+/// Each response takes the node's status from a single snapshot. Only data that is too large for a snapshot has its own
+/// method.
 package protocol NodeAccess: Sendable {
-    /// What doesn't change while the node runs.
+    /// The properties that don't change while the node runs.
     var profile: NodeProfile { get }
 
     /// The chain on disk. The server reads it on worker threads.
     var chain: ChainStore { get }
 
-    /// The chain's own blocks and changes, if it is a development chain; nil for all others.
+    /// The controls of a development chain; nil for all other chains.
     var development: (any DevelopmentControl)? { get }
 
-    /// What clients have asked of the node, over all servers.
+    /// The call statistics of all of the node's servers.
     var clients: ClientActivity { get }
 
-    /// The node at this moment, with its chain.
+    /// Returns a snapshot of the node and its chain.
     func snapshot() async throws(RPCError) -> NodeSnapshot
 
     /// Adds a transaction to the pool, which sends it to the peers.
     ///
-    /// - Throws: the pool's reason, as the client gets it.
+    /// - Throws: the pool's reason for rejecting it, as an error for the client.
     func submit(_ transaction: PooledTransaction) async throws(RPCError) -> Hash32
 
-    /// Adds transactions, with the results that `submit` would have for one after the other.
+    /// Adds several transactions, with the same results as calling `submit` for each in order.
     ///
-    /// - Parameter budget: for checking a single transaction on the current event loop; nil to leave all checks to the node.
+    /// - Parameter budget: allows a single transaction to be validated on the current event loop; nil to leave all
+    ///   validation to the node.
     func submit(all transactions: [PooledTransaction], budget: InlineBudget?) async -> [Result<Hash32, RPCError>]
 
-    /// A pooled or parked transaction; nil if it is neither.
+    /// Returns a transaction that is in the pool or parked (see `PoolContent.parked`); nil otherwise.
     func pooledTransaction(_ hash: Hash32) async -> Transaction?
 
     /// The status of a transaction that isn't in the chain; nil if it is unknown.
     func status(of hash: Hash32) async -> TransactionStatus?
 
-    /// Blobs of transactions in the pool, by versioned hash. The version is that of their sidecars.
+    /// Returns blobs of pooled transactions by versioned hash. `version` is the sidecar format version.
     func pooledBlobs(_ hashes: Set<Hash32>, version: UInt8) async -> [Hash32: ProvenBlob]
 
     /// The recently mined blob transactions whose sidecars the node has.
     func minedWithSidecars() async -> [PooledTransaction]
 
-    /// The nonce after the account's last executable transaction, pooled or parked; nil if the node has none of the account.
+    /// Returns the nonce after the account's last executable transaction, pooled or parked; nil if there is none.
     func nextNonce(of address: Address) async -> UInt64?
 
     /// The transactions in the pool, at most `limit` executable and `limit` queued ones.
     func pool(limit: Int) async -> PoolContent
 
-    /// Calls `changed` when the chain may have a new head, and when a download begins or ends, until the task is cancelled or the
-    /// node stops. One call stands for any number of changes.
+    /// Calls `changed` when the chain may have a new head, and when a sync starts or ends.
+    ///
+    /// Several changes may be coalesced into one call. Returns when the task is cancelled or the node stops.
     func followChain(_ changed: @Sendable () -> Void) async
 
-    /// The transactions that have become executable after the first `count` ones since the node's start; none if it is nil.
+    /// Returns the transactions that have become executable, skipping the first `count` since the node's start.
+    ///
+    /// If `count` is nil, the result has only the current count.
     func readyTransactions(after count: UInt64?) async -> ReadyTransactions
 
     /// The transactions with these hashes that are in the pool, in this order.
@@ -71,28 +75,28 @@ package protocol NodeAccess: Sendable {
     /// The pool's transactions for the next block, the best first.
     func candidates() async -> [Transaction]
 
-    /// The newest blocks that were refused because they break the rules; the newest is last.
+    /// The most recent blocks that were rejected as invalid, oldest first.
     func badBlocks() async -> [Block]
 
     /// Makes a stored block the head of the chain (debug_setHead).
     func setHead(_ hash: Hash32) async throws(RPCError)
 
-    /// Keeps a connection to a node (admin_addPeer).
+    /// Adds a static peer (admin_addPeer).
     func addPeer(_ node: NodeReference) async throws(RPCError)
 
-    /// Ends the connection to a node, and no longer keeps one (admin_removePeer).
+    /// Disconnects a peer, and removes it from the static peers (admin_removePeer).
     func removePeer(_ id: NodeID) async throws(RPCError)
 
-    /// Begins or ceases to trust a node, which may connect then even if all slots are taken (admin_addTrustedPeer).
+    /// Adds or removes a trusted peer, which may connect even if all slots are taken (admin_addTrustedPeer).
     func trust(_ node: NodeReference, _ isTrusted: Bool) async throws(RPCError)
 
-    /// Reads a part of the kernel that snapshots omit.
+    /// Runs `body` on the `NodeCore`, to read state that snapshots omit.
     func readKernel<Value: Sendable>(_ body: @Sendable (NodeCore) -> Value) async throws(RPCError) -> Value
 
     func send(_ command: KernelCommand) async throws(RPCError)
 }
 
-// For nodes of tests, whose pool is small, and which have neither peers nor other blocks.
+// Default implementations for test nodes, which have a small pool, no peers and no bad blocks.
 extension NodeAccess {
     package func candidates() async -> [Transaction] { await pool(limit: .max).pending.flatMap(\.transactions) }
     package func minedWithSidecars() async -> [PooledTransaction] { [] }

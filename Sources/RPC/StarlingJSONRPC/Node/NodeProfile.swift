@@ -4,9 +4,9 @@ package import Execution
 package import KeyValue
 package import Primitives
 
-/// What doesn't change while a node runs.
+/// The properties of a node that don't change while it runs.
 package struct NodeProfile: Sendable {
-    /// What the node calls itself, for example `starling/v0.1.0/linux-x86_64/swift6.3`.
+    /// The client version string, for example `starling/v0.1.0/linux-x86_64/swift6.3`.
     package var clientID: String
     package var config: ChainConfig
     package var networkID: UInt64
@@ -15,11 +15,11 @@ package struct NodeProfile: Sendable {
     package var genesisHash: Hash32
     /// Executes the transactions of eth_estimateGas and eth_call.
     package var executor: (any BlockExecutor)?
-    /// Whether the node makes blocks.
+    /// Whether the node produces blocks.
     package var isSealing: Bool
-    /// Seconds between blocks, 0 if blocks are only made for transactions; nil if the consensus has no such number.
+    /// The block period in seconds; 0 if blocks are only produced for transactions, and nil if the consensus has none.
     package var period: UInt64?
-    /// The account that has the fees of a block: the signer in Clique, otherwise the beneficiary.
+    /// Returns the account that receives a block's fees: the signer in Clique, otherwise the beneficiary.
     package var author: @Sendable (Header) -> Address = { $0.beneficiary }
     /// The accounts that the node signs for; nil if it signs for none.
     package var accounts: KnownAccounts?
@@ -27,7 +27,7 @@ package struct NodeProfile: Sendable {
     package let senderLocks: SenderLocks = SenderLocks()
     /// Whether JSON-RPC accepts transactions without a chain ID (before EIP-155), which can be replayed on any chain.
     package var allowsUnprotectedTransactions: Bool = false
-    /// The account by which the node makes blocks; nil if it makes none.
+    /// The node's validator address; nil if it doesn't produce blocks.
     package var producer: Address?
     /// The number of newest blocks that keep their bodies and receipts; nil for all.
     package var history: UInt64?
@@ -35,11 +35,12 @@ package struct NodeProfile: Sendable {
     package var isAlone: Bool = false
     /// Whether the node serves the blobs of recent blocks.
     package var servesBlobs: Bool = false
-    /// The folder of the database; nil if the chain is in memory.
+    /// The database directory; nil if the chain is in memory.
     package var databaseFolder: String?
     /// Nil if the chain is in memory.
     package var database: (any MonitoredStore)?
-    /// Whether a block that the node hasn't seen has used the nonce of this local transaction.
+    /// Returns whether a local transaction's nonce was used in a block that the node hasn't seen. The node then can't
+    /// tell whether that transaction was mined or replaced.
     package var hasUnknownFate: @Sendable (Hash32) -> Bool = { _ in false }
 
     package init(

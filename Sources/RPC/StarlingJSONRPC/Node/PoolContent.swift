@@ -18,9 +18,9 @@ package struct PoolContent: Sendable {
 
     /// Transactions that can be executed now.
     package var pending: [Entry]
-    /// Transactions that wait for another one.
+    /// Transactions that can't be executed yet, for example because of a nonce gap.
     package var queued: [Entry]
-    /// Local transactions that wait outside the pool.
+    /// Parked transactions: local ones that the pool doesn't accept at present, and that the node keeps to retry.
     package var parked: [Entry] = []
 
     package init(pending: [Entry], queued: [Entry]) {

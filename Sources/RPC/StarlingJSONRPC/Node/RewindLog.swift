@@ -3,8 +3,9 @@ import Synchronization
 
 /// The rewinds of a development chain: `evm_revert`, `debug_setHead` and resets.
 ///
-/// The database can't tell a cursor about them, as it does about a reorganization. A revert erases the abandoned blocks, and the same
-/// transactions may then produce blocks with the same hashes. So a cursor counts the rewinds that it has followed, and reads the others here.
+/// A subscription's cursor (`ChainTrail`) can detect a reorg in the database, but not a rewind: a revert erases the
+/// abandoned blocks, and the same transactions may then produce blocks with the same hashes. So each cursor counts the
+/// rewinds that it has processed, and reads the later ones from this log.
 package final class RewindLog: Sendable {
     /// An abandoned block that has logs.
     package struct RemovedBlock: Sendable {
@@ -23,7 +24,7 @@ package final class RewindLog: Sendable {
     package struct Rewind: Sendable {
         /// The last block that stays in the chain.
         package let ancestor: BlockID
-        /// By ascending number.
+        /// The abandoned blocks that have logs, by ascending number.
         fileprivate var removed: [RemovedBlock]
 
         /// The last removed block whose number is at most `number`.
@@ -39,7 +40,7 @@ package final class RewindLog: Sendable {
 
     /// What a cursor must do before it reads the database.
     package enum Next: Sendable {
-        /// Follow this rewind, which has this index.
+        /// Process this rewind. `index` is its position among all rewinds.
         case follow(Rewind, index: Int)
         /// Wait: the last rewind is still changing the database.
         case wait
@@ -58,7 +59,7 @@ package final class RewindLog: Sendable {
 
     /// The memory for removed blocks. The oldest are released first, and their logs are then not reported as removed.
     package static let maxBytes: Int = 32 << 20
-    /// Far more than can happen in the five minutes after which an idle filter expires.
+    /// The maximum number of stored rewinds: far more than can happen in the five minutes that an idle filter lives.
     private static let maxCount: Int = 1 << 20
 
     private let state: Mutex<State> = Mutex(State())

@@ -1,12 +1,12 @@
 import Synchronization
 
-/// The local head's number when the server first saw the download that is running: `startingBlock` of eth_syncing.
+/// The `startingBlock` of `eth_syncing`: the local head's number when the server first saw the current sync.
 package final class SyncStart: Sendable {
     private let number = Mutex<UInt64?>(nil)
 
-    /// Takes note of the local head's number during a download, nil without one.
+    /// Records the local head's number during a sync. Pass nil if the node isn't syncing.
     ///
-    /// - Returns: the first number of this download.
+    /// - Returns: the first number that was recorded during this sync.
     @discardableResult
     package func note(_ current: UInt64?) -> UInt64? {
         number.withLock { first in

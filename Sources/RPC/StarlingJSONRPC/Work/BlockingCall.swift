@@ -1,7 +1,7 @@
 package import Primitives
 import Synchronization
 
-/// A call that computes its whole result on one worker thread, and changes nothing, so it can be repeated.
+/// A call that computes its whole result on one thread. It has no side effects, so it can be aborted and restarted.
 package struct BlockingCall: Sendable {
     /// Returns the text of the result. `isOver` reports whether the caller has stopped waiting.
     package typealias Body =
@@ -21,7 +21,7 @@ package struct BlockingCall: Sendable {
         (self.work, self.contract, self.body) = (work, contract, body)
     }
 
-    /// The threads for this call in a batch, which may be long however short each call is.
+    /// The kind of work in a batch. Point reads count as lookups there, because a batch of short calls may be long.
     var batchWork: Work { work == .point ? .lookup : work }
 }
 
@@ -40,7 +40,7 @@ extension RPCContext {
         }
     }
 
-    /// Tries a short call on the current event loop. Returns nil if a worker thread must run it.
+    /// Tries a cached or short call on the current event loop. Returns nil if a worker thread must run it.
     private func runInline(_ call: BlockingCall) -> Result<[UInt8], RPCError>? {
         if let cached = call.cached, let text = workers.inlineBudget.run({ _ in cached(chain) }) {
             return .success(text)
@@ -56,8 +56,9 @@ extension RPCContext {
 
     /// Runs calls of the same `batchWork` in order on one thread, until the turn is over or the results exceed `capacity` bytes.
     ///
-    /// - Parameter isLong: whether the batch has had a turn already. Its lookups then count as a scan, with a lower priority.
-    /// - Returns: the results of the first calls; at least one.
+    /// - Parameter isLong: whether the batch has already had a turn. Its lookups then run on the scan threads, which
+    ///   have a lower priority.
+    /// - Returns: the results of the leading calls; at least one.
     func run(_ calls: ArraySlice<BlockingCall>, capacity: Int, isLong: Bool) async -> [TimedResult] {
         guard let first = calls.first else { return [] }
         let (done, start): (TimedResults, ContinuousClock.Instant) = (TimedResults(), .now)
@@ -65,7 +66,7 @@ extension RPCContext {
         var refusal: RPCError?
         do throws(RPCError) {
             try await workers[work].run(for: caller, contract: first.contract) { [chain] isOver in
-                // A trial has already made progress.
+                // This is the rerun after a trial (see `CallQueue`), and the trial has produced results.
                 guard done.all.withLock({ $0.isEmpty }) else { return }
                 let chain: ChainReader = chain.pinningHead()
                 let end: ContinuousClock.Instant = .now + Self.batchTurn
@@ -73,7 +74,7 @@ extension RPCContext {
                 for call in calls {
                     let result: TimedResult = TimedResult(
                         Result { () throws(RPCError) in try call.body(chain, isOver) }, since: last)
-                    // The state of a new block is on its way, and the calls after this one must not overtake it.
+                    // Stop if a new block's state isn't available yet, so that later calls don't overtake this one.
                     if case .failure(let error) = result.result, error.isPassing || isOver() { return }
                     done.all.withLock { $0.append(result) }
                     capacity -= (try? result.result.get())?.count ?? 0

@@ -1,12 +1,14 @@
 import Primitives
 
-/// The calls of one kind of work that wait for a thread, and the choice of the next one.
+/// The queue of calls that wait for a worker thread, for one kind of `Work`.
 ///
-/// Clients take turns, however many calls each of them has sent. The calls of one client to one contract get half of the threads
-/// at most, and all of its calls to contracts leave one to others: a call that never ends holds its thread until its time is over.
-/// A call that these limits hold back may get one short trial on an idle thread.
+/// Clients are served round-robin, however many calls each has sent. A contract call can hold its thread until it times
+/// out, so a client may use at most half of the threads for one contract, and all threads but one in total.
+///
+/// A call that these limits hold back may get one *trial*: a short run on an idle thread, limited to
+/// `WorkLimits.Share.trialTime`. If the call doesn't finish in that time, it is aborted and queued again.
 struct CallQueue<Job> {
-    /// A call, as the queue sees it.
+    /// The scheduling data of a call.
     struct Ticket {
         let id: UInt64
         let client: IPAddress
@@ -48,14 +50,14 @@ struct CallQueue<Job> {
     mutating func add(_ ticket: Ticket, _ job: Job) {
         let address = ticket.client
         if clients[address]?.waiting.isEmpty ?? true { turns.append(address) }
-        // After a trial, a call returns to its place.
+        // Insert by ID, so that a call regains its position after a trial.
         let index = clients[address]?.waiting.lastIndex { $0.ticket.id <= ticket.id }.map { $0 + 1 } ?? 0
         clients[address, default: Client()].waiting.insert((ticket, job), at: index)
         clients[address]?.waitingBytes += ticket.bytes
         waitingBytes += ticket.bytes
     }
 
-    /// The next call that gets a thread; nil if there is no thread for any. `finished` must follow.
+    /// Returns the next call to run; nil if none may run now. Call `finished` when it ends.
     mutating func next() -> Entry? {
         guard runningCount < threads else { return nil }
         for address in turns {
@@ -63,7 +65,7 @@ struct CallQueue<Job> {
                 let index = client.waiting.firstIndex(where: { mayRun($0.ticket, client) })
             else { continue }
             let entry = take(index, of: address)
-            // Whoever has had a turn comes last.
+            // Move the client to the end of the round-robin order.
             if let place = turns.firstIndex(of: address) { turns.append(turns.remove(at: place)) }
             runningCount += 1
             clients[address, default: Client()].runningCount += 1
@@ -73,7 +75,7 @@ struct CallQueue<Job> {
         return nextTrial()
     }
 
-    /// The newest call comes first, so that a backlog of long calls doesn't delay it.
+    /// Picks a call for a trial. A client's newest call comes first, so that a backlog of long calls doesn't delay it.
     private mutating func nextTrial() -> Entry? {
         for address in turns {
             guard let index = clients[address]?.waiting.lastIndex(where: \.ticket.mayTry) else { continue }
@@ -86,7 +88,7 @@ struct CallQueue<Job> {
         return nil
     }
 
-    /// Queues a call again that its trial was too short for. Call `finished` first.
+    /// Requeues a call that didn't finish during its trial. Call `finished` first.
     mutating func retry(_ entry: Entry) {
         var ticket = entry.ticket
         ticket.isTrial = false
@@ -98,7 +100,7 @@ struct CallQueue<Job> {
         return client.runningCount < max(1, threads - 1) && client.contracts[contract] ?? 0 < max(1, threads / 2)
     }
 
-    /// A call has given its thread back.
+    /// Records that a call has released its thread.
     mutating func finished(_ ticket: Ticket) {
         runningCount -= 1
         guard !ticket.isTrial else { return }
@@ -109,7 +111,7 @@ struct CallQueue<Job> {
         forgetIfGone(ticket.client)
     }
 
-    /// Removes a call that needs no thread any more. One that runs stays until it is `finished`.
+    /// Removes a waiting call. A running call counts until `finished` is called.
     mutating func remove(_ ticket: Ticket) {
         guard let index = clients[ticket.client]?.waiting.firstIndex(where: { $0.ticket.id == ticket.id }) else {
             return
@@ -118,8 +120,9 @@ struct CallQueue<Job> {
         forgetIfGone(ticket.client)
     }
 
-    /// Removes a call for which there is no room: the largest one, the newest of equal ones, of the client whose calls hold the
-    /// most memory.
+    /// Evicts one call if the queue exceeds `maxBytes`.
+    ///
+    /// It picks the client whose calls hold the most memory, and that client's largest call, or the newest on a tie.
     mutating func removeExcess() -> Entry? {
         guard waitingBytes > maxBytes,
             let address = turns.max(by: { clients[$0]?.waitingBytes ?? 0 < clients[$1]?.waitingBytes ?? 0 }),

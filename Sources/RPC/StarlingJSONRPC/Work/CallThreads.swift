@@ -2,27 +2,27 @@ import NIOPosix
 package import Primitives
 import Synchronization
 
-/// Who makes a call, and what it holds in memory while it waits.
+/// The client that makes a call, and the memory that the call holds while it is queued.
 package struct Caller: Sendable {
-    /// The address that counts as one client.
+    /// The address that identifies the client: its IPv4 address, or its IPv6 /64 prefix.
     package var client: IPAddress
     /// The size of the request, in bytes.
     package var bytes: Int
 
-    /// What a call takes beside its request, roughly: its task, and its place in the queue.
+    /// The approximate bytes that a call holds in addition to its request: its task and its queue entry.
     static let overhead = 4096
 
     package init(client: IPAddress = .unspecified, bytes: Int = 0) { (self.client, self.bytes) = (client, bytes) }
 }
 
-/// The time limit of a trial.
+/// The time limit of a trial (see `CallQueue`).
 private final class Trial: Sendable {
     private let end: ContinuousClock.Instant
     private let hasReportedEnd: Atomic<Bool> = Atomic(false)
 
     init(end: ContinuousClock.Instant) { self.end = end }
 
-    /// Whether the call has seen the end, so that its result may be incomplete.
+    /// Whether `isOver` has returned true to the call, so that its result may be incomplete.
     var wasCut: Bool { hasReportedEnd.load(ordering: .relaxed) }
 
     func isOver() -> Bool {
@@ -31,21 +31,22 @@ private final class Trial: Sendable {
     }
 }
 
-/// The threads for one kind of work. A call gets a result within its time, or an error: when too many wait, when its time is over,
-/// and at once when its client has hung up.
+/// The worker thread pool for one kind of `Work`.
+///
+/// A call fails if the queue is full, when its time limit expires, and immediately when its client disconnects.
 package final class CallThreads: Sendable {
     private typealias Ticket = CallQueue<Job>.Ticket
 
     private struct Job: Sendable {
         let deadline: ContinuousClock.Instant
-        /// Returns false if the call has outlasted its trial.
+        /// Runs the call. Returns false if it didn't finish during its trial.
         let run: @Sendable (_ isTrial: Bool) -> Bool
         let refuse: @Sendable (RPCError) -> Void
     }
 
     private struct State {
         var queue: CallQueue<Job>
-        /// The calls without a result.
+        /// The queued and running calls, by ticket ID.
         var open: [UInt64: (ticket: Ticket, job: Job)] = [:]
         var nextID: UInt64 = 0
         /// Started with the first call.
@@ -64,7 +65,7 @@ package final class CallThreads: Sendable {
 
     private let time: Duration
     private let trialTime: Duration
-    /// Whether the threads compute only when nobody else in the node wants to.
+    /// Whether the threads run at a lower priority than the rest of the node.
     private let isPolite: Bool
     private let state: Mutex<State>
 
@@ -74,16 +75,17 @@ package final class CallThreads: Sendable {
         state = Mutex(State(queue: CallQueue(threads: share.threads, maxBytes: maxWaitingBytes)))
     }
 
-    /// When the time of a call is over that begins now.
+    /// The deadline of a call that starts now.
     var deadline: ContinuousClock.Instant { .now + time }
 
     /// Runs `body` on a thread, and waits for its result.
     ///
     /// - Parameters:
-    ///   - contract: the contract that is called, if that decides how long it takes.
-    ///   - heldBytes: what the call holds in memory beside its request.
-    ///   - deadline: the end of its time, if it has begun before.
-    ///   - body: gets a function that says whether nobody waits for the result any more. After a trial, it runs again.
+    ///   - contract: the contract that is called, for the per-contract limit of `CallQueue`; nil for other work.
+    ///   - heldBytes: the memory that the call holds in addition to its request.
+    ///   - deadline: the call's existing deadline, if this continues earlier work.
+    ///   - body: the work. `isOver` returns true once the result is no longer needed, or the trial has expired. After
+    ///     an expired trial, `body` runs again from the start.
     package func run<Value: Sendable>(
         for caller: Caller, contract: Address? = nil, holding heldBytes: Int = 0,
         until deadline: ContinuousClock.Instant? = nil,
@@ -109,7 +111,7 @@ package final class CallThreads: Sendable {
             mayTry: trialTime > .zero)
         return try await withTaskCancellationHandler {
             enter(ticket, job)
-            // Its client may have hung up before it was in the queue.
+            // The client may have disconnected before the call was queued.
             if result.isGiven { leave(ticket) }
             return await result.value
         } onCancel: {
@@ -118,7 +120,7 @@ package final class CallThreads: Sendable {
         }.get()
     }
 
-    /// Refuses the calls that wait, and returns when no thread works any more.
+    /// Fails all queued and running calls, and returns when the threads have exited.
     package func stop() async {
         let (pool, open) = state.withLock { state in
             defer { state.open = [:] }
@@ -182,7 +184,7 @@ package final class CallThreads: Sendable {
         }
     }
 
-    /// Looks for calls whose time is over, as long as there are any calls.
+    /// Periodically fails the calls that have missed their deadline, until no calls are left.
     private func watch() async {
         let interval = min(.milliseconds(250), time / 4)
         repeat { try? await Task.sleep(for: interval) } while refuseLate()

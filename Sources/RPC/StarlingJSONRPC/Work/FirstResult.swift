@@ -1,6 +1,6 @@
 import Synchronization
 
-/// The result of a call, which comes from whoever is first: the thread, the end of its time, or the client that hangs up.
+/// A one-shot promise for a call's result. The first of the worker thread, the timeout and a disconnect completes it.
 final class FirstResult<Value: Sendable>: Sendable {
     private struct State {
         var result: Result<Value, RPCError>?
@@ -9,10 +9,10 @@ final class FirstResult<Value: Sendable>: Sendable {
 
     private let state = Mutex(State())
 
-    /// Whether there is a result, so that nobody waits for another one.
+    /// Whether the result is set.
     var isGiven: Bool { state.withLock { $0.result != nil } }
 
-    /// Has no effect if there is a result.
+    /// Sets the result, unless it is already set.
     func give(_ result: Result<Value, RPCError>) {
         let waiting = state.withLock { state in
             guard state.result == nil else { return CheckedContinuation<Result<Value, RPCError>, Never>?.none }

@@ -1,16 +1,18 @@
 import StarlingHTTP
 import Synchronization
 
-/// Decides whether a short call may run on its connection's event loop, which saves two thread changes: about half of its cost.
+/// Decides whether a short call may run inline on its connection's event loop.
 ///
-/// Calls that exceed their allowance may take a tenth of the time, with bursts of 4 ms. Beyond that, all calls go to the worker
-/// threads, so a slow disk or an expensive contract can't hold up other clients.
+/// That saves two thread switches, which are about half of such a call's cost.
+///
+/// Calls that exceed `allowance` may take a tenth of the elapsed time, in bursts of up to 4 ms. Beyond that, all calls
+/// go to the worker threads, so that a slow disk or an expensive contract can't delay other clients.
 package final class InlineBudget: Sendable {
     static let allowance: Duration = .microseconds(500)
     private static let burst: Duration = .milliseconds(4)
     private static let inverseShare: Int = 10
 
-    /// When the overruns so far will have been paid off.
+    /// The time at which the budget is full again. Each overlong call postpones it by ten times the call's duration.
     private let paidOffAt: Mutex<ContinuousClock.Instant> = Mutex(.now)
 
     /// Runs `body`, which gets its deadline. Returns nil instead if this isn't an event loop, or if the budget is used up.

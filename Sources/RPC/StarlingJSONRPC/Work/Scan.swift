@@ -1,22 +1,23 @@
 import Synchronization
 
-/// A call that reads many blocks, one step after the other.
+/// A call that reads many blocks in small steps, so that it can yield its thread in between.
 package protocol Scan: Sendable {
-    /// The memory of what it has found, in bytes.
+    /// The memory of the results so far, in bytes.
     var heldBytes: Int { get }
 
-    /// Makes the next step, of some milliseconds at most.
+    /// Performs the next step, which takes a few milliseconds at most.
     ///
-    /// - Returns: whether it was the last one.
+    /// - Returns: whether the scan is complete.
     mutating func advance(on chain: ChainReader) throws(RPCError) -> Bool
 }
 
 extension RPCContext {
-    /// How long a scan keeps its thread while others wait.
+    /// The time slice of a scan, after which it is queued again.
     private static let turn = Duration.milliseconds(20)
 
-    /// Completes a scan. After each turn of some milliseconds it waits for the next one. So a short scan isn't held up by long ones, and
-    /// nothing goes on for a client that has hung up.
+    /// Runs a scan to completion, in time slices (`turn`).
+    ///
+    /// This keeps long scans from delaying a short one, and stops a scan when its client disconnects.
     ///
     /// - Parameter start: creates the scan in its first turn.
     package func complete<S: Scan>(_ start: @escaping @Sendable (ChainReader) throws(RPCError) -> S)

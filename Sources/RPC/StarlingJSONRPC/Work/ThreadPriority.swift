@@ -1,8 +1,7 @@
 import StarlingLibC
 
 enum ThreadPriority {
-    /// Gives the other threads of the machine precedence over this one, for good. Without effect where the system has no priority for a
-    /// single thread.
+    /// Permanently lowers the current thread's priority (nice 10). It has no effect except on Linux.
     static func lower() {
         #if os(Linux)
             // PRIO_PROCESS, which is 0; Linux counts each thread as a process here (man 2 setpriority).

@@ -1,22 +1,22 @@
-/// What a call needs, by how long it may take. Each kind of work has threads of its own, so that no kind waits for another.
+/// The class of a call, by its expected cost. Each class has its own threads, so that no class waits for another.
 package enum Work: Sendable {
-    /// A receipt, or one record of the head or its state, which takes microseconds.
+    /// A point read, which takes microseconds: a receipt, or one record of the head block or its state.
     case point
     /// A few records of the chain.
     case lookup
     /// Many blocks, or a large result.
     case scan
-    /// The node's own EVM, which computes for seconds if a client wants it.
+    /// Execution on the built-in EVM, which a client can keep busy for seconds.
     case contract
-    /// Another executor, which mostly waits for another program.
+    /// Execution by another executor, which mostly waits for an external plugin.
     case execution
-    /// What `GET /metrics` reads of the system.
+    /// The system statistics for `GET /metrics`.
     case monitoring
-    /// What subscribers are told of new blocks.
+    /// The database reads for subscription notifications.
     case events
 }
 
-/// The threads and the time for each kind of work.
+/// The thread count and the time limit of each kind of work.
 package struct WorkLimits: Sendable {
     /// The limits of one kind of work.
     package struct Share: Sendable {
@@ -24,15 +24,15 @@ package struct WorkLimits: Sendable {
         package var threads: Int
         /// Maximum time of a call, from its arrival to its result.
         package var time: Duration
-        /// How long a call may run beside another one of its client, before it is stopped and queued again.
+        /// The time limit of a trial (see `CallQueue`); zero disables trials.
         package var trialTime: Duration = .zero
     }
 
     package var lookups = Share(threads: 2, time: .seconds(10))
     package var scans = Share(threads: 2, time: .seconds(30))
-    /// These threads compute all the time, so that more of them would only hold up the node.
+    /// These threads are CPU-bound, so more of them would only slow down the node.
     package var contracts = Share(threads: 2, time: .seconds(30), trialTime: .milliseconds(250))
-    /// These threads mostly wait for another program.
+    /// These threads mostly wait for an external plugin.
     package var executions = Share(threads: 6, time: .seconds(30))
     package var monitoring = Share(threads: 1, time: .seconds(10))
     package var events = Share(threads: 1, time: .seconds(30))
@@ -45,7 +45,7 @@ package struct WorkLimits: Sendable {
     var batchTime: Duration { max(scans.time, contracts.time) }
 }
 
-/// The threads of a server.
+/// A server's worker threads: one pool for each kind of `Work`.
 package final class Workers: Sendable {
     package let inlineBudget: InlineBudget = InlineBudget()
     private let points: CallThreads
@@ -78,7 +78,7 @@ package final class Workers: Sendable {
         }
     }
 
-    /// Refuses the calls that wait, and returns when no thread works any more.
+    /// Fails all queued and running calls, and returns when the threads have exited.
     package func stop() async {
         for threads in [points, lookups, scans, contracts, executions, monitoring, events] { await threads.stop() }
     }
