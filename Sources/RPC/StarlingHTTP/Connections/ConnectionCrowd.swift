@@ -1,7 +1,7 @@
 import Primitives
 import SansIO
 
-/// What a connection is doing, as far as that decides which one gives way.
+/// A connection's activity and memory use, which decide whether `ConnectionCrowd` evicts it.
 struct ConnectionUse: Hashable {
     enum Activity {
         /// The server waits for a request.
@@ -10,13 +10,13 @@ struct ConnectionUse: Hashable {
         case answering
         /// The client hasn't received the whole response yet.
         case writing
-        /// Both sides speak when they want.
+        /// A persistent connection (WebSocket or Unix socket), on which either side may send at any time.
         case conversing
     }
 
     var activity = Activity.waiting
     var since: Instant
-    /// The memory for requests without a response and for what isn't sent yet.
+    /// The memory of unanswered requests and unsent output, in bytes.
     var heldBytes = 0
 }
 
@@ -32,12 +32,12 @@ extension RequestProgress {
     }
 }
 
-/// The open connections of the server, and the choice of the one to close when there are too many.
+/// The server's open connections, and the policy for evicting one when a limit is exceeded.
 ///
-/// There are two limits: the number of connections, and the bytes that they hold. Beyond the first, one connection of
-/// the address with the most connections is closed, so that no client can use up the others' share: the one whose
-/// client the server has been waiting for longest. Beyond the second, the one that holds the most bytes is closed. A
-/// connection whose request is being answered stays open.
+/// If there are too many connections, it evicts one of the address that has the most, so that no client can use up the
+/// others' share. Among those, it picks the one on which the server has waited longest. If the connections hold too
+/// many bytes, it evicts the one that holds the most. It never evicts a connection while an HTTP response is being
+/// computed for it.
 struct ConnectionCrowd {
     typealias ID = UInt64
 
@@ -69,7 +69,7 @@ struct ConnectionCrowd {
         return entries.count > maxConnections ? yield(newcomer: id) : nil
     }
 
-    /// Notes what a connection is doing.
+    /// Records a connection's activity and memory use.
     ///
     /// - Returns: the connection to close, if any.
     mutating func update(_ id: ID, _ use: ConnectionUse) -> ID? {
@@ -87,8 +87,8 @@ struct ConnectionCrowd {
         if counts[entry.group] == 0 { counts[entry.group] = nil }
     }
 
-    /// Removes the connection to close. Connections that wait for a request come before those that are written to or stay
-    /// open, and the new connection comes last of its address.
+    /// Evicts a connection because there are too many. Within an address, those that wait for a request are evicted
+    /// first, then persistent ones and those that are sending a response, and the new connection last.
     private mutating func yield(newcomer: ID) -> ID {
         func rank(_ id: ID, _ entry: Entry) -> (Int, Int, Instant, ID) {
             let kind = id == newcomer ? 2 : entry.use.activity == .waiting ? 0 : 1
@@ -100,7 +100,7 @@ struct ConnectionCrowd {
         return id
     }
 
-    /// Removes the connection that holds the most bytes among those that wait for their client.
+    /// Evicts the connection that holds the most bytes, unless its response is being computed.
     private mutating func yieldBytes() -> ID? {
         let waiting = entries.lazy.filter { $0.value.use.activity != .answering && $0.value.use.heldBytes > 0 }
         let id = waiting.max { ($0.value.use.heldBytes, $1.key) < ($1.value.use.heldBytes, $0.key) }?.key
@@ -108,7 +108,8 @@ struct ConnectionCrowd {
         return id
     }
 
-    /// The addresses that count as one client: for IPv6 a /64 network, which is what one subscriber gets.
+    /// Returns the address that identifies a client. For IPv6 it is the /64 prefix, which an ISP assigns to one
+    /// customer.
     static func group(_ address: IPAddress) -> IPAddress {
         if case .v6(let high, _) = address { .v6(high, 0) } else { address }
     }

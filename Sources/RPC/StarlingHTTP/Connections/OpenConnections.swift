@@ -15,15 +15,15 @@ package final class OpenConnections: Sendable {
 
     /// Minimum time between two calls of `onFull`.
     private static let quiet = Duration.seconds(300)
-    /// How long a server that stops waits for running calls.
+    /// How long a stopping server waits for running calls.
     private static let callGrace = TimeAmount.seconds(1)
-    /// How long it waits for clients that don't read their response.
+    /// How long a stopping server waits for clients to read their responses.
     private static let clientGrace = TimeAmount.seconds(5)
 
     private let state: Mutex<State>
     private let onFull: @Sendable () -> Void
 
-    /// - Parameter onFull: called when a connection is closed for a new one, every five minutes at most.
+    /// - Parameter onFull: called when a connection is evicted to admit a new one, at most every five minutes.
     package init(maxConnections: Int, maxHeldBytes: Int, onFull: @escaping @Sendable () -> Void) {
         self.onFull = onFull
         state = Mutex(State(crowd: ConnectionCrowd(maxConnections: maxConnections, maxHeldBytes: maxHeldBytes)))
@@ -61,8 +61,9 @@ package final class OpenConnections: Sendable {
         close(leaving)
     }
 
-    /// Closes all connections: at once if no request has arrived, otherwise after its response. Calls that take longer end with an
-    /// error.
+    /// Closes all connections: immediately if no request has arrived, and otherwise after the response.
+    ///
+    /// Calls that outlast `callGrace` are cancelled.
     package func end() async {
         let channels = state.withLock { state in
             state.isEnding = true
@@ -81,7 +82,7 @@ package final class OpenConnections: Sendable {
         for step in steps { step.cancel() }
     }
 
-    /// In a later turn of the loop, because the pipeline of the channel may not be complete yet.
+    /// Closes a channel on a later tick of its event loop, because its pipeline may not be complete yet.
     private func close(_ channel: (any Channel)?) {
         channel?.eventLoop.execute { channel?.close(promise: nil) }
     }

@@ -6,7 +6,7 @@ package import SansIO
 ///     idle -> head -> body -> answering -> writing -> idle, or closing after the last response
 ///
 /// Pipelined requests overlap; the phase is that of the oldest one. Each phase that waits for the client has a
-/// deadline, counted from its beginning, so a client that sends a byte now and then can't extend it.
+/// deadline, counted from its start, so a client can't extend it by trickling bytes.
 package struct RequestProgress {
     package enum Phase: Hashable {
         /// No request has begun.
@@ -29,11 +29,11 @@ package struct RequestProgress {
         let head: Duration
         let body: Duration
         let writing: Duration
-        /// For the response to a client that has closed its side. After that it is asked whether it still reads.
+        /// How long a response may take after the client has half-closed, before `RequestWatch` probes the client.
         let ended: Duration = .milliseconds(500)
-        /// The same for a client that can't be asked. Then its connection ends.
+        /// The same delay for an HTTP/1.0 client, which can't be probed and is disconnected instead.
         let unasked: Duration = .seconds(5)
-        /// Minimum rate for receiving a response: it adds time to `writing`.
+        /// The minimum rate for receiving a response. The response's size divided by this rate is added to `writing`.
         let bytesPerSecond: Int
 
         package init(
@@ -53,7 +53,7 @@ package struct RequestProgress {
     private var bodyBytes = 0
     private var hasHeadBytes = false
     private var isReadingBody = false
-    /// When a client that has closed its side is asked whether it still reads.
+    /// The time at which a half-closed client is probed.
     private var asksAt: Instant?
     private var isWriting = false
     /// The bytes of the response that the socket hasn't accepted completely.
@@ -65,7 +65,7 @@ package struct RequestProgress {
         since = now
     }
 
-    /// When the connection is closed unless the phase changes.
+    /// The time at which the current phase times out. The connection is then closed, or probed if it is `answering`.
     package var deadline: Instant {
         switch phase {
         case .idle: since + limits.idle
@@ -78,13 +78,13 @@ package struct RequestProgress {
         }
     }
 
-    /// The memory for bodies without a response and for responses that aren't sent yet, in bytes.
+    /// The memory of unanswered request bodies and unsent responses, in bytes.
     package var heldBytes: Int { isClosing ? 0 : bodyBytes + writtenBytes }
 
     /// Whether the client has sent one complete request and nothing after it.
     var hasOnlyOneRequest: Bool { phase == .answering && bodies.count == 1 && !hasHeadBytes }
 
-    /// Bytes have arrived; called before they are decoded.
+    /// Records that bytes have arrived. Call it before they are decoded.
     mutating func bytesArrived(now: Instant) {
         if !isReadingBody { hasHeadBytes = true }
         update(now)
@@ -111,14 +111,15 @@ package struct RequestProgress {
         update(now)
     }
 
-    /// The client has closed its side of the connection. It has hung up, or it only reads from now on.
+    /// Records that the client has half-closed the connection. It has either disconnected, or still waits for the
+    /// response.
     ///
-    /// - Parameter canBeAsked: whether it understands interim responses.
+    /// - Parameter canBeAsked: whether the client can be probed with an interim (1xx) response.
     mutating func clientEnded(canBeAsked: Bool, now: Instant) {
         asksAt = now + (canBeAsked ? limits.ended : limits.unasked)
     }
 
-    /// The client was asked whether it still reads; its connection ends if not.
+    /// Records that the client was probed.
     mutating func clientAsked() { asksAt = nil }
 
     mutating func responseBegan(now: Instant) {
@@ -139,7 +140,7 @@ package struct RequestProgress {
         update(now)
     }
 
-    /// The server has closed its side of the connection. What still arrives is dropped.
+    /// Records that the server has half-closed the connection. Further input is discarded.
     mutating func serverEnded(now: Instant) {
         isClosing = true
         update(now)

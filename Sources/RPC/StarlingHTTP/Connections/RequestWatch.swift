@@ -33,7 +33,7 @@ final class RequestWatch: ChannelDuplexHandler, RemovableChannelHandler {
         id = connections.enter(channel, now: now)
     }
 
-    /// Of the event loops' monotonic clock.
+    /// The current time on the event loops' monotonic clock.
     static var now: Instant { Instant(nanoseconds: Int64(clamping: NIODeadline.now().uptimeNanoseconds)) }
 
     func handlerAdded(context: ChannelHandlerContext) { setTimer() }
@@ -49,7 +49,7 @@ final class RequestWatch: ChannelDuplexHandler, RemovableChannelHandler {
         context.fireChannelInactive()
     }
 
-    /// - Returns: whether they matter.
+    /// Records that bytes have arrived. Returns false if they should be discarded, because the connection is closing.
     fileprivate func bytesArrived() -> Bool {
         guard !progress.isClosing else { return false }
         follow { $0.bytesArrived(now: $1) }
@@ -67,8 +67,8 @@ final class RequestWatch: ChannelDuplexHandler, RemovableChannelHandler {
         context.fireChannelRead(data)
     }
 
-    /// NIO's pipelining handler stops reading while a request is answered, which costs two system calls. That is only necessary
-    /// once the client has sent more.
+    /// Keeps reading while only one request is outstanding. NIO's pipelining handler would pause reading during each
+    /// response, which costs two system calls and is only necessary once the client has sent more.
     func channelReadComplete(context: ChannelHandlerContext) {
         context.fireChannelReadComplete()
         if progress.hasOnlyOneRequest { context.read() }
@@ -82,8 +82,9 @@ final class RequestWatch: ChannelDuplexHandler, RemovableChannelHandler {
         context.fireUserInboundEventTriggered(event)
     }
 
-    /// Finds out whether a client that has closed its side still waits for a response. If it has hung up, its machine refuses these
-    /// bytes, and the connection ends; if it still reads, it passes over an interim response.
+    /// Probes a half-closed client with `100 Continue`, to find out whether it still waits for the response.
+    ///
+    /// If it has disconnected, its host resets the connection. If it still reads, it ignores the interim response.
     private func askClient() {
         progress.clientAsked()
         guard takesInterim, let context = try? channel.pipeline.syncOperations.context(handler: self) else {
@@ -93,7 +94,7 @@ final class RequestWatch: ChannelDuplexHandler, RemovableChannelHandler {
         context.writeAndFlush(wrapOutboundOut(.head(interim)), promise: nil)
     }
 
-    /// `HTTPConnection` writes the end of a response when the socket has accepted the rest.
+    /// Tracks the response. `HTTPConnection` writes the `.end` part only after the socket has accepted the body.
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
         switch unwrapOutboundIn(data) {
         case .head(let head): if head.status.code >= 200 { follow { $0.responseBegan(now: $1) } }
@@ -116,8 +117,8 @@ final class RequestWatch: ChannelDuplexHandler, RemovableChannelHandler {
         setTimer()
     }
 
-    /// Only sets the timer if it would fire too late. When it fires too early, it is set again; so most requests need
-    /// no timer.
+    /// Reschedules the timer only if it would fire too late. A timer that fires early is set again, so most requests
+    /// don't touch it.
     private func setTimer() {
         let deadline = progress.deadline
         guard !isClosed, deadline < firesAt else { return }
@@ -144,7 +145,7 @@ final class RequestWatch: ChannelDuplexHandler, RemovableChannelHandler {
 @available(*, unavailable)
 extension RequestWatch: Sendable {}
 
-/// Tells a `RequestWatch` that bytes have arrived, before the HTTP decoder has them. After the last response it drops them.
+/// Notifies a `RequestWatch` of incoming bytes before they are decoded, and discards them after the last response.
 final class ArrivalWatch: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer

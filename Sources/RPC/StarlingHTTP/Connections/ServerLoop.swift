@@ -1,7 +1,7 @@
 import NIOCore
 import NIOPosix
 
-/// Runs tasks on one of the servers' event loops, so that a request needs no thread change to start or to finish.
+/// A task executor for one of the servers' event loops, so that a request starts and ends without a thread switch.
 ///
 /// These loops are separate from the peers', so clients can't delay the node's networking.
 package final class ServerLoop: TaskExecutor {

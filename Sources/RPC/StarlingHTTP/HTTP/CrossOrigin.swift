@@ -11,7 +11,7 @@ package struct CrossOrigin: Sendable {
         self.allowsTokens = allowsTokens
     }
 
-    /// What the response to a request has beside its own headers.
+    /// Returns the CORS headers to add to the response.
     package func headers(for request: HTTPRequest) -> HTTPHeaders {
         var headers: HTTPHeaders = [:]
         guard !allowedOrigins.isEmpty else { return headers }
@@ -30,9 +30,11 @@ package struct CrossOrigin: Sendable {
         return headers
     }
 
-    /// The response to a WebSocket's handshake that isn't served; nil if it is. Browsers let any page open one, and say only
-    /// which origin it has (RFC 6455, section 10.2). The page of this server has the origin that the request is addressed to;
-    /// `HostCheck` has looked at that. Other programs have no origin.
+    /// Returns the response that rejects a WebSocket handshake because of its origin; nil if the origin is allowed.
+    ///
+    /// Browsers let any web page open a WebSocket, and only report its origin (RFC 6455, section 10.2). An origin that
+    /// equals the request's `Host` is this server's own, and `HostCheck` has validated that name. Clients other than
+    /// browsers send no origin.
     package func refusal(of request: HTTPRequest) -> HTTPResponse? {
         guard let origin = request["Origin"], allowedOrigin(origin) == nil else { return nil }
         let own = request.hosts.first?.lowercased() ?? ""

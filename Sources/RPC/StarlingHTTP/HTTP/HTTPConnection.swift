@@ -3,33 +3,34 @@ import NIOCore
 import NIOHTTP1
 import Primitives
 
-/// Has the requests of one connection answered, one after the other, and writes the responses.
+/// The channel handler that serves a connection's HTTP requests, one at a time.
 ///
 ///     idle -> receiving -> answering -> responding -> idle, or ended after the last response
 ///          -> upgrading -> ended, and a WebSocket takes its place
 ///
-/// It is the last handler in the pipeline. `HTTPServerPipelineHandler`, before it, holds the next request back until the end
-/// of the response is written, which is when the socket has accepted the rest. So a client that doesn't read is not read either.
+/// It is the last handler in the pipeline. `HTTPServerPipelineHandler`, before it, holds back the next request until
+/// the response's `.end` is written, which happens once the socket has accepted the body. This applies backpressure:
+/// the server stops reading from a client that doesn't read.
 final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
     typealias InboundIn = HTTPServerRequestPart
     typealias OutboundOut = HTTPServerResponsePart
 
-    /// What a server that stops tells its connections.
+    /// The user events that a stopping server sends to its connections.
     enum Stop {
         /// Answer the request that has arrived, and no other.
         case finish
-        /// End the call.
+        /// Cancel the running call.
         case cancel
     }
 
     private enum State {
-        /// There is no request, or the rest of one that is answered already; that is dropped.
+        /// There is no request. Any remaining parts of a request that is already answered are discarded.
         case idle
         /// The body is arriving.
         case receiving(HTTPPlan.Answer)
         /// The response is being computed.
         case answering(Task<Void, Never>)
-        /// The rest of the request for a WebSocket is arriving.
+        /// The rest of a WebSocket upgrade request is arriving.
         case upgrading(HTTPRequestHead, HTTPPlan)
         /// The socket hasn't accepted the whole response.
         case responding
@@ -45,7 +46,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
     private var context: ChannelHandlerContext?
     private var state = State.idle
     private var body: [UInt8] = []
-    /// Whether the current request gets the last response.
+    /// Whether the connection closes after the current response.
     private var isLast = false
     private var version = HTTPVersion.http1_1
     private var method = HTTPMethod.GET
@@ -85,7 +86,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
             let text: String = "the headers have more than 1024 non-ASCII bytes\n"
             return respondAtOnce(with: HTTPResponse(.badRequest, text: text), context)
         }
-        // After a request for another protocol the decoder reads no more.
+        // NIO's decoder stops decoding after a CONNECT or Upgrade request.
         if !head.isKeepAlive || head.method == .CONNECT || head.headers.contains(name: "Upgrade") { isLast = true }
         let plan: HTTPPlan = service.plan(HTTPRequest(head, from: client, to: context.localAddress))
         switch plan {
@@ -105,7 +106,7 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         }
     }
 
-    /// In a later turn, because the decoder that calls this is removed too.
+    /// Upgrades on a later tick of the event loop, because that removes the decoder that is calling this handler.
     private func upgrade(_ head: HTTPRequestHead, _ plan: HTTPPlan, _ context: ChannelHandlerContext) {
         state = .ended
         context.eventLoop.assumeIsolated().execute {
@@ -139,8 +140,8 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
         write(response, context).whenSuccess { self.finish() }
     }
 
-    /// Finishes in a later turn of the loop. The end of a response lets the next request in, so thousands of pipelined requests would
-    /// otherwise be nested calls.
+    /// Writes a response, and finishes it on a later tick of the event loop. Finishing delivers the next request, so
+    /// thousands of pipelined requests would otherwise recurse.
     private func respondAtOnce(with response: HTTPResponse, _ context: ChannelHandlerContext) {
         let loop = context.eventLoop.assumeIsolated()
         write(response, context).whenSuccess { loop.execute { self.finish() } }
@@ -165,16 +166,17 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
 
     private func finish() {
         guard case .responding = state, let context else { return }
-        // Written as such, the end of the last response would let in what the client has sent after its last request.
+        // Don't write `.end` for the last response: that would deliver whatever the client has pipelined after it.
         if isLast { return end() }
         state = .idle
-        // If there is a next request, it arrives during this call.
+        // This call synchronously delivers the next pipelined request, if there is one.
         context.writeAndFlush(wrapOutboundOut(.end(nil)), promise: nil)
     }
 
-    // MARK: The end
+    // MARK: Closing
 
-    /// Only closes the server's side: if the client still sends, its machine would drop the response on a full close.
+    /// Half-closes the connection. If the client is still sending, a full close would cause a TCP reset, and the client
+    /// would lose the response.
     private func end() {
         cancel()
         state = .ended
@@ -206,9 +208,9 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
 
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         switch error {
-        // `HTTPServerProtocolErrorHandler` has answered it.
+        // `HTTPServerProtocolErrorHandler` has already sent the error response.
         case is HTTPParserError: end()
-        // It follows a parser error that waits for the response before it.
+        // This follows a parser error that is queued behind the previous response.
         case is ByteToMessageDecoderError: break
         case is IOError, is ChannelError: context.close(promise: nil)
         default:
@@ -222,7 +224,10 @@ final class HTTPConnection: ChannelInboundHandler, RemovableChannelHandler {
 extension HTTPConnection: Sendable {}
 
 extension HTTPRequestHead {
-    /// Swift needs quadratic time to compare a string with a long run of combining marks. Cookies are never compared.
+    /// Whether the headers have at most 1,024 non-ASCII bytes.
+    ///
+    /// Swift needs quadratic time to compare strings with long runs of combining marks. Cookies are exempt, because
+    /// they are never compared.
     fileprivate var hasFewNonASCIIBytes: Bool {
         var count: Int = 0
         for (name, value) in headers where value.utf8.count != value.utf16.count && name.lowercased() != "cookie" {

@@ -4,7 +4,7 @@ import NIOHTTP1
 import NIOPosix
 import StarlingRuntime
 
-/// An open port, and the connections that were accepted there.
+/// A listening TCP socket, and the connections that it has accepted.
 package struct HTTPListener: Sendable {
     private let channel: any Channel
     package let connections: OpenConnections
@@ -12,7 +12,7 @@ package struct HTTPListener: Sendable {
     /// The limits for clients.
     package struct Limits: Sendable {
         package let maxConnections: Int
-        /// For requests and responses in transit, over all connections.
+        /// The maximum memory of requests and responses in transit, in bytes, over all connections.
         package let maxHeldBytes: Int
         let progress: RequestProgress.Limits
 
@@ -24,7 +24,7 @@ package struct HTTPListener: Sendable {
     /// - Parameters:
     ///   - allows: whether to serve a client. Other connections are closed before they count against the limits.
     ///   - onPause: called when the process has no file descriptors left.
-    ///   - onFull: called when a connection is closed for a new one.
+    ///   - onFull: called when a connection is evicted to admit a new one.
     package static func open(
         host: String, port: Int, _ service: HTTPService, _ limits: Limits, _ logger: Logger,
         allows: @escaping @Sendable (SocketAddress?) -> Bool = { _ in true },
@@ -67,7 +67,8 @@ package struct HTTPListener: Sendable {
         try channel.pipeline.syncOperations.add(watch, HTTPConnection(channel, service, logger))
     }
 
-    /// Makes each write of a large response short, so that the loop serves other connections in between.
+    /// Sets `TCP_NOTSENT_LOWAT`, so that a large response is written in short pieces, between which the event loop
+    /// serves other connections.
     private static func limitUnsentBytes(of channel: any Channel) {
         #if os(Linux)
             let notSentLowWaterMark: NIOBSDSocket.Option = NIOBSDSocket.Option(rawValue: 25)
@@ -82,7 +83,7 @@ package struct HTTPListener: Sendable {
 
     package var port: Int { channel.localAddress?.port ?? 0 }
 
-    /// Closes the port, and the connections when the requests that have arrived are answered.
+    /// Stops listening, and closes each connection once its outstanding request is answered.
     package func close() async {
         try? await channel.close()
         await connections.end()
@@ -97,7 +98,7 @@ private final class CloseWhenActive: ChannelInboundHandler {
 }
 
 extension ChannelPipeline.SynchronousOperations {
-    /// The handlers of one connection, in the order in which a request passes them: `ArrivalWatch`, the decoder, `watch`, NIO's
+    /// Adds a connection's handlers. A request passes them in this order: `ArrivalWatch`, the decoder, `watch`, NIO's
     /// handlers for pipelined and malformed requests, `connection`.
     fileprivate func add(_ watch: RequestWatch, _ connection: HTTPConnection) throws {
         var limits = NIOHTTPDecoderLimitConfiguration()

@@ -7,20 +7,23 @@ import StarlingRuntime
 /// A request without its body.
 package struct HTTPRequest: Sendable {
     package let method: HTTPMethod
-    /// The path of the target, without empty parts: `/health` for `//health/`.
+    /// The path of the request target, without empty segments: `/health` for `//health/`.
     package let path: String
     /// The part of the target after the question mark.
     package let query: String
     /// The hosts that the request is addressed to. A valid request has exactly one (RFC 9112, section 3.2).
     package let hosts: [String]
-    /// The address that counts as one client.
+    /// The address that identifies the client: its IPv4 address, or its IPv6 /64 prefix.
     package let client: IPAddress
     private let headers: HTTPHeaders
 
-    /// A target in absolute form overrides `Host`. A request of HTTP/1.0 may have no `Host`; it is addressed to the local end
-    /// of its connection.
+    /// Parses a request head.
     ///
-    /// - Parameter local: that end. Evaluated only if needed, because it costs a system call.
+    /// A target in absolute form overrides `Host`. For an HTTP/1.0 request without `Host`, the local address is the
+    /// host.
+    ///
+    /// - Parameter local: the connection's local address. It is evaluated only if needed, because it costs a system
+    ///   call.
     init(_ head: HTTPRequestHead, from client: IPAddress, to local: @autoclosure () -> SocketAddress?) {
         var target = Substring(head.uri)
         var hosts = head.headers["Host"]
@@ -45,7 +48,7 @@ package struct HTTPRequest: Sendable {
         return ("/" + target[..<end].split(separator: "/").joined(separator: "/"), String(target[end...].dropFirst()))
     }
 
-    /// The value of a header; those of several with this name, separated by commas (RFC 9110, section 5.3).
+    /// The value of a header. The values of a repeated header are joined with commas (RFC 9110, section 5.3).
     package subscript(header: String) -> String? {
         let values = headers[header]
         return values.count < 2 ? values.first : values.joined(separator: ", ")
@@ -63,7 +66,7 @@ package struct HTTPRequest: Sendable {
 }
 
 extension HTTPRequest {
-    /// Whether the content type is one of JSON's.
+    /// Whether the content type is JSON or JSON-RPC.
     package var isJSON: Bool {
         let header: String? = self["Content-Type"]
         if header == "application/json" { return true }

@@ -1,7 +1,7 @@
 package import NIOCore
 package import NIOHTTP1
 
-/// A whole response. `HTTPConnection` adds what is the same for all: the length, the date, and whether the connection ends.
+/// A complete response. `HTTPConnection` adds the headers `Content-Length`, `Date` and `Connection`.
 package struct HTTPResponse: Sendable {
     package let status: HTTPResponseStatus
     package private(set) var headers: HTTPHeaders

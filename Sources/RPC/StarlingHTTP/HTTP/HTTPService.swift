@@ -3,14 +3,14 @@ package import NIOCore
 import NIOHTTP1
 package import SansIO
 
-/// What becomes of a request. It is decided when the head has arrived, so nobody sends a body, or has it kept, in vain.
+/// How a request is handled. It is decided from the request head, so the body of a rejected request is never buffered.
 package enum HTTPPlan: Sendable {
-    /// Computes the response, in a task of its own. It gets the body, or nil if that is too large.
+    /// Computes the response in its own task. `body` is nil if it exceeds the size limit.
     package typealias Answer = @Sendable (_ body: [UInt8]?) async -> HTTPResponse
 
     /// Sends this response without reading the request's body.
     case respond(HTTPResponse)
-    /// The task starts on the connection's event loop, which it must not block: see `ServerLoop.leave`.
+    /// Computes the response in a task on the connection's event loop, which it must not block; see `ServerLoop.leave`.
     case answerOnLoop(Answer)
     /// The connection becomes a WebSocket for calls and subscriptions.
     case upgrade(StreamService)
@@ -22,9 +22,11 @@ package enum HTTPPlan: Sendable {
         .answerOnLoop { body in await ServerLoop.leave { await answer(body) } }
     }
 
-    /// A route that is only read. Programs that watch nodes often send HEAD, which `HTTPConnection` answers without the body.
+    /// Returns the plan for a read-only route, which accepts GET and HEAD.
     ///
-    /// - Parameter allowed: the methods that the path has, for those who send another one (RFC 9110, section 15.5.6).
+    /// Monitoring tools often send HEAD, for which `HTTPConnection` omits the body.
+    ///
+    /// - Parameter allowed: the `Allow` header of the 405 response to any other method (RFC 9110, section 15.5.6).
     package static func view(
         _ request: HTTPRequest, allowed: String = "GET, HEAD", _ answer: @escaping @Sendable () async -> HTTPResponse
     ) -> HTTPPlan {
@@ -34,13 +36,13 @@ package enum HTTPPlan: Sendable {
     }
 }
 
-/// What the connections of a server have in common.
+/// The configuration and the router that all HTTP connections of a server share.
 package struct HTTPService: Sendable {
     /// Maximum size of a request's body in bytes.
     package let maxBodyBytes: Int
     /// Unix time.
     package let now: @Sendable () -> Instant
-    /// Called on an event loop, so it must not take long.
+    /// Routes a request. It runs on an event loop, so it must be fast.
     package let plan: @Sendable (HTTPRequest) -> HTTPPlan
 
     package init(

@@ -1,16 +1,16 @@
 import NIOHTTP1
 import Primitives
 
-/// Refuses requests whose `Host` is neither an address nor an allowed name, as go-ethereum's `--http.vhosts`.
+/// Rejects requests whose `Host` is neither an IP address nor an allowed name, like go-ethereum's `--http.vhosts`.
 ///
 /// A web page can make its own host name resolve to 127.0.0.1 (DNS rebinding). Its requests carry that name in `Host`.
-/// So each request must have exactly one (RFC 9112, section 3.2).
+/// So each request must have exactly one `Host` (RFC 9112, section 3.2).
 package struct HostCheck: Sendable {
     package let allowedHosts: Set<String>
 
     package init(_ hosts: [String]) { allowedHosts = Set(hosts.map { $0.lowercased() }) }
 
-    /// The response to a request that isn't served; nil if it is.
+    /// Returns the response that rejects a request; nil if its host is allowed.
     package func refusal(of request: HTTPRequest) -> HTTPResponse? {
         guard let host = request.hosts.first else { return HTTPResponse(.badRequest, text: "no host specified\n") }
         guard request.hosts.count == 1 else {
@@ -22,7 +22,7 @@ package struct HostCheck: Sendable {
     /// Whether the value of `Host` is an address or an allowed name, with or without a port.
     func allows(_ host: String) -> Bool {
         if allowedHosts.contains("*") { return true }
-        // An address isn't resolved, so no page can point it here.
+        // An IP address involves no DNS lookup, so it is safe from rebinding.
         let bytes: Substring.UTF8View = host[...].utf8
         if bytes.first == UInt8(ascii: "[") {
             guard let end = bytes.lastIndex(of: UInt8(ascii: "]")), Self.isPort(bytes[end...].dropFirst()) else {

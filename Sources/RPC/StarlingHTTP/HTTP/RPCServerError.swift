@@ -2,7 +2,7 @@ import NIOCore
 import StarlingLibC
 import StarlingRuntime
 
-/// Why the RPC server doesn't start. The description says what to do about it.
+/// The reason why the RPC server failed to start. The description includes the remedy.
 public enum RPCServerError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Another process listens on the port.
     case portInUse(host: String, port: Int)
@@ -12,7 +12,7 @@ public enum RPCServerError: Error, Hashable, Sendable, CustomStringConvertible {
     case addressNotAvailable(host: String, port: Int)
     /// `start` was called before.
     case alreadyStarted
-    /// Another error of the system.
+    /// Any other system error.
     case failed(host: String, port: Int, reason: String)
 
     package init(_ error: any Error, host: String, port: Int) {

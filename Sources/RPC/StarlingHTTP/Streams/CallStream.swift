@@ -2,31 +2,33 @@ import DequeModule
 import NIOCore
 import Primitives
 
-/// Has the messages of one connection that stays open answered, some of them at a time, so that a short call needn't wait for a
-/// long one. Clients tell the responses apart by their ids.
+/// The channel handler that serves the messages of a persistent connection (WebSocket or Unix socket).
 ///
-/// It is the last handler in the pipeline. The one before it makes messages of bytes, and bytes of `StreamOutput`.
+/// It handles several messages concurrently, so that a short call needn't wait for a long one. Clients match the
+/// responses by ID.
+///
+/// It is the last handler in the pipeline. The previous one decodes messages, and encodes `StreamOutput`.
 final class CallStream: ChannelDuplexHandler {
     typealias InboundIn = [UInt8]
     typealias OutboundIn = StreamOutput
     typealias OutboundOut = StreamOutput
 
-    /// Maximum number of messages that are being answered.
+    /// Maximum number of messages that are handled concurrently.
     private static let maxRunning = 16
 
     private let service: StreamService
     private let client: IPAddress
     private let load: StreamLoad
     private var context: ChannelHandlerContext?
-    /// While messages wait, or responses that the client hasn't read, the socket isn't read.
+    /// Messages that haven't started. Reading pauses while there are any, and while the channel isn't writable.
     private var waiting: Deque<[UInt8]> = []
     private var running: [UInt64: Task<Void, Never>] = [:]
     private var nextID: UInt64 = 0
-    /// The size of the responses that the socket hasn't accepted as a whole.
+    /// The total size of the responses that the socket hasn't completely accepted.
     private var responseBytes = 0
     private var backlog: NoticeBacklog
     private var isReadDue = false
-    /// Whether the connection ends with the response to the last message.
+    /// Whether the connection closes once the messages received so far are answered.
     private var isLast = false
     private var isOver = false
     private var readerCheck: Scheduled<Void>?
@@ -70,9 +72,10 @@ final class CallStream: ChannelDuplexHandler {
         context?.read()
     }
 
-    /// Begins what there is room for.
+    /// Starts waiting messages up to `maxRunning`, and resumes reading if none are left.
     private func advance() {
         guard let context, !isOver else { return }
+        // A writable channel means that the client keeps up with the output.
         let isRead = context.channel.isWritable
         while isRead, running.count < Self.maxRunning, let message = waiting.popFirst() { answer(message, context) }
         if isRead, waiting.isEmpty { readOn() }
@@ -91,11 +94,11 @@ final class CallStream: ChannelDuplexHandler {
     }
 
     private func answered(_ id: UInt64, _ count: Int, _ response: [UInt8]?, _ call: StreamCall) {
-        // A call that was cancelled may have subscribed to something at the last moment.
+        // A cancelled call may still have created a subscription, which must be removed.
         guard running.removeValue(forKey: id) != nil, let context else { return service.subscriptions.leave(load.id) }
         load.askedBytes -= count
         if let response {
-            // What these bring is sent in a later turn of the loop, after the response.
+            // Notifications are delivered on a later tick of the event loop, so they follow the response.
             if !call.ids.isEmpty { service.subscriptions.begin(call.ids, subscriber(context.eventLoop)) }
             send(response, context)
         }
@@ -119,7 +122,7 @@ final class CallStream: ChannelDuplexHandler {
 
     private func deliver(_ notices: Notices) {
         guard let context, !isOver else { return }
-        // A large response that is on its way is no fault of its reader.
+        // Unsent responses don't count as backlog: a large response doesn't mean that the client is slow.
         guard backlog.admits(notices, waitingBytes: load.waitingBytes - responseBytes) else { return end(.slowReader) }
         context.writeAndFlush(wrapOutboundOut(.notices(notices)), promise: nil)
         load.report()
@@ -139,7 +142,7 @@ final class CallStream: ChannelDuplexHandler {
         context.fireChannelWritabilityChanged()
     }
 
-    /// Ends the connection if the client reads nothing for a while.
+    /// Closes the connection if the client reads nothing for `readTimeout`.
     private func watchReader(_ context: ChannelHandlerContext) {
         let accepted = load.sentBytes - load.waitingBytes
         let loop = context.eventLoop.assumeIsolated()
@@ -150,13 +153,13 @@ final class CallStream: ChannelDuplexHandler {
         }
     }
 
-    // MARK: The end
+    // MARK: Closing
 
     private func end(_ reason: StreamEnd) {
         guard !isOver else { return }
         close()
         context?.writeAndFlush(wrapOutboundOut(.end(reason)), promise: nil)
-        // What still comes is dropped, but for the end of the client's side.
+        // Keep reading and discarding input, to notice when the client closes its side.
         readOn()
     }
 

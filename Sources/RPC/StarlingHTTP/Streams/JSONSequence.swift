@@ -1,15 +1,16 @@
-/// Finds the ends of JSON values that arrive one after another, in pieces of any size, as clients of a Unix socket send them. It
-/// only looks at brackets and strings; whoever reads a value finds out whether it is valid.
+/// Splits a byte stream into consecutive JSON values, as IPC clients send them.
+///
+/// It only tracks brackets and strings, and leaves validation to the parser.
 package struct JSONSequence {
     package enum Fault: Error {
-        /// A value must be an object or an array. What comes after this can't be told apart.
+        /// A top-level value isn't an object or an array, so the rest of the stream can't be split.
         case noValue
         case tooLarge
     }
 
     let maxBytes: Int
     private var bytes: [UInt8] = []
-    /// The beginning of the value that isn't complete, and how far it was looked at.
+    /// The index in `bytes` at which the incomplete value starts, and the index of the next byte to scan.
     private var (start, offset) = (0, 0)
     private var depth = 0
     private var isInString = false
@@ -17,7 +18,7 @@ package struct JSONSequence {
 
     package init(maxBytes: Int) { self.maxBytes = maxBytes }
 
-    /// The size of what isn't complete, in bytes.
+    /// The size of the buffered input that hasn't been returned yet, in bytes.
     package var heldBytes: Int { bytes.count - start }
 
     package mutating func append(_ more: some Sequence<UInt8>) {

@@ -1,7 +1,8 @@
 /// Decides whether a subscriber reads too slowly.
 ///
-/// The logs of a full block exceed any reasonable limit before the fastest client can read them. So two bursts may wait besides
-/// the limit: a reorganization sends the removed logs, and then the new ones.
+/// A *burst* is the notifications that are sent at the same moment. The logs of a full block exceed any reasonable
+/// limit before even the fastest client can read them. So two bursts are allowed on top of the limit: a reorg sends the
+/// removed logs, and then the new ones.
 struct NoticeBacklog {
     private let maxBytes: Int
     /// The largest burst since the backlog was last within the limit.

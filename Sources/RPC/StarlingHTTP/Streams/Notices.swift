@@ -1,21 +1,21 @@
 import NIOCore
 import NIOWebSocket
 
-/// Notifications of one topic as text. It is made once, and all subscribers are sent the same memory.
+/// The encoded notifications for one subscription ID. They are encoded once, and all subscribers share the buffers.
 package struct Notices: Sendable {
-    /// For a WebSocket, each in a frame.
+    /// The notifications as WebSocket frames.
     private(set) var frames = ByteBuffer()
-    /// For the Unix socket, each in a line.
+    /// The notifications as lines, for the Unix socket.
     private(set) var lines = ByteBuffer()
     /// The size of these and all other notifications that are sent at the same moment, such as those of one block.
     let burstBytes: Int
 
-    /// The size of a notification besides its result, rounded up.
+    /// The size of a notification without its result, rounded up.
     package static let envelopeBytes: Int = 128
 
     /// - Parameters:
     ///   - results: the text of each notification's result.
-    ///   - id: of the subscription.
+    ///   - id: the subscription ID.
     package init(_ results: [[UInt8]], for id: String, burstBytes: Int = 0) {
         self.burstBytes = burstBytes
         let head = Array(

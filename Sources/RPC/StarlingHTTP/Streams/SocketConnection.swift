@@ -1,6 +1,6 @@
 import NIOCore
 
-/// Makes messages of the JSON values that arrive on the Unix socket, and lines of what the client is sent.
+/// The codec of a Unix socket connection: it splits the input into JSON values, and writes each output as a line.
 ///
 /// It comes before `CallStream` in the pipeline.
 final class SocketConnection: ChannelDuplexHandler {

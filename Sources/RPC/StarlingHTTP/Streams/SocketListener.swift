@@ -4,17 +4,17 @@ import Primitives
 import StarlingLibC
 import StarlingRuntime
 
-/// Why JSON-RPC has no Unix socket, in a sentence.
+/// The reason why the IPC socket can't be opened.
 package struct SocketPathError: Error, Hashable, CustomStringConvertible {
     package let description: String
 }
 
-/// The Unix socket for programs of the node's own user.
+/// The IPC listener: a Unix socket that only the node's own user can connect to.
 package struct SocketListener: Sendable {
     private let channel: any Channel
     private let path: String
 
-    /// Replaces a socket that a killed node has left behind.
+    /// Starts listening at `path`. A stale socket file of a killed node is replaced.
     package static func open(
         at path: String, _ service: StreamService, in connections: OpenConnections
     ) async throws(SocketPathError) -> SocketListener {
@@ -36,7 +36,7 @@ package struct SocketListener: Sendable {
                 .childChannelInitializer { channel in
                     channel.eventLoop.makeCompletedFuture { try accept(channel, service, connections) }
                 }
-                // Its methods are enabled without --http.api, so only the node's own user may call them.
+                // IPC enables methods without --http.api, so only the node's own user may connect.
                 .withBoundSocket(PrivateSocket.bound(to: path)).get()
             return SocketListener(channel: channel, path: path)
         } catch {
@@ -53,7 +53,7 @@ package struct SocketListener: Sendable {
         try pipeline.addHandler(CallStream(service, for: .unspecified, load))
     }
 
-    /// Closes the socket and removes its file. The connections end with the others.
+    /// Stops listening, and removes the socket file. `OpenConnections.end` closes the connections.
     package func close() async {
         try? await channel.close()
         unlink(path)

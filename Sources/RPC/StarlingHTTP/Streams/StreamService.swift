@@ -1,21 +1,20 @@
 package import Primitives
 import Synchronization
 
-/// What the connections have in common that stay open, and on which both sides speak when they want: WebSocket and the Unix
-/// socket.
+/// The configuration and the handler that a server's persistent connections (WebSocket and Unix socket) share.
 package struct StreamService: Sendable {
     /// Maximum size of a client's message in bytes.
     let maxMessageBytes: Int
-    /// How long a client may read nothing while something waits for it.
+    /// How long a client may read nothing while output is waiting for it.
     let readTimeout: Duration
-    /// Maximum size of what waits for a client when it is to be told more, in bytes.
+    /// Maximum size of a client's unread notifications in bytes; see `NoticeBacklog`.
     package let maxBacklogBytes: Int
     package let subscriptions: any SubscriptionSource
     /// The time until the client's token expires; nil if it needs none.
     package var lifetime: Duration?
-    /// The last message on a Unix socket, which has no close frame; nil for none.
+    /// Returns the final message for a Unix socket, which has no close frame, or nil to send none.
     let closingMessage: @Sendable (StreamEnd) -> [UInt8]?
-    /// The response to the calls of a message; nil if there is none. It starts on the connection's event loop.
+    /// Returns the response to a message; nil if it needs none. It starts on the connection's event loop.
     package let answer: @Sendable (_ message: [UInt8], _ client: IPAddress, _ call: StreamCall) async -> [UInt8]?
 
     package init(
@@ -28,10 +27,11 @@ package struct StreamService: Sendable {
     }
 }
 
-/// One message of a connection that stays open, and the subscriptions that its calls have made. These begin when the client has the
-/// response with their ids.
+/// The context of one message on a persistent connection.
+///
+/// It collects the IDs of the subscriptions that the message creates. Their notifications follow the response.
 package final class StreamCall: Sendable {
-    /// The number of the connection.
+    /// The connection's ID.
     package let member: UInt64
     private let made = Mutex<[String]>([])
 
@@ -42,26 +42,26 @@ package final class StreamCall: Sendable {
     package func note(_ id: String) { made.withLock { $0.append(id) } }
 }
 
-/// What the client of such a connection is sent. The handler next to the socket makes bytes of it.
+/// The output of a persistent connection, which `WebSocketConnection` or `SocketConnection` encodes.
 enum StreamOutput: Sendable {
     case response([UInt8])
     case notices(Notices)
-    /// The last words. Then the connection is closed.
+    /// Sends the reason, and closes the connection.
     case end(StreamEnd)
 }
 
-/// Why the server ends such a connection.
+/// The reason why the server closes a persistent connection.
 package enum StreamEnd: Error, Hashable {
     /// The server stops.
     case stopping
-    /// The client breaks the rules of the protocol, with a sentence that says how.
+    /// The client has violated the protocol. The string describes the violation.
     case broken(String)
     case messageTooLarge(maxBytes: Int)
     /// The client reads more slowly than the node sends, or not at all.
     case slowReader
     case tokenExpired
 
-    /// A sentence for the client.
+    /// The message for the client.
     package var text: String {
         switch self {
         case .stopping: "the node is stopping"

@@ -2,7 +2,7 @@
 package struct Subscriber: Sendable {
     /// The connection's ID.
     package let id: UInt64
-    /// Called on any thread; returns at once.
+    /// Sends notifications to the connection. It can be called on any thread, and doesn't block.
     package let deliver: @Sendable (Notices) -> Void
 }
 

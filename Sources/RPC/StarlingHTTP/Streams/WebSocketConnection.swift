@@ -1,16 +1,17 @@
 import NIOCore
 import NIOWebSocket
 
-/// Turns the frames of a WebSocket into messages and back, sends pings, and ends the connection as RFC 6455 wants it.
+/// Converts between WebSocket frames and messages, sends keepalive pings, and performs the closing handshake (RFC
+/// 6455).
 ///
-/// It comes after the decoder of frames in the pipeline, and before `CallStream`.
+/// It comes after the frame decoder in the pipeline, and before `CallStream`.
 final class WebSocketConnection: ChannelDuplexHandler {
     typealias InboundIn = WebSocketFrame
     typealias InboundOut = [UInt8]
     typealias OutboundIn = StreamOutput
     typealias OutboundOut = ByteBuffer
 
-    /// A client that has sent nothing for so long gets a ping, and if it is silent for as long again, its connection ends.
+    /// A client that is silent for this interval is pinged. After a second silent interval it is disconnected.
     private static let silence = TimeAmount.seconds(30)
     /// How long the client has to close its side after the server.
     private static let closeGrace = TimeAmount.seconds(5)
@@ -35,9 +36,9 @@ final class WebSocketConnection: ChannelDuplexHandler {
         context.fireChannelInactive()
     }
 
-    // MARK: Silence
+    // MARK: Keepalive
 
-    /// - Parameter isAsked: whether a ping was sent.
+    /// Schedules the next check for silence. `isAsked` is true if a ping is outstanding.
     private func listen(_ context: ChannelHandlerContext, isAsked: Bool = false) {
         wasHeard = false
         schedule(context, in: Self.silence) { context in
@@ -73,14 +74,14 @@ final class WebSocketConnection: ChannelDuplexHandler {
         }
     }
 
-    /// The client ends the connection, or agrees to its end. It gets its code back (section 5.5.1).
+    /// Handles a close frame. If the client initiates the close, its status code is echoed (RFC 6455, section 5.5.1).
     private func closed(_ reason: ByteBuffer, _ context: ChannelHandlerContext) {
         guard !isClosing else { return context.close(promise: nil) }
         close(with: reason.getSlice(at: reason.readerIndex, length: 2) ?? ByteBuffer(), context)
     }
 
     func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
-        // Nobody speaks WebSocket in one direction.
+        // A WebSocket can't be half open.
         if event as? ChannelEvent == .inputClosed { return context.close(promise: nil) }
         context.fireUserInboundEventTriggered(event)
     }
@@ -113,7 +114,7 @@ final class WebSocketConnection: ChannelDuplexHandler {
         case .end(let reason):
             var bytes = ByteBuffer()
             bytes.write(webSocketErrorCode: reason.code)
-            // A control frame has up to 125 bytes.
+            // A control frame's payload has at most 125 bytes, of which the status code takes 2.
             bytes.writeBytes(reason.text.utf8.prefix(123))
             close(with: bytes, context)
             promise?.succeed()
@@ -139,7 +140,7 @@ final class WebSocketConnection: ChannelDuplexHandler {
 extension WebSocketConnection: Sendable {}
 
 extension StreamEnd {
-    /// RFC 6455, section 7.4.1.
+    /// The close status code (RFC 6455, section 7.4.1).
     fileprivate var code: WebSocketErrorCode {
         switch self {
         case .stopping: .goingAway

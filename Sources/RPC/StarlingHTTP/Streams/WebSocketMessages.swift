@@ -1,14 +1,14 @@
 package import NIOCore
 package import NIOWebSocket
 
-/// Puts the frames of a WebSocket's client together to messages (RFC 6455, section 5).
+/// Reassembles a WebSocket client's frames into messages (RFC 6455, section 5).
 package struct WebSocketMessages {
     package enum Event {
         case message([UInt8])
-        /// To be answered with the same bytes.
+        /// A ping, whose payload the pong must echo.
         case ping(ByteBuffer)
         case pong
-        /// With the bytes of its reason, if it has one.
+        /// A close frame, with its payload: the optional status code and reason.
         case closed(ByteBuffer)
     }
 
@@ -21,7 +21,7 @@ package struct WebSocketMessages {
     /// The size of the fragments in bytes.
     package var heldBytes: Int { fragments?.count ?? 0 }
 
-    /// - Returns: nil for a fragment after which others come.
+    /// Processes a frame. Returns nil for a fragment that doesn't complete its message.
     package mutating func take(_ frame: WebSocketFrame) throws(StreamEnd) -> Event? {
         guard frame.maskKey != nil else { throw .broken("a client's frames are masked") }
         guard !frame.rsv1, !frame.rsv2, !frame.rsv3 else { throw .broken("no extension was negotiated") }

@@ -3,14 +3,14 @@ import NIOHTTP1
 import NIOWebSocket
 import Primitives
 
-/// Makes a WebSocket of an HTTP connection (RFC 6455, section 4.2).
+/// Upgrades an HTTP connection to a WebSocket (RFC 6455, section 4.2).
 package enum WebSocketUpgrade {
-    /// Whether a request wants it.
+    /// Whether a request asks for a WebSocket upgrade.
     package static func isWanted(by request: HTTPRequest) -> Bool {
         request.method == .GET && request.has("websocket", in: "Upgrade")
     }
 
-    /// The response to a request that breaks the rules; nil if it is right.
+    /// Returns the response that rejects an invalid handshake; nil if it is valid.
     package static func refusal(of request: HTTPRequest) -> HTTPResponse? {
         guard request["Sec-WebSocket-Version"] == "13" else {
             return HTTPResponse(.upgradeRequired, text: "the WebSocket version must be 13\n")
@@ -22,9 +22,9 @@ package enum WebSocketUpgrade {
         return nil
     }
 
-    /// Replaces the handlers of HTTP when the whole request has arrived. `HTTPConnection` has its last turn here.
+    /// Sends the handshake response, and removes the HTTP handlers. Call it when the whole request has arrived.
     ///
-    /// - Parameter begin: adds the handlers of the WebSocket.
+    /// - Parameter begin: adds the WebSocket handlers.
     static func perform(
         _ head: HTTPRequestHead, _ context: ChannelHandlerContext,
         begin: @escaping (any Channel, RequestWatch) throws -> Void
@@ -39,13 +39,14 @@ package enum WebSocketUpgrade {
                     return channel.close(promise: nil)
                 }
                 let response = HTTPResponseHead(version: .http1_1, status: .switchingProtocols, headers: headers)
-                // Only when it is flushed, the client may send frames.
+                // Don't flush until the new handlers are in place: the client may send frames once it has this
+                // response.
                 context.write(HTTPConnection.wrapOutboundOut(.head(response)), promise: nil)
                 do {
                     try removeHTTP(from: channel).assumeIsolated().whenSuccess {
                         do { try begin(channel, watch) } catch { return channel.close(promise: nil) }
                         channel.flush()
-                        // The handlers of HTTP have held reads back.
+                        // The HTTP handlers had paused reading.
                         channel.read()
                     }
                 } catch {
@@ -82,7 +83,7 @@ package enum WebSocketUpgrade {
         try channel.pipeline.syncOperations.handler(type: type)
     }
 
-    /// - Returns: completed when the decoder, which takes a turn of the loop for that, is removed as the last one.
+    /// Removes the HTTP handlers. The future completes when the decoder is gone, which takes a tick of the event loop.
     private static func removeHTTP(from channel: any Channel) throws -> EventLoopFuture<Void> {
         let handlers: [any RemovableChannelHandler] = [
             try handler(HTTPConnection.self, channel), try handler(HTTPServerProtocolErrorHandler.self, channel),
@@ -97,14 +98,14 @@ package enum WebSocketUpgrade {
 }
 
 extension HTTPRequest {
-    /// Whether a header that is a list of words has this one, in any case.
+    /// Whether a comma-separated header contains `word`, ignoring case.
     fileprivate func has(_ word: String, in header: String) -> Bool {
         let words = self[header]?.split(separator: ",") ?? []
         return words.contains { $0.filter { $0 != " " && $0 != "\t" }.lowercased() == word }
     }
 }
 
-/// Counts the bytes that arrive, before the decoder has a whole frame of them.
+/// Counts incoming bytes in `StreamLoad`, including those of a frame that the decoder is still buffering.
 private final class ArrivalCount: ChannelInboundHandler {
     typealias InboundIn = ByteBuffer
     typealias InboundOut = ByteBuffer
