@@ -2,14 +2,16 @@ package import Chain
 import Primitives
 package import StarlingJSONRPC
 
-// A call may ignore fields, but a transaction must not: each field of a request is in the transaction, or is an error that names it.
+// A call may ignore fields, but a transaction must not: each field of the request either becomes part of the
+// transaction, or causes an error that names it.
 extension CallRequest {
     private static let transactionFields: Set<String> = [
         "from", "to", "gas", "gasLimit", "gasPrice", "maxFeePerGas", "maxPriorityFeePerGas", "maxFeePerBlobGas",
         "value",
         "nonce", "chainId", "data", "input", "accessList", "blobVersionedHashes", "authorizationList", "type",
     ]
-    /// Fields that request nothing: the context that web3.js adds, and the rest of a transaction that is fetched and sent again.
+    /// Fields that are safe to ignore: the context that web3.js adds, and the extra fields of a transaction that a
+    /// client has fetched and sends again.
     private static let descriptiveFields: Set<String> = [
         "networkId", "chain", "hardfork", "common", "hash", "blockHash", "blockNumber", "blockTimestamp",
         "transactionIndex", "v", "r", "s", "yParity",
@@ -81,7 +83,8 @@ extension CallRequest {
         return accessList == nil ? .legacy : .accessList
     }
 
-    /// The request's fields that only some types have, with those types. The field that implies the type is first.
+    /// The request's type-specific fields, each with the types that support it. The field that implies the type is
+    /// first.
     private var typedFields: [(name: String, types: [TransactionType])] {
         var fields: [(name: String, types: [TransactionType])] = []
         if authorizations != nil { fields.append(("authorizationList", [.setCode])) }

@@ -2,13 +2,14 @@ package import Chain
 package import Primitives
 package import StarlingJSONRPC
 
-/// The transaction object of eth_call and its like. All members are optional. Calls ignore unknown ones, but a
-/// transaction must pass `validated(at:)`.
+/// The transaction object of `eth_call` and similar methods.
+///
+/// All members are optional. Calls ignore unknown ones, but a transaction must pass `validated(at:)`.
 package struct CallRequest: Sendable {
     package var from: Address?
     package var to: Address?
     package var gas: UInt64?
-    /// In wei, as all fees. Excludes the two of EIP-1559.
+    /// The legacy gas price, in wei like all fees. It can't be combined with the two EIP-1559 fields.
     package var gasPrice: UInt256?
     package var maxFeePerGas: UInt256?
     package var maxPriorityFeePerGas: UInt256?
@@ -20,9 +21,9 @@ package struct CallRequest: Sendable {
     package var accessList: [AccessListEntry]?
     /// The versioned hashes of blobs (EIP-4844).
     package var blobHashes: [Hash32]?
-    /// Accounts that set their code (EIP-7702).
+    /// The authorization list (EIP-7702).
     package var authorizations: [Authorization]?
-    /// The client's object, with the fields that only transactions read.
+    /// The original JSON object, from which `validated(at:)` reads the fields that calls ignore.
     let source: JSON
 
     init(_ json: JSON) throws(ArgumentError) {
@@ -54,13 +55,13 @@ package struct CallRequest: Sendable {
         authorizations = try object.optional("authorizationList") { (list) throws(ArgumentError) in
             try list.list { (entry) throws(ArgumentError) in try Authorization(entry) }
         }
-        // No type of transaction has both.
+        // No transaction type has both.
         guard blobHashes == nil || authorizations == nil else {
             throw ArgumentError("both blobVersionedHashes and authorizationList specified")
         }
     }
 
-    /// - Throws: if the client means another chain.
+    /// Throws if the request has the chain ID of another chain.
     package func checkChain(_ config: ChainConfig) throws(RPCError) {
         guard let chainID, chainID != UInt256(config.chainID) else { return }
         throw .failed("chainId does not match node's (have=\(chainID), want=\(config.chainID))")
@@ -71,7 +72,7 @@ package struct CallRequest: Sendable {
     package var feeCap: UInt256 { gasPrice ?? maxFeePerGas ?? .zero }
     package var tipCap: UInt256 { gasPrice ?? maxPriorityFeePerGas ?? .zero }
 
-    /// What a unit of gas costs in a block with this base fee: what the instruction GASPRICE gives.
+    /// Returns the effective gas price at this base fee, which is the result of the GASPRICE opcode.
     func price(baseFee: UInt256?) -> UInt256 {
         guard gasPrice == nil, let baseFee, !feeCap.isZero else { return feeCap }
         return min(tipCap.adding(baseFee) ?? .max, feeCap)

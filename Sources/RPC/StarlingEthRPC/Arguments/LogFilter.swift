@@ -3,7 +3,7 @@ package import Primitives
 package import StarlingJSONRPC
 import Storage
 
-/// The filter object of eth_getLogs. The texts of the errors are go-ethereum's.
+/// The filter object of `eth_getLogs`. The error messages are go-ethereum's.
 package struct LogFilter: Sendable {
     /// The blocks to search.
     package enum Blocks: Sendable {

@@ -6,10 +6,10 @@ extension RPCArguments {
         try value(index) { (value) throws(ArgumentError) in try LogFilter(value) }
     }
 
-    /// A slot of storage: up to 64 hexadecimal digits, with or without `0x`.
+    /// A storage key: up to 64 hexadecimal digits, with or without `0x`.
     package func storageKey(_ index: Int) throws(RPCError) -> Hash32 { try StorageKey(text(index)).slot }
 
-    /// At most 1,024 slots of storage, as in go-ethereum. Go clients send null for none.
+    /// A list of at most 1,024 storage keys, as in go-ethereum. Go clients send null for an empty list.
     func storageKeys(_ index: Int) throws(RPCError) -> [StorageKey] {
         guard self[index] != nil else { return [] }
         let texts = try value(index) { (value) throws(ArgumentError) in

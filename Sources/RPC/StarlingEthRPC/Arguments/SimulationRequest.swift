@@ -1,6 +1,6 @@
 import StarlingJSONRPC
 
-/// The first parameter of eth_simulateV1: blocks with calls, and what the client changes before each.
+/// The first parameter of `eth_simulateV1`: the blocks to simulate, each with its overrides and calls.
 struct SimulationRequest: Sendable {
     struct Block: Sendable {
         var overrides = BlockOverrides()

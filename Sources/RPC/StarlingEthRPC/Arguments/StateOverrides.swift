@@ -5,17 +5,17 @@ import Execution
 package import Primitives
 package import StarlingJSONRPC
 
-/// What a client changes of the state before its calls are executed.
+/// A client's state overrides, which are applied before its calls are executed.
 package struct StateOverrides: Sendable {
     package struct Account: Sendable {
         package var nonce: UInt64?
         package var code: [UInt8]?
         package var balance: UInt256?
-        /// All slots that the account has then.
+        /// Replaces the account's whole storage.
         package var state: [Slot]?
-        /// Slots that it has beside its others.
+        /// Overrides individual slots, and keeps the others.
         var stateDiff: [Slot]?
-        /// Where its precompiled contract goes.
+        /// The address to which the account's precompile moves (`movePrecompileToAddress`).
         var precompile: Address?
     }
 
@@ -24,7 +24,7 @@ package struct StateOverrides: Sendable {
         package var value: UInt256
     }
 
-    /// By ascending address.
+    /// The overrides, by ascending address.
     private let accounts: [(address: Address, account: Account)]
 
     package init(_ json: JSON) throws(ArgumentError) {
@@ -37,9 +37,10 @@ package struct StateOverrides: Sendable {
         self.accounts = accounts.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }
     }
 
-    /// Changes the state as a transaction before the calls would.
+    /// Applies the overrides as if a preceding transaction had made the changes.
     ///
-    /// - Parameter precompiles: those that are elsewhere (`Environment.movedPrecompiles`). An account that is changed has none.
+    /// - Parameter precompiles: the relocated precompiles (`Environment.movedPrecompiles`). An overridden account loses
+    ///   its precompile.
     func apply(
         to state: inout WorldState, _ precompiles: inout [Address: Address], at fork: Fork, within limits: CallLimits
     ) throws(RPCError) {
@@ -47,7 +48,7 @@ package struct StateOverrides: Sendable {
         for (address, account) in accounts {
             // Each account and each slot is a database read.
             try limits.check()
-            // Texts of go-ethereum.
+            // The error messages are go-ethereum's.
             guard !destinations.contains(address) else {
                 throw .failed("account \(address.checksummed) has already been overridden by a precompile")
             }

@@ -4,15 +4,16 @@ import Execution
 import Primitives
 import StarlingJSONRPC
 
-/// Finds the accounts and slots that a call uses (eth_createAccessList). With the list the call may take another way, so it runs again
-/// until the list stays the same.
+/// Finds the accounts and slots that a call accesses (`eth_createAccessList`).
+///
+/// The list can change the call's execution path, so the call is repeated until the list is stable.
 struct AccessListSearch {
-    /// What go-ethereum reckons for an authorization.
+    /// The gas that go-ethereum assumes for each authorization.
     private static let authorizationGas: UInt64 = 25_000
 
     private var site: CallSite
     private var call: CallRequest
-    /// The accounts that are warm anyway.
+    /// The accounts that are already warm, and so are left out of the list.
     private let excluded: Set<Address>
 
     init(_ call: CallRequest, on site: CallSite) throws(RPCError) {

@@ -2,7 +2,7 @@ package import Chain
 package import EVM
 package import Primitives
 
-/// Notes the accounts and slots that a call uses.
+/// Records the accounts and slots that a call accesses.
 final class AccessListTracer: BudgetedTracer {
     /// The size of an address or a slot in the response.
     private static let entryBytes: Int = 76
@@ -11,7 +11,7 @@ final class AccessListTracer: BudgetedTracer {
     private(set) var uses: [Address: Set<Hash32>] = [:]
     private let excluded: Set<Address>
 
-    /// - Parameter entries: what counts as used from the beginning.
+    /// - Parameter entries: the initial access list.
     init(_ entries: [AccessListEntry], _ excluded: Set<Address>, budget: TraceBudget) {
         self.excluded = excluded
         self.budget = budget
@@ -32,7 +32,7 @@ final class AccessListTracer: BudgetedTracer {
         }
     }
 
-    /// Returns whether the list has the address now.
+    /// Adds an address to the list. Returns false if the budget is exhausted.
     @discardableResult
     private func add(_ address: Address) -> Bool {
         guard uses[address] == nil else { return true }
@@ -42,7 +42,9 @@ final class AccessListTracer: BudgetedTracer {
     }
 }
 
-/// A tracer that runs for a client. It reserves what it allocates in its budget first, and implements only the events that it needs.
+/// A tracer for an RPC call, which must reserve memory in its `TraceBudget` before it allocates.
+///
+/// All events have empty default implementations.
 package protocol BudgetedTracer: Tracer {
     var budget: TraceBudget { get }
 }
@@ -64,7 +66,7 @@ extension TracedStep {
         }
     }
 
-    /// The account whose balance or code an instruction uses, or to which it pays: BALANCE, EXTCODE…, SELFDESTRUCT, and all calls.
+    /// The account that the instruction accesses, for BALANCE, the EXTCODE opcodes, SELFDESTRUCT and all call opcodes.
     package var usedAccount: Address? {
         switch instruction {
         case 0x31, 0x3b, 0x3c, 0x3f, 0xff: stack.last.map { Address(lastBytesOf: $0.bigEndian) }

@@ -39,7 +39,9 @@ extension RPCContext {
 }
 
 extension CallSite {
-    /// - Parameter call: if it has a nonce, it replaces the sender's pending transactions from that nonce on.
+    /// Creates the environment for a call in `block`.
+    ///
+    /// - Parameter call: if it has a nonce, the sender's pending transactions from that nonce on are left out.
     package init(
         in block: CallBlock, for call: CallRequest, _ chain: ChainReader, _ limits: CallLimits
     ) throws(RPCError) {

@@ -2,19 +2,19 @@ import EthCrypto
 import Primitives
 package import StarlingJSONRPC
 
-/// Why a call wasn't executed at all.
+/// The reason why a call has no execution result. A revert or a halt is a result, not a failure.
 package enum CallFailure: Error {
-    /// No block could have the transaction.
+    /// The transaction is invalid, so no block could include it.
     case refused(Refusal)
-    /// The state can't be read, the time is over, or the like.
+    /// The node couldn't complete the call, for example because of a database error or a timeout.
     case failed(RPCError)
 
-    /// go-ethereum's words, and the code that eth_simulateV1 has for them.
+    /// A validation error, with go-ethereum's message and its `eth_simulateV1` error code.
     package struct Refusal {
         package var code: Int
         package var text: String
 
-        /// More gas might help.
+        /// Whether the gas limit is below the intrinsic gas, so that a higher limit might help.
         var isIntrinsicGas: Bool { code == Self.intrinsicGas }
 
         private static let intrinsicGas = -38013
@@ -77,9 +77,9 @@ package enum CallFailure: Error {
         static func other(_ text: String) -> Refusal { Refusal(code: -32603, text: text) }
     }
 
-    /// What the client gets.
+    /// Returns the error for the client.
     ///
-    /// - Parameter words: what the method says about a refusal.
+    /// - Parameter words: wraps a refusal's text in the method's own message.
     package func answer(_ words: (String) -> String) -> RPCError {
         switch self {
         case .refused(let refusal): .failed(words(refusal.text))
@@ -87,7 +87,7 @@ package enum CallFailure: Error {
         }
     }
 
-    /// What eth_simulateV1 says, with a code for each reason.
+    /// Returns the error for `eth_simulateV1`, which has a separate code for each kind of refusal.
     func simulated(gasLimit: UInt64) -> RPCError {
         switch self {
         case .refused(let refusal):

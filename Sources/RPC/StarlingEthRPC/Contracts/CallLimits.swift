@@ -3,7 +3,7 @@ package import Execution
 import Primitives
 package import StarlingJSONRPC
 
-/// How much a call may take of the node's own EVM.
+/// The resource limits of a call on the built-in EVM.
 package struct CallLimits: Sendable {
     /// Maximum gas of a call; 0 for no limit.
     package let gasCap: UInt64
@@ -11,13 +11,13 @@ package struct CallLimits: Sendable {
     package let time: Duration
     /// Maximum size of a call's result in bytes.
     package let maxResponseBytes: Int
-    /// A more expensive precompile ends the call with an error.
+    /// The maximum gas of a precompile call. A more expensive one aborts the call with an error.
     var maxPrecompileGas: UInt64 = .max
-    /// Whether nobody waits for the result any more.
+    /// Returns whether the result is no longer needed, for example because the client has disconnected.
     private let isAbandoned: @Sendable () -> Bool
     private let start = ContinuousClock.now
 
-    /// The gas of a block for which its traces may have `maxResponseBytes`.
+    /// A block's traces may have `maxResponseBytes` for each multiple of this amount of gas, rounded up.
     private static let gasPerResponse: UInt64 = 25_000_000
 
     init(_ options: RPCOptions, isAbandoned: @escaping @Sendable () -> Bool) {
@@ -30,10 +30,10 @@ package struct CallLimits: Sendable {
         maxResponseBytes = limits.maxResponseBytes
     }
 
-    /// The same limits for a call that begins now, perhaps with a time of its own.
+    /// Returns the same limits with a restarted clock, and with another time limit if `time` is given.
     package func renewed(time: Duration? = nil) -> CallLimits { CallLimits(self, time: time ?? self.time) }
 
-    /// The gas limit of a call: what the client wants, up to `gasCap`.
+    /// The gas limit of a call: the requested gas, capped at `gasCap`.
     package func gasLimit(of call: CallRequest) -> UInt64 {
         // go-ethereum's default without a cap.
         gasCap == 0 ? call.gas ?? .max / 2 : min(call.gas ?? gasCap, gasCap)
@@ -68,15 +68,15 @@ package struct CallLimits: Sendable {
         }
     }
 
-    /// Throws if the time is over, or if nobody waits any more.
+    /// Throws if the call has timed out or has been abandoned.
     package func check() throws(RPCError) {
         if isAbandoned() { throw .stopping }
         if isLate { throw .failed("execution aborted (timeout = \(time.goText))") }
     }
 
-    /// Runs `body`, which ends when the function that it gets returns true.
+    /// Runs `body`, which must stop when its `isOver` argument returns true.
     ///
-    /// - Parameter budget: the tracer's. Exceeding it also ends the run with an error.
+    /// - Parameter budget: the tracer's memory budget. Exceeding it also ends the run with an error.
     func run<Value>(
         within budget: TraceBudget?, _ body: (_ isOver: @escaping () -> Bool) throws(ExecutionError) -> Value
     ) throws(CallFailure) -> Value {
@@ -95,7 +95,7 @@ package struct CallLimits: Sendable {
 }
 
 extension CallFailure {
-    /// An error of the executor, which the checks before haven't foreseen.
+    /// Classifies an executor error that `CallSite.checked` didn't anticipate.
     package init(_ error: ExecutionError) {
         self =
             switch error {
@@ -107,7 +107,7 @@ extension CallFailure {
 }
 
 extension Duration {
-    /// As Go writes it: `5s`, `1.5s`, `250ms`.
+    /// The duration in Go's format: `5s`, `1.5s`, `250ms`.
     var goText: String {
         let milliseconds = components.seconds * 1000 + components.attoseconds / 1_000_000_000_000_000
         guard milliseconds >= 1000 else { return "\(milliseconds)ms" }

@@ -4,9 +4,9 @@ import Execution
 import Primitives
 import StarlingJSONRPC
 
-// What go-ethereum checks of a call before it is executed, in its order (`stateTransition.preCheck`, `buyGas`).
+// The validation of a call before execution, in go-ethereum's order (`stateTransition.preCheck`, `buyGas`).
 extension CallSite {
-    /// The call as a transaction that nobody has signed.
+    /// Validates a call, and returns it as an unsigned transaction.
     mutating func checked(
         _ call: CallRequest, nonce: UInt64, gasLimit: UInt64
     ) throws(CallFailure) -> RecoveredTransaction {
@@ -77,9 +77,10 @@ extension CallSite {
 }
 
 extension CallRequest {
-    /// The transaction that the call would be, without a signature.
+    /// Returns the call as an unsigned transaction.
     ///
-    /// - Parameter isShown: with go-ethereum's choice of the type. To be executed, a call needs one that has all of its fields.
+    /// - Parameter isShown: whether the transaction is for display. A call with `gasPrice` then becomes a legacy
+    ///   transaction, as in go-ethereum. For execution, the type must be able to hold all of the call's fields.
     package func transaction(chainID: UInt64, nonce: UInt64, gasLimit: UInt64, isShown: Bool = false) -> Transaction {
         if isShown, let gasPrice {
             return LegacyTransaction(

@@ -12,13 +12,13 @@ extension CallSite {
         console = tracer
         defer { console = nil }
         let result = Result { () throws(RPCError) in try output(of: call) }
-        // A worker thread repeats a call that has failed on an event loop, unless it has reverted.
+        // Don't print yet: a call that fails on an event loop, except by reverting, is repeated on a worker thread.
         if case .failure(let error) = result, error.data == nil, ServerLoop.isCurrent { throw error }
         development.report(tracer.calls)
         return try result.get()
     }
 
-    /// Prints only if the call reverts, because the transaction is then never mined.
+    /// Estimates gas. Messages are printed only if the call reverts, because the transaction is then never mined.
     package func estimateGas(of call: CallRequest, console development: (any DevelopmentControl)?) throws(RPCError)
         -> UInt64
     {

@@ -5,28 +5,29 @@ package import Execution
 package import Primitives
 package import StarlingJSONRPC
 
-/// Where calls are executed: the state after a block, and the block that they see, both as the client has changed them.
+/// The environment in which calls are executed: a state and a block context, both with the client's overrides.
 package struct CallSite {
     package let chain: ChainReader
-    /// The block whose state it is.
+    /// The header of the block whose post-state is used.
     package let header: Header
     package var state: WorldState
     package var context: BlockContext
-    /// The price of blob gas, if it isn't the one that follows from the context.
+    /// An override for the blob base fee; nil to derive it from `context`.
     var blobBaseFee: UInt256?
-    /// As in `Environment.movedPrecompiles`.
+    /// The relocated precompiles; see `Environment.movedPrecompiles`.
     var precompiles: [Address: Address] = [:]
-    /// Whether nonces count, and a call must pay the base fee, as in a block.
+    /// Whether nonces and the base fee are enforced as in a real block (`validation` of `eth_simulateV1`).
     var isValidating = false
-    /// Whether a call has only as much execution gas as a transaction may have, because one will be sent in its place.
+    /// Whether a transaction's execution gas limit (EIP-8037) applies, because the call prepares a real transaction.
     var limitsExecutionGas: Bool = false
-    /// As in `EVMExecutor.Options`.
+    /// An override for the BLOCKHASH lookup, for simulated blocks that aren't in the database.
     var blockHash: ((UInt64) throws(ExecutionError) -> Hash32)?
-    /// Watches the calls that have no other tracer.
+    /// Collects the `console.log` messages of calls that have no other tracer.
     var console: ConsoleTracer?
     package var limits: CallLimits
 
-    /// - Throws: go-ethereum's errors if the block is unknown; which blocks have a state if its own isn't kept.
+    /// - Throws: go-ethereum's error if the block is unknown, or an error that names the available range of blocks if
+    ///   its state isn't stored.
     package init(at selector: BlockSelector, _ chain: ChainReader, _ limits: CallLimits) throws(RPCError) {
         try self.init(after: try chain.header(selector), chain, limits)
     }
@@ -59,7 +60,7 @@ package struct CallSite {
         try accounts?.apply(to: &state, &precompiles, at: fork, within: limits)
     }
 
-    /// What a call returns (eth_call).
+    /// Executes a call, and returns its output (`eth_call`).
     package mutating func output(of call: CallRequest) throws(RPCError) -> [UInt8] {
         let gasLimit = limits.gasLimit(of: call)
         let result: TransactionResult
@@ -71,9 +72,10 @@ package struct CallSite {
         return try result.ending.output()
     }
 
-    /// Executes a call outside a block, and leaves the state as it is.
+    /// Executes a call without changing the state.
     ///
-    /// If it pays nothing, contracts read that the block takes nothing, as in go-ethereum.
+    /// If the call's gas price is zero, contracts see a base fee of zero, as in go-ethereum. The same holds for blob
+    /// fees.
     package mutating func run(
         _ call: CallRequest, gasLimit: UInt64, _ tracer: (any BudgetedTracer)? = nil
     ) throws(CallFailure) -> TransactionResult {
@@ -108,7 +110,7 @@ package struct CallSite {
         if !limitsExecutionGas, !isValidating { options.maxExecutionGas = .max }
     }
 
-    /// Executes a transaction of the chain again.
+    /// Re-executes a mined transaction, and applies its changes to the state.
     package mutating func replay(
         _ transaction: RecoveredTransaction, _ tracer: (any BudgetedTracer)?
     ) throws(CallFailure) -> TransactionResult {
@@ -119,7 +121,8 @@ package struct CallSite {
         }
     }
 
-    /// Executes a transaction of the chain again, and leaves the state as it is. Returns nil for an application transaction.
+    /// Re-executes a mined transaction, and returns its changes without applying them; nil for an application
+    /// transaction.
     package mutating func changes(of transaction: RecoveredTransaction) throws(CallFailure) -> TransactionChanges? {
         guard chain.applications?.isForApplication(transaction.transaction) != true else { return nil }
         return try execute(transaction, nil) { (site, options) throws(ExecutionError) in
@@ -128,9 +131,9 @@ package struct CallSite {
         }
     }
 
-    /// Nil unless the transaction is an application's.
+    /// Executes a transaction that is addressed to an application (docs/guides/applications.md); nil for any other.
     ///
-    /// - Parameter isKept: whether the state gets the changes.
+    /// - Parameter isKept: whether to apply the changes to the state.
     private mutating func executeByApplication(
         _ transaction: RecoveredTransaction, _ tracer: (any BudgetedTracer)?, isKept: Bool = false
     ) throws(CallFailure) -> TransactionResult? {
@@ -168,9 +171,9 @@ package struct CallSite {
 }
 
 extension TransactionResult.Ending {
-    /// What a call has returned.
+    /// Returns the call's output.
     ///
-    /// - Throws: go-ethereum's error if it has failed.
+    /// - Throws: go-ethereum's error if the call has reverted or halted.
     package func output() throws(RPCError) -> [UInt8] {
         switch self {
         case .returned(let output): return output

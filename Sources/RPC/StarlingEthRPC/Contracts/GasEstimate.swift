@@ -4,12 +4,12 @@ import Execution
 import Primitives
 package import StarlingJSONRPC
 
-/// Searches the gas limit that a call needs, with go-ethereum's steps (`gasestimator`), so that the results are the same.
+/// Estimates a call's gas limit by binary search. It follows go-ethereum's `gasestimator`, to give the same results.
 package struct GasEstimate {
-    /// How much too high the estimate may be. Wallets add more than that.
+    /// The maximum relative overestimate. Wallets add a larger margin anyway.
     private static let tolerance = 0.015
     private static let transferGas: UInt64 = 21_000
-    /// What a call with a value gives to the called contract.
+    /// The gas stipend of a call that transfers value.
     private static let stipend: UInt64 = 2_300
 
     private var site: CallSite
@@ -21,7 +21,7 @@ package struct GasEstimate {
         self.call = call
     }
 
-    /// - Throws: why the call fails with any gas limit.
+    /// - Throws: the call's error if it fails even with the highest allowed gas limit.
     package mutating func gasNeeded() throws(RPCError) -> UInt64 {
         var high = try maximum()
         if try isTransfer(), let result = try run(Self.transferGas), case .returned = result.ending {
@@ -36,7 +36,7 @@ package struct GasEstimate {
         case .halted(let why): throw .failed(why)
         }
         var low = result.gasUsed - min(result.gasUsed, 1)
-        // Most calls need no more than they use before refunds, and what a called contract can't get (EIP-150).
+        // First guess: most calls need only their gas before refunds, plus the 1/64 that EIP-150 withholds.
         let likely = (result.gasBeforeRefunds + Self.stipend) * 64 / 63
         if likely < high { if try suffices(likely) { high = likely } else { low = likely } }
         while low + 1 < high, Double(high - low) / Double(high) >= Self.tolerance {
@@ -66,7 +66,7 @@ package struct GasEstimate {
             }
             if let affordable = left.dividedBy(call.feeCap)?.quotient.uint64 { most = min(most, affordable) }
         }
-        // Also without a cap, or with a huge one, the search reckons with 64 bits.
+        // The bound of 2^48 keeps the search from overflowing 64 bits if the gas cap is absent or huge.
         return min(most, site.limits.gasCap == 0 ? .max : site.limits.gasCap, 1 << 48)
     }
 
@@ -79,7 +79,7 @@ package struct GasEstimate {
         if case .returned = try run(limit)?.ending { true } else { false }
     }
 
-    /// Nil if a transaction with this gas limit can't begin.
+    /// Runs the call. Returns nil if `limit` is below the intrinsic gas.
     private mutating func run(_ limit: UInt64) throws(RPCError) -> TransactionResult? {
         do throws(CallFailure) {
             return try site.run(call, gasLimit: limit)

@@ -5,13 +5,13 @@ package import Primitives
 package import StarlingJSONRPC
 
 extension RPCContext {
-    /// Whether the node's own EVM executes calls. It also does so on a state that the node has without executing blocks.
+    /// Whether calls run on the built-in EVM. That includes a node that has a state, but no executor.
     var hasOwnEVM: Bool {
         if let applications = chain.applications { return applications.contracts.underlyingEVM != nil }
         return node.profile.executor.map { $0.underlyingEVM != nil } ?? true
     }
 
-    /// Runs `body` on a thread for the node's own EVM.
+    /// Runs `body` on a worker thread for the built-in EVM.
     ///
     /// - Parameter contract: the recipient of the call, if there is only one.
     package func compute<Value: Sendable>(
@@ -29,7 +29,7 @@ extension RPCContext {
         }
     }
 
-    /// Runs `body`, which has the node's executor work on a transaction.
+    /// Runs `body` on a worker thread for executors that may wait for an external plugin.
     ///
     /// - Parameter contract: the recipient of the transaction.
     func execute<Value: Sendable>(

@@ -1,9 +1,9 @@
 import EVM
 package import Execution
 
-/// A tracer that makes a JSON value of a transaction.
+/// A tracer that produces a JSON result for one transaction.
 package protocol ResultTracer: BudgetedTracer {
-    /// Called before the transaction, with the state as it is then.
+    /// Called before the transaction is executed, with its pre-state.
     func begin(
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
         until isCancelled: () -> Bool
@@ -21,7 +21,8 @@ extension ResultTracer {
 }
 
 extension Halt {
-    /// Whether an instruction fails before it is executed, as go-ethereum has it. Only then traces show the error with the instruction.
+    /// Whether go-ethereum detects this error before it executes the opcode. Only then does a trace attach the error to
+    /// the opcode's step.
     package var isBeforeExecution: Bool {
         switch self {
         case .outOfGas, .stackUnderflow, .stackOverflow, .writeProtection: true

@@ -1,6 +1,6 @@
 package import StarlingJSONRPC
 
-/// The memory that a tracer may still allocate, in bytes of the response that it becomes.
+/// The memory that a tracer may still allocate, measured in bytes of the resulting response.
 ///
 /// A tracer reserves each item before it copies it. After the first refusal every reservation fails, and `CallSite` cancels the EVM.
 package final class TraceBudget {
@@ -21,7 +21,7 @@ package final class TraceBudget {
         return !isExhausted
     }
 
-    /// Returns reserved bytes that weren't needed, or were freed.
+    /// Gives back reserved bytes that weren't needed, or were freed.
     package func release(_ bytes: Int) { remainingBytes += bytes }
 
     /// The size of revert data in a response: its hex digits, and its reason as a JSON string, where a control character takes 6 bytes.

@@ -12,7 +12,7 @@ final class BlockFees: Sendable {
     let gasRatio: JSON
     let blobFee: JSON
     let blobRatio: JSON
-    /// Ascending tips, each with the gas of all transactions up to it; nil if only the header was read.
+    /// The priority fees in ascending order, each with the cumulative gas up to it; nil if only the header was read.
     private let tips: [(tip: UInt256, gas: UInt64)]?
 
     /// Returns the fees of a stored block, from the cache if possible.
@@ -56,7 +56,7 @@ final class BlockFees: Sendable {
     /// Returns the tip at a percentile of the block's gas; zero for an empty block.
     func tip(at percentile: Double) -> UInt256 {
         guard let tips, !tips.isEmpty else { return .zero }
-        // A percentile is at most 100, so the share fits.
+        // A percentile is at most 100, so the threshold fits in 64 bits.
         let threshold = UInt64(Double(header.gasUsed) * percentile / 100)
         var range = 0..<tips.count - 1
         while !range.isEmpty {

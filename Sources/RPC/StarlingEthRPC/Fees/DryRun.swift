@@ -5,8 +5,7 @@ import Execution
 import Primitives
 import StarlingJSONRPC
 
-/// Executes a transaction on a copy of the state, with the node's own executor, so that the result is that of the
-/// chain.
+/// Executes a call on a copy of the state with the node's configured executor, for a node without the built-in EVM.
 struct DryRun {
     private let request: CallRequest
     private let header: Header
@@ -28,9 +27,9 @@ struct DryRun {
         fork = chain.config.fork(number: header.number, time: header.timestamp)
     }
 
-    /// What the call returns: nothing if the account has no code.
+    /// Returns the call's output, which is empty if the account has no code.
     ///
-    /// - Throws: an error of go-ethereum if the transaction can't be executed, or has failed.
+    /// - Throws: go-ethereum's error if the transaction is invalid, reverts or halts.
     func output() throws(RPCError) -> [UInt8] {
         var state = try state()
         let result = try run(&state, gasLimit: try limit(&state))
@@ -38,20 +37,20 @@ struct DryRun {
         return if case .returned(let bytes) = result.ending { bytes } else { [] }
     }
 
-    /// The gas that the transaction needs: exact for a transfer, at most 1/64 too much for a contract.
+    /// Returns the gas that the transaction needs: exact for a transfer, and at most 1/64 too high for a contract.
     ///
-    /// - Throws: as `output`.
+    /// - Throws: the same errors as `output`.
     func gasNeeded() throws(RPCError) -> UInt64 {
         var state = try state()
         var high = try limit(&state)
         let result = try run(&state, gasLimit: high)
         if let error = error(of: result.ending) { throw error }
-        // Another executor knows only transfers, and has changed the state.
+        // Any other executor supports only transfers, and has changed the state, so there is no search.
         guard executor is any ContractExecutor else { return result.gasUsed }
         func suffices(_ limit: UInt64) throws(RPCError) -> Bool {
             if case .returned = try run(&state, gasLimit: limit).ending { true } else { false }
         }
-        // Less may be used than is needed: there are refunds at the end, and a call can't get all that is left (EIP-150).
+        // The limit may have to exceed the gas used, because of refunds and the 63/64 rule (EIP-150).
         var low = result.gasUsed
         if try suffices(low) { return low }
         while high - low > high / 64 {
@@ -113,7 +112,7 @@ struct DryRun {
         return affordable.uint64.map { min(limit, $0) } ?? limit
     }
 
-    /// The transaction, signed by any key, because the executor gets the sender separately.
+    /// Returns the transaction, signed with an arbitrary key because the executor gets the sender separately.
     private func transaction(nonce: UInt64, gasLimit: UInt64) -> Transaction {
         if let accessList = request.accessList, !accessList.isEmpty {
             return AccessListTransaction(

@@ -6,11 +6,11 @@ import Primitives
 import StarlingJSONRPC
 import Storage
 
-/// Computes the result of eth_feeHistory as go-ethereum does, a block with each step.
+/// Computes the result of `eth_feeHistory` as go-ethereum does, one block per step.
 struct FeeHistory: Scan {
     /// Maximum number of blocks in a response.
     static let maxBlocks: UInt64 = 1024
-    /// Up to this many of the newest blocks are read in one turn.
+    /// A request for at most this many of the newest blocks runs as a single `BlockingCall`, without time slices.
     static let maxRecentBlocks: UInt64 = 32
     static let maxPercentiles = 100
 
@@ -20,7 +20,7 @@ struct FeeHistory: Scan {
     private let nextBlock: BlockOverrides?
     /// The blocks that aren't read yet; nil if there are none to read.
     private var numbers: ClosedRange<UInt64>?
-    /// Nil if no block was asked for.
+    /// The first block of the result; nil if the request is for zero blocks.
     private var oldest: UInt64?
     private var rewards: [JSON] = []
     private var baseFees: [JSON] = []
@@ -48,7 +48,7 @@ struct FeeHistory: Scan {
         oldest = numbers?.lowerBound
     }
 
-    /// The finished history of the newest `count` blocks; nil if it needs the database.
+    /// Computes the history of the newest `count` blocks from the cache alone; nil if any of them isn't cached.
     init?(
         cached count: UInt64, _ chain: ChainReader, _ cache: HashCache<BlockFees>, percentiles: [Double]
     ) throws(RPCError) {
@@ -79,7 +79,7 @@ struct FeeHistory: Scan {
         }
     }
 
-    /// A quantity takes some hundred bytes.
+    /// An estimate, at 128 bytes per JSON quantity.
     var heldBytes: Int { 128 * (percentiles.count + 4) * baseFees.count }
 
     mutating func advance(on chain: ChainReader) throws(RPCError) -> Bool {
@@ -103,7 +103,7 @@ struct FeeHistory: Scan {
         let next = chain.config.isLondon(number &+ 1) ? GasRules.nextBaseFee(parent: header, config: chain.config) : nil
         let chosen: UInt256? = nextBlock?.number == number &+ 1 ? nextBlock?.baseFee : nil
         baseFees.append(.quantity(chosen ?? next ?? .zero))
-        // As in go-ethereum, by the rules of the last block's own time.
+        // As in go-ethereum, the next blob base fee uses the blob schedule at the last block's timestamp.
         let nextBlob = header.excessBlobGas.flatMap { _ in
             BlobGas.nextPrice(parent: header, time: header.timestamp, config: chain.config)
         }

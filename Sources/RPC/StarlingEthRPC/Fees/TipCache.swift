@@ -5,15 +5,16 @@ import StarlingJSONRPC
 import Storage
 import Synchronization
 
-/// Suggests a tip from those of the newest blocks, with the algorithm and constants of go-ethereum's gas price oracle.
-/// Computed once for each head.
+/// Suggests a priority fee (tip), with the algorithm and constants of go-ethereum's gas price oracle.
+///
+/// The suggestion is cached until the head changes.
 package final class TipCache: Sendable {
     /// Number of blocks that are read.
     private static let blockCount = 20
-    /// The number of tips of each block that count, the lowest ones.
+    /// The number of tips sampled from each block, starting with the lowest.
     private static let tipsPerBlock = 3
     private static let percentile = 60
-    /// Lower tips, in wei, don't count.
+    /// Tips below this value, in wei, are ignored.
     private static let ignoredBelow: UInt256 = 2
     /// The suggestion while no block has a transaction, in wei.
     private static let initial: UInt256 = 1_000_000
@@ -32,7 +33,7 @@ package final class TipCache: Sendable {
         let newest = try BlockSelector.latest.blockID(in: chain)?.hash ?? head.hash
         let known = last.withLock { $0 }
         if known.head == newest { return known.tip }
-        // Where the base fee is 0, transactions are free.
+        // If the base fee is 0, transactions are free, so the fallback is a tip of 0.
         let usual = head.header.baseFeePerGas == .zero ? .zero : known.tip
         var tips: [UInt256] = []
         var hash = newest
@@ -44,7 +45,7 @@ package final class TipCache: Sendable {
                 .compactMap { $0.effectiveTip(baseFee: block.header.baseFeePerGas) }
                 .filter { $0 >= Self.ignoredBelow }
                 .sorted()
-            // In a block without tips the last suggestion counts.
+            // A block without usable tips contributes the fallback, which is normally the previous suggestion.
             tips += paid.isEmpty ? [usual] : paid.prefix(Self.tipsPerBlock)
             hash = block.header.parentHash
         }

@@ -23,7 +23,7 @@ package enum ApplicationMethods {
         },
     ]
 
-    /// - Throws: the application's reason as go-ethereum gives a contract's.
+    /// - Throws: the application's rejection, in the format of go-ethereum's error for a contract revert.
     static func query(
         _ name: String, _ request: [UInt8], at selector: BlockSelector, _ context: RPCContext
     ) async throws(RPCError) -> [UInt8] {

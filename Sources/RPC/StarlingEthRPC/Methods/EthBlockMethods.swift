@@ -99,10 +99,10 @@ extension ChainReader {
 
     fileprivate func blockText(_ selector: BlockSelector, isFull: Bool) throws(RPCError) -> [UInt8] {
         guard let block: Block = try block(selector) else { return JSON.null.encoded }
-        // It has no meaning on a chain that proof of stake has taken over, and execution-apis doesn't know it.
+        // Total difficulty is meaningless on proof-of-stake networks, and execution-apis doesn't define it.
         let total: UInt256? = config.terminalTotalDifficulty == nil ? try totalDifficulty(block.hash) : nil
         let senders: [Address?]? = isFull ? senders(of: block) : nil
-        // Two digits for each byte, and the member names and the position of each transaction.
+        // Estimate the size: two hex digits per byte, plus each transaction's member names and position.
         let count: Int = block.transactions.count
         let capacity: Int = 4096 + (isFull ? 2 * block.approximateBytes + 600 * count : 70 * count)
         return JSONWriter.text(capacity: capacity) { $0.block(block, totalDifficulty: total, senders: senders) }

@@ -89,12 +89,12 @@ extension RPCMethod {
     ]
 }
 
-/// The paths of `eth_call`.
+/// The execution paths of `eth_call`.
 private enum EthCall {
     /// The maximum gas of a precompile on an event loop: enough for ECRECOVER, but not for a pairing.
     private static let maxInlinePrecompileGas: UInt64 = 10_000
 
-    /// Returns a call on a mined block with the built-in EVM; nil for all others.
+    /// Returns a `BlockingCall` for the common case, the built-in EVM on a mined block. Otherwise returns nil.
     @Sendable static func blockingCall(_ context: RPCContext, _ arguments: RPCArguments) -> BlockingCall? {
         let isLatest: Bool = arguments.isLatest(1)
         guard context.hasOwnEVM, isLatest || arguments.selector != .pending, application(arguments, context) == nil
@@ -110,7 +110,7 @@ private enum EthCall {
         }
     }
 
-    /// Answers a call to an application, with an external executor, or in the pending block.
+    /// Handles the other cases: an application query, an external executor, or the pending block.
     static func answer(_ arguments: RPCArguments, _ context: RPCContext) async throws(RPCError) -> JSON {
         if let name = application(arguments, context) {
             guard arguments[2] == nil, arguments[3] == nil else {
@@ -139,7 +139,8 @@ private enum EthCall {
     }
 }
 
-// What must be known before a call goes to a worker thread. Invalid values are nil here: the worker reports them when it parses the call.
+// The arguments that are needed to schedule a call. Invalid values are nil here; the worker thread reports them when it
+// parses the call.
 extension RPCArguments {
     fileprivate var recipient: Address? { try? self[0]?["to"]?.fixedBytes("common.Address") }
 
@@ -181,13 +182,14 @@ private struct CallArguments {
         }
     }
 
-    /// The same for a call that prepares a transaction.
+    /// Like `run`, for a call that prepares a transaction: a gas estimate or an access list.
     static func estimate(
         _ arguments: RPCArguments, _ context: RPCContext, _ body: @escaping Body
     ) async throws(RPCError) -> JSON {
         let block = try await context.blockForEstimate(arguments.selector)
         return try await run(arguments, in: block, context) { (site, request) throws(RPCError) in
-            // eth-ape offers exactly the next block's base fee, which go-ethereum refuses while the base fee falls.
+            // eth-ape offers exactly the next block's base fee, which go-ethereum rejects while the base fee is
+            // falling. Accept it by using that base fee.
             if case .mined(.latest) = block, arguments[3] == nil, request.feeCap < site.context.baseFee ?? .zero,
                 let next = site.config.baseFee(after: site.header), request.feeCap >= next
             {
@@ -217,7 +219,7 @@ private struct CallArguments {
 }
 
 extension SimulationRequest {
-    /// Makes the first simulated block resemble the next block of a development chain, in the fields that the client has left out.
+    /// Fills the overrides that the client has omitted for the first block from a development chain's next block.
     fileprivate mutating func begin(with next: BlockOverrides) {
         guard var first = blocks.first?.overrides, first.number ?? next.number == next.number else { return }
         // A timestamp that the client has given for a later block may be before that of the chain's next block.

@@ -54,7 +54,7 @@ extension ChainReader {
         ]
     }
 
-    /// - Parameter oldest: nil if the node has none of it.
+    /// - Parameter oldest: the oldest block for which the resource is available; nil if there is none.
     private static func resource(from oldest: UInt64?, window: UInt64?) -> JSON {
         guard let oldest else { return ["disabled": true] }
         var members = [JSON.Member("disabled", false), JSON.Member("oldestBlock", .quantity(oldest))]

@@ -39,7 +39,8 @@ extension RPCMethod {
             .readOrAsk(recentFeeHistory, feeHistory)),
     ]
 
-    /// Wallets ask for a few of the newest blocks, which are usually cached. Otherwise one turn of a worker thread reads them.
+    /// The fast path for wallets, which request a few of the newest blocks. They are usually cached; otherwise a worker
+    /// thread reads them in one call.
     @Sendable private static func recentFeeHistory(_ context: RPCContext, _ arguments: RPCArguments) -> BlockingCall? {
         guard context.node.development == nil, (try? arguments.blockNumber(1)) == .latest,
             let count = try? arguments.count(0),

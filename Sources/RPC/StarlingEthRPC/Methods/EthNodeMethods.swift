@@ -6,7 +6,7 @@ import Storage
 import Sync
 
 extension JSON {
-    /// What is downloaded, as a stage in the manner of erigon's and reth's. A rate or time that isn't known is left out.
+    /// A sync phase, in the style of Erigon's and reth's stages. An unknown rate or remaining time is omitted.
     fileprivate static func phase(_ phase: SyncPhase) -> JSON {
         var members = [
             Member("name", .string(phase.kind.rawValue)), Member("block", .quantity(phase.done)),
@@ -33,10 +33,10 @@ extension ChainSnapshot {
     }
 }
 
-/// The two forms of `eth_syncing`.
+/// `eth_syncing`, which differs between the public port and the Engine API's port.
 package enum SyncingMethod {
-    /// - Parameter reportsBackfill: whether the history stage of a sync counts. It doesn't on the Engine API's port, because
-    ///   consensus clients take any result but false for a node that can't validate blocks.
+    /// - Parameter reportsBackfill: whether history backfill counts as syncing. It doesn't on the Engine API's port,
+    ///   because consensus clients treat any result but false as a node that can't validate blocks.
     package static func method(reportsBackfill: Bool) -> RPCMethod {
         RPCMethod("eth_syncing", [], "Returns the sync progress, or false if the node isn't syncing.") {
             (context, _) async throws(RPCError) in

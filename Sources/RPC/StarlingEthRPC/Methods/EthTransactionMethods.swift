@@ -53,7 +53,7 @@ extension RPCMethod {
         },
     ]
 
-    /// A method that gives a transaction as it is signed, without blobs.
+    /// Creates a method that returns a signed transaction's encoding, without blobs.
     package static func encoded(_ name: String) -> RPCMethod {
         RPCMethod(name, ["hash"], "Returns the encoding of a mined or pooled transaction, or `0x` if it is unknown.") {
             (context, arguments) async throws(RPCError) in
@@ -66,7 +66,8 @@ extension RPCMethod {
     }
 
     private static func transactionText(_ hash: Hash32, _ context: RPCContext) async throws(RPCError) -> [UInt8] {
-        // The pool first: a block takes a transaction out of the pool when it is in the chain already.
+        // Check the pool first. A transaction leaves the pool only after its block is stored, so this order can't miss
+        // it.
         let pooled: Transaction? = await context.node.pooledTransaction(hash)
         return try await context.read { (chain) throws(RPCError) in
             if let mined: MinedTransaction = try chain.minedTransaction(hash) { return chain.transactionText(mined) }
@@ -93,7 +94,7 @@ extension RPCMethod {
     @Sendable private static func send(_ context: RPCContext, _ calls: [RPCArguments]) async -> [Result<JSON, RPCError>]
     {
         let decoded = calls.map { arguments in Result { () throws(RPCError) in try transaction(arguments, context) } }
-        // Another executor may wait for another program.
+        // Validate on the event loop only with the built-in EVM: another executor may block on an external plugin.
         let budget: InlineBudget? = context.hasOwnEVM ? context.workers.inlineBudget : nil
         var results = await context.node.submit(all: decoded.compactMap { try? $0.get() }, budget: budget)[...]
         return decoded.map { $0.flatMap { _ in results.removeFirst() }.map { .data($0) } }
@@ -105,7 +106,7 @@ extension RPCMethod {
     {
         let bytes = try arguments.bytes(0)
         guard let first = bytes.first else { throw .failed("typed transaction too short") }
-        // A type that exists, but needs an EVM or a verifier of blobs, is refused by the pool.
+        // Only unknown types are rejected here. The pool rejects known types that this node can't execute or verify.
         guard first >= 0xc0 || first > 0 && TransactionType(rawValue: first) != nil else {
             throw .failed("transaction type not supported")
         }
@@ -152,7 +153,7 @@ extension ChainReader {
 }
 
 extension RPCError {
-    /// The transaction stays in the pool (EIP-7966).
+    /// The timeout error of `eth_sendRawTransactionSync` (EIP-7966). The transaction stays in the pool.
     fileprivate static func notMined(_ hash: Hash32, _ wait: Duration) -> RPCError {
         var error = RPCError(
             code: 4,

@@ -9,17 +9,18 @@ struct LogScan: Scan {
     private static let maxLogs = 20_000
     /// Maximum size of the result, in bytes.
     private static let maxBytes = 25_000_000
-    /// The only limit for the logs of a single block, because its range can't be narrowed.
+    /// The size limit for a single-block query. It replaces the other limits, because the client can't narrow the
+    /// range.
     static let maxBlockBytes: Int = BlockLimits.maxResultBytes
 
     private let filter: LogFilter
     private var isOneBlock: Bool = true
     /// Opened by the first step.
     private var index: LogIndex?
-    /// The blocks that aren't searched yet.
+    /// The range `next...last` hasn't been searched yet. It is empty by default.
     private var next: UInt64 = 1
     private var last: UInt64 = 0
-    /// Blocks to read; the next one is last.
+    /// The blocks to read, in reverse order.
     private var candidates: [LogIndex.Candidate] = []
     private var count = 0
     /// The result, after the last step.

@@ -5,7 +5,7 @@ import Primitives
 package import StarlingJSONRPC
 
 extension RPCMethod {
-    /// Maximum number of transactions of each kind in a response, some 4 MiB of text.
+    /// Maximum number of transactions of each kind in a response, which is about 4 MiB of text.
     private static let maxPoolTransactions = 4096
 
     package static let txpool: [RPCMethod] = [

@@ -2,7 +2,9 @@ import EthCrypto
 import Foundation
 import Primitives
 
-/// The size and hash of a journal's synced part, in `JOURNAL.checksum`. It is written after the sync, so a crash can't falsify it.
+/// The size and hash of the journal's synced prefix, stored in `<journal>.checksum`.
+///
+/// It is written after the sync, so it never covers data that a crash could lose.
 struct JournalChecksum {
     private(set) var size: Int = 0
     private var hash: Keccak256 = .init()
@@ -14,12 +16,12 @@ struct JournalChecksum {
         hash.update(bytes)
     }
 
-    /// A missing or incomplete file claims nothing.
+    /// Writes the checksum file. Errors are ignored, because `matches` accepts a missing or incomplete file.
     func write(beside journal: String) { try? Data(text.utf8).write(to: Self.file(journal)) }
 
     static func remove(beside journal: String) { try? FileManager.default.removeItem(at: file(journal)) }
 
-    /// Whether the journal begins as its checksum says.
+    /// Whether the journal's prefix matches the stored checksum; true if there is no complete checksum.
     static func matches(_ journal: String) -> Bool {
         func stored() -> String? { try? String(contentsOf: file(journal), encoding: .utf8) }
         guard let expected = stored(), expected.hasSuffix("\n"), let size = Int(expected.prefix(while: \.isNumber))
@@ -29,7 +31,7 @@ struct JournalChecksum {
         while actual.size < size, let chunk = try? handle?.read(upToCount: min(size - actual.size, 1 << 20)),
             !chunk.isEmpty
         { actual.add(chunk) }
-        // A running node may have rewritten both meanwhile.
+        // A running node may have rewritten the journal and its checksum in the meantime.
         return actual.text == expected || stored() != expected
     }
 

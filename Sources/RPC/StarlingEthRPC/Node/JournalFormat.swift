@@ -12,10 +12,10 @@ import Primitives
 ///
 /// Other lines are ignored.
 enum JournalFormat {
-    /// The line of a transaction.
+    /// The location of a transaction's line.
     struct Line {
         let hash: Hash32
-        /// Its place in the file, without the line feed.
+        /// The line's byte range in the file, without the line feed.
         var range: Range<Int>
     }
 
@@ -24,11 +24,12 @@ enum JournalFormat {
     /// Returns the line for a replaced or dropped transaction.
     static func line(of hash: Hash32, _ status: TransactionStatus) -> [UInt8] {
         let detail: String = if case .replaced(let other?) = status { "\(other)" } else { status.reason ?? "" }
-        // A reason may quote the message of a plugin.
+        // A reason may quote a plugin's message, which may contain line feeds.
         return "\(status.name) \(hash) \(detail)".utf8.map { $0 == lineFeed ? UInt8(ascii: " ") : $0 } + [lineFeed]
     }
 
-    /// Returns the transactions without a later outcome, in the order of the file, and adds the outcomes to `outcomes`.
+    /// Returns the transactions that weren't replaced or dropped later, in file order, and adds the others to
+    /// `outcomes`.
     ///
     /// A transaction that was sent again keeps its position, but its last line counts: the blob proofs may be newer.
     static func decode(_ text: [UInt8], outcomes: inout OutcomeHistory) -> [(

@@ -13,7 +13,7 @@ import SansIO
 package import StarlingJSONRPC
 package import Storage
 
-/// A node on sockets with a chain, as the RPC server uses it.
+/// The RPC server's access to a running `NodeService` that has a chain.
 public struct RunningNode: Sendable {
     package var profile: NodeProfile
     package let chain: ChainStore
@@ -24,10 +24,10 @@ public struct RunningNode: Sendable {
     private let checker: SubmissionChecker
 
     /// - Parameters:
-    ///   - service: has been started.
-    ///   - databaseFolder: the folder of the database, whose size is a metric; nil if the chain is in memory.
-    ///   - journal: keeps the transactions that clients send over a restart. Those in it are added to the pool again
-    ///     now. Those that the pool refuses for now are parked.
+    ///   - service: a started node.
+    ///   - databaseFolder: the database directory, whose size is reported as a metric; nil if the chain is in memory.
+    ///   - journal: persists submitted transactions across restarts. Its transactions are resubmitted now, and those
+    ///     that the pool can't accept yet are parked (kept outside the pool, to be retried).
     /// - Throws: `NodeServiceError.notRunning`; `noSuchCapability` if the node has no chain; a `StorageError` if the
     ///   chain can't be read.
     public init(_ service: NodeService, databaseFolder: String? = nil, journal: TransactionJournal? = nil) async throws
@@ -60,7 +60,7 @@ public struct RunningNode: Sendable {
         await journal.rotate(pooled)
     }
 
-    /// The node of a development chain.
+    /// Creates the access to a development chain's node.
     package init(_ service: NodeService, developing chain: any DevelopmentControl) async throws {
         try await self.init(service)
         development = chain
@@ -69,7 +69,7 @@ public struct RunningNode: Sendable {
     private var pooled: TransactionJournal.Pooled {
         let service = service
         return { hashes in
-            // If the node can't be asked, all of them count as pooled, so that none is lost.
+            // If the node can't be queried, treat all transactions as pooled, so that the journal loses none.
             let kept = try? await service.chain { hashes.filter(PoolView(of: $0).keeps) }
             return Set(kept ?? hashes)
         }
@@ -103,21 +103,22 @@ extension RunningNode: NodeAccess {
             case .failure: break
             }
         }
-        // These may have come from peers. The pool's copy is taken, because its blobs are verified.
+        // Journal known transactions too, which may have come from peers. Use the pool's copy, whose blobs are
+        // verified.
         if !known.isEmpty {
             accepted +=
                 (try? await service.chain { [known] chain in known.compactMap { chain.transactionPool[$0]?.pooled } })
                 ?? []
         }
-        // Before the client gets the hashes: from then on it relies on the transactions.
+        // Write the journal before responding: once the client has a hash, it relies on the transaction being kept.
         await journal?.append(accepted, pooled: pooled)
-        // The pool's texts are go-ethereum's.
+        // The pool's error messages are go-ethereum's.
         return results.map { $0.mapError(Self.error) }
     }
 
     private static func error(_ error: SubmissionError) -> RPCError {
         switch error {
-        // Besu's code.
+        // Besu's error code for a sender that isn't on the allowlist.
         case .rejected(let cause) where cause == .senderNotAllowed: RPCError(code: -32007, message: "\(error)")
         case .rejected(.notExecutable(.unsupportedType(.blob))):
             .failed("\(error); on a test network, start every node with --miner.blobs")

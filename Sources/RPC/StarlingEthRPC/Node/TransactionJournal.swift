@@ -7,30 +7,31 @@ import NIOPosix
 package import Primitives
 import Synchronization
 
-/// A file with the local transactions, which clients of JSON-RPC have sent. They are added to the pool again when the
-/// node starts: peers may have dropped them, and the client relies on them.
+/// The journal of local transactions, which are those submitted over JSON-RPC.
 ///
-/// The file is append-only (`JournalFormat`). The lines of a batch are written with one system call, so a node that is
-/// killed leaves complete lines; an incomplete one is ignored. The file is rewritten without the transactions that the
-/// node no longer keeps: after the start, and each time that it has doubled and grown by 8 MiB.
+/// They are added to the pool again when the node starts, because clients rely on them and peers may have dropped them.
+///
+/// The file is append-only (`JournalFormat`). A batch is written with one system call, so a killed node leaves complete
+/// lines; an incomplete one is ignored. The file is rotated, that is, rewritten without the transactions that the node
+/// no longer keeps: at startup, whenever it has both doubled and grown by 8 MiB, and when it is full.
 ///
 /// The file is synced to the disk once a second at most, and clients don't wait for that. So a power cut loses the
 /// transactions of about the last second.
 public actor TransactionJournal {
-    /// Returns those of the hashes whose transactions the node keeps.
+    /// Returns the subset of the hashes whose transactions the node still keeps.
     package typealias Pooled = @Sendable ([Hash32]) async -> Set<Hash32>
 
     private let path: String
     private var file: AppendOnlyFile
     private let maxBytes: Int
     private let logger: Logger
-    /// The lines of transactions, so that a rewrite needn't decode them; nil until the file was read.
+    /// The locations of the transactions, so that a rewrite needn't decode the file; nil if they are unknown.
     private var lines: [JournalFormat.Line]?
     private let outcomes: Mutex<OutcomeHistory> = Mutex(OutcomeHistory())
     private var bytes = 0
-    /// Of the whole file; nil until it is rewritten, and after another process has changed it.
+    /// The checksum of the whole file; nil before the first rewrite, and after another process has changed the file.
     private var checksum: JournalChecksum?
-    /// Of the part that the running sync covers; nil after a rewrite.
+    /// The checksum of the prefix that the running sync covers; nil after a rewrite.
     private var syncing: JournalChecksum?
     /// The size after the last rewrite.
     private var bytesKept = 0
@@ -46,7 +47,9 @@ public actor TransactionJournal {
 
     /// Returns the free space of the file's disk in bytes; nil if it is unknown.
     private let freeSpace: @Sendable (_ path: String) -> Int?
-    /// The free space that a large file leaves to the database, which needs some even to open.
+    /// The disk space that is left free for the database, which needs some even to open.
+    ///
+    /// It applies only once the journal is larger than a quarter of this size.
     private static let reserve: Int = 32 << 20
 
     /// Syncs a file to the disk.
@@ -82,7 +85,7 @@ public actor TransactionJournal {
         return statvfs(path, &status) == 0 ? Int(clamping: UInt64(status.f_bavail) * UInt64(status.f_frsize)) : nil
     }
 
-    /// On a thread of its own, which a slow disk may block.
+    /// Syncs the file on a thread pool, because a slow disk can block for a long time.
     private static func syncOnThread(_ path: String) async throws {
         try await NIOThreadPool.singleton.runIfActive { try AtomicFile.sync(path) }
     }
@@ -105,7 +108,7 @@ public actor TransactionJournal {
     /// Records transactions that were replaced or dropped, so that a restart doesn't revive them.
     package func append(_ report: LocalTransactionReport, pooled: @escaping Pooled) async {
         await append(report.revived, pooled: pooled)
-        // A client may have sent one of them again since.
+        // Skip the transactions that a client has resubmitted since the report.
         let kept: Set<Hash32> = await pooled(report.outcomes.map(\.hash))
         var text: [UInt8] = []
         for outcome in report.outcomes where !kept.contains(outcome.hash) {
@@ -115,8 +118,8 @@ public actor TransactionJournal {
         if bytes + text.count <= maxBytes { append(text, lines: []) }
     }
 
-    /// Writes transactions to the file. If that fails, or as far as the file is full, a warning is logged; the transactions stay
-    /// in the pool.
+    /// Appends transactions to the file. If the write fails or the file is full, a warning is logged, and the
+    /// transactions stay in the pool.
     ///
     /// - Parameter pooled: called if the file has to be rewritten first.
     package func append(_ transactions: [PooledTransaction], pooled: @escaping Pooled) async {
@@ -156,11 +159,11 @@ public actor TransactionJournal {
         Task { await syncWhileNeeded() }
     }
 
-    /// Lines that are written during a sync or a pause are synced in the next round.
+    /// Syncs the file until no unsynced lines remain. Lines written during a sync or a pause wait for the next round.
     private func syncWhileNeeded() async {
         while isUnsynced {
             isUnsynced = false
-            // The sync opens the path, which is another file if someone has renamed the journal.
+            // The sync opens the file by path. Reopen for appends too, in case someone has renamed the journal.
             file.close()
             do {
                 syncing = checksum
@@ -185,11 +188,12 @@ public actor TransactionJournal {
         // Concurrent requests reach the threshold together, and one rewrite serves them all.
         guard rotations == 0 || bytes + size > maxBytes else { return }
         if isFull, let lines, !lines.isEmpty {
-            // While the pool has more than the file holds, a rewrite gains nothing, and each call would ask for one.
+            // Sample the entries first: if the node keeps them all, a rewrite frees nothing, and every call would
+            // repeat it.
             let sample = stride(from: 0, to: lines.count, by: lines.count / 256 + 1).map { lines[$0].hash }
             guard await !pooled(sample).isSuperset(of: sample) else { return }
         }
-        // A new task leaves the caller's event loop. It counts as a rotation from now on, so that no second one starts.
+        // Rotate in a new task, off the caller's event loop. Count it now, so that no second rotation starts meanwhile.
         rotations += 1
         defer { rotations -= 1 }
         await Task { await rotate(pooled) }.value
@@ -201,17 +205,17 @@ public actor TransactionJournal {
         defer { rotations -= 1 }
         let before: [JournalFormat.Line] = currentLines()
         var omitted: Set<Hash32> = []
-        // In batches, so that the node isn't blocked meanwhile.
+        // Query in batches, so that the node isn't blocked for long.
         for start in stride(from: 0, to: before.count, by: 4_096) {
             let hashes: [Hash32] = before[start...].prefix(4_096).map(\.hash)
             omitted.formUnion(Set(hashes).subtracting(await pooled(hashes)))
         }
         let outcomes = outcomes.withLock { $0 }
-        // Others may have been written while `pooled` ran.
+        // More transactions may have been appended while `pooled` ran.
         var kept: [JournalFormat.Line] = JournalFormat.latest(
             of: currentLines().lazy.filter { !omitted.contains($0.hash) && outcomes[$0.hash] == nil })
         let start: [UInt8] = outcomes.all.flatMap { JournalFormat.line(of: $0.hash, $0.status) }
-        // The rewrite replaces the file, which the next append would miss if the old one has another hard link.
+        // Close the file before replacing it. If it has another hard link, the next append wouldn't notice the change.
         file.close()
         JournalChecksum.remove(beside: path)
         syncing = nil

@@ -4,12 +4,12 @@ import Execution
 import Primitives
 import StarlingJSONRPC
 
-/// What the forks of a chain change, as eth_config shows it (EIP-7910).
+/// A chain's fork configurations, as `eth_config` returns them (EIP-7910).
 struct ForkRules {
     private let config: ChainConfig
     private let schedule: ForkSchedule
     private let genesisTime: UInt64
-    /// When forks begin, in seconds since the Unix epoch, ascending. Those by block number aren't among them.
+    /// The activation times of the timestamp-based forks, in Unix seconds, ascending.
     let times: [UInt64]
 
     init(_ config: ChainConfig, _ genesis: Header) {
@@ -19,7 +19,7 @@ struct ForkRules {
         times = Set(ChainConfig.timeForks.compactMap { config[keyPath: $0.path] }).sorted()
     }
 
-    /// The system contracts with the names of their EIPs, each from the fork that brought it.
+    /// The system contracts, each with its name in EIP-7910 and the fork that introduced it.
     private var systemContracts: [(name: String, since: Fork, address: Address)] {
         [
             ("BEACON_ROOTS_ADDRESS", .cancun, SystemContracts.beaconRoots),
@@ -36,7 +36,7 @@ struct ForkRules {
         ]
     }
 
-    /// The rules from a time on.
+    /// Returns the configuration that is active from `time` on.
     func json(at time: UInt64) -> JSON {
         let fork = config.fork(number: .max, time: time)
         let precompiles = Precompile.addresses(at: fork).compactMap { address in

@@ -2,7 +2,8 @@ import Primitives
 import RLP
 package import StarlingJSONRPC
 
-// The access list of a block (EIP-7928) as execution-apis shows it. `AccessList` of Execution keeps only the last values.
+// Converts a block access list (EIP-7928) to the JSON of execution-apis. It decodes the RLP itself, because
+// `Execution.AccessList` keeps only the final values.
 extension JSON {
     /// - Throws: an internal error if the list doesn't decode, since the store has checked it.
     package static func accessList(_ encoded: [UInt8]) throws(RPCError) -> JSON {
@@ -36,7 +37,7 @@ extension JSON {
         ]
     }
 
-    /// `[[index, value], …]`, where the index is that of a transaction, from 1 on.
+    /// Converts `[[index, value], …]`, where `index` is the block access index: transactions count from 1.
     private static func changes(
         in fields: inout RLPReader, _ name: String, _ value: (inout RLPReader) throws(RLPError) -> JSON
     ) throws(RLPError) -> JSON {
@@ -47,7 +48,7 @@ extension JSON {
             })
     }
 
-    /// A slot or a value of one, which the list has as numbers.
+    /// Converts a storage key or value, which the RLP encodes as an integer, to 32 bytes.
     private static func word(_ item: inout RLPReader) throws(RLPError) -> JSON {
         .data(try item.read(UInt256.self).bigEndian)
     }

@@ -2,7 +2,7 @@ package import Chain
 package import Primitives
 package import StarlingJSONRPC
 
-// The objects of `JSONWriter` as trees, for results that embed or extend them. The writer's methods define their members.
+// The objects of `JSONWriter` as `JSON` trees, for results that embed or extend them.
 extension JSON {
     package static func header(_ header: Header) -> JSON { .written { $0.header(header) } }
 

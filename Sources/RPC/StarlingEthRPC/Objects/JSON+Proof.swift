@@ -7,11 +7,12 @@ package import StarlingJSONRPC
 package import Storage
 import Trie
 
-/// A storage slot as a client has written it. Clients use both forms, and expect the same one back.
+/// A storage key from a request. Clients send either 32 bytes or a quantity, and expect the same form back.
 package struct StorageKey {
-    /// The slot.
     package let slot: Hash32
-    /// 32 bytes if the client gave as many, else a quantity, as in go-ethereum.
+    /// The key for the response: 32 bytes if the client sent 63 or 64 digits, and otherwise a quantity.
+    ///
+    /// This matches go-ethereum, which pads an odd number of digits to whole bytes.
     package let json: JSON
 
     /// Up to 64 hexadecimal digits, with or without `0x`.
@@ -41,7 +42,7 @@ extension JSON {
             return .array(nodes.map { .data($0) })
         }
         let account: Account
-        // go-ethereum's answer for an account that isn't there.
+        // For a missing account, go-ethereum returns zero hashes.
         do throws(StorageError) {
             account = try reader.account(hash) ?? Account(storageRoot: .zero, codeHash: .zero)
         } catch {

@@ -27,7 +27,7 @@ extension JSONWriter {
         endObject()
     }
 
-    /// Writes a transaction that nobody has signed.
+    /// Writes an unsigned transaction.
     mutating func unsigned(_ transaction: Transaction) {
         beginObject()
         signedMembers(of: transaction, gasPrice: transaction.maxFeePerGas)

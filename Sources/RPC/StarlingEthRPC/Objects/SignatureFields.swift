@@ -2,13 +2,13 @@ import Chain
 import Primitives
 import RLP
 
-/// The last three fields of an encoded transaction: `v` (or `y`), `r` and `s`.
+/// The last three fields of an encoded transaction: `v` (or `yParity`), `r` and `s`.
 struct SignatureFields {
     let v: UInt64
     let r: UInt256
     let s: UInt256
 
-    /// Complexity: O(fields); a transaction has decoded, so this doesn't fail.
+    /// Extracts the fields from the encoding. It doesn't fail in practice, because the transaction was decoded before.
     init?(_ transaction: Transaction) {
         let isLegacy = transaction.type == .legacy
         var reader = RLPReader(isLegacy ? transaction.encoded[...] : transaction.encoded[1...])

@@ -8,11 +8,11 @@ import Trie
 
 /// One block of a simulation.
 struct SimulatedBlock {
-    /// What a call has done.
+    /// An executed call and its result.
     private struct Call {
         var transaction: Transaction
         var result: TransactionResult
-        /// Whether less gas was left for it than it wanted.
+        /// Whether the RPC gas cap has reduced the call's gas limit.
         var isCapped: Bool
         var logs: [TransferTracer.Entry]
     }
@@ -40,7 +40,7 @@ struct SimulatedBlock {
             let next = request.isValidating ? GasRules.nextBaseFee(parent: parent, config: config) : nil
             header.baseFeePerGas = overrides.baseFee ?? next ?? .zero
         }
-        // The merge was before Shanghai.
+        // Shanghai implies that the merge has happened, so the difficulty defaults to zero.
         if fork >= .shanghai {
             header.difficulty = overrides.difficulty ?? .zero
             header.withdrawalsRoot = OrderedTrie.root(of: (overrides.withdrawals ?? []).map(\.rlp))
@@ -56,9 +56,9 @@ struct SimulatedBlock {
         self.header = header
     }
 
-    /// Changes the state as the client wants it, and executes the calls.
+    /// Applies the state overrides, and executes the calls.
     mutating func execute(on site: inout CallSite, gasLeft: inout UInt64, maxBytes: Int) throws(RPCError) {
-        // With the reward that its author has where blocks have a proof of work.
+        // A context made from a block includes the block reward on proof-of-work chains.
         let draft = Block(header: header, body: BlockBody())
         site.context = BlockContext(draft, author: header.beneficiary, config: config)
         site.blobBaseFee = plan.overrides.blobBaseFee
@@ -181,6 +181,6 @@ extension TransactionResult.Ending {
 extension TransactionResult {
     fileprivate var hasReturned: Bool { if case .returned = ending { true } else { false } }
 
-    /// What a call has returned; nothing if it has failed.
+    /// The return data; empty if the call has failed.
     fileprivate var output: [UInt8] { if case .returned(let output) = ending { output } else { [] } }
 }

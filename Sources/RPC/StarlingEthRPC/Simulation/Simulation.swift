@@ -4,10 +4,11 @@ import Primitives
 import StarlingJSONRPC
 import Storage
 
-/// Makes blocks of calls on the state after a block, as eth_simulateV1 of go-ethereum does. They have headers, roots and hashes as if
-/// they were real.
+/// Executes `eth_simulateV1` as go-ethereum does: it builds blocks of calls on top of a block's state.
+///
+/// The blocks have headers, roots and hashes like real ones.
 struct Simulation {
-    /// Seconds between two blocks, unless the client says otherwise.
+    /// The default interval between simulated blocks, in seconds.
     private static let period: UInt64 = 12
 
     private let request: SimulationRequest
@@ -16,7 +17,7 @@ struct Simulation {
     private var gasLeft: UInt64
     private let maxBytes: Int
 
-    /// - Parameter maxBytes: the size of the result.
+    /// - Parameter maxBytes: the maximum size of the result.
     init(_ request: SimulationRequest, on site: CallSite, maxBytes: Int) throws(RPCError) {
         try request.checkLimits()
         (self.request, self.site, self.maxBytes) = (request, site, maxBytes)
@@ -24,7 +25,7 @@ struct Simulation {
         gasLeft = site.limits.gasCap == 0 ? .max : site.limits.gasCap
     }
 
-    /// The text of the result.
+    /// Runs the simulation, and returns the result as JSON text.
     mutating func text() throws(RPCError) -> [UInt8] {
         let base = site.header
         let ancestors: StateReader
@@ -58,7 +59,7 @@ struct Simulation {
         return text
     }
 
-    /// The blocks with their numbers and times. Where the client leaves out numbers, there are empty blocks.
+    /// Returns the blocks with their numbers and timestamps set. Gaps between numbers are filled with empty blocks.
     private func plans() throws(RPCError) -> [SimulationRequest.Block] {
         var plans: [SimulationRequest.Block] = []
         let base = site.header

@@ -2,21 +2,22 @@ import Chain
 import EVM
 import Primitives
 
-/// The logs of a simulated transaction. If the client wants it, each transfer of ether is one, too, in the form of ERC-20 with the
-/// address of ERC-7528.
+/// Collects the logs of a simulated transaction.
+///
+/// With `traceTransfers`, each ether transfer adds an ERC-20 `Transfer` log from the ERC-7528 address.
 final class TransferTracer: BudgetedTracer {
     private static let ether = Address(hex: "eeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeeee") ?? .zero
     /// Keccak-256 of `Transfer(address,address,uint256)`.
     private static let transfer =
         Hash32(hex: "ddf252ad1be2c89b69c2b068fc378daa952ba7f163c4a11628f55a4df523b3ef") ?? .zero
 
-    /// With their index in the block.
+    /// A log with its index in the block.
     typealias Entry = (index: Int, log: Log)
 
     let budget: TraceBudget
     private let tracesTransfers: Bool
     private(set) var logs: [Entry] = []
-    /// For each open call, how many logs there were before it.
+    /// For each open call frame, the number of logs when it was entered.
     private var starts: [Int] = []
     private(set) var nextIndex: Int
 
@@ -46,7 +47,7 @@ final class TransferTracer: BudgetedTracer {
         logs.removeSubrange(start...)
     }
 
-    /// An index isn't used again if the call is undone, as in go-ethereum.
+    /// Records a log. As in go-ethereum, the indices of reverted logs aren't reused.
     func logged(_ log: Log) {
         guard budget.reserve(Self.size(of: log)) else { return }
         logs.append((nextIndex, log))

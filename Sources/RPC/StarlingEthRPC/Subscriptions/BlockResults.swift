@@ -3,10 +3,12 @@ import Primitives
 import StarlingJSONRPC
 import Storage
 
-/// The logs and receipts of a block that has joined the canonical chain or has left it. The text of each log is made once, for the
-/// first filter that it matches.
+/// The logs and receipts of a block that has joined or left the canonical chain.
+///
+/// Each log is encoded once, when a filter first matches it.
 struct BlockResults {
-    /// Where receipts come from peers, a block without them is waited for until the chain is so much further.
+    /// The number of blocks for which a missing body or missing receipts are awaited, since peers may supply them
+    /// later.
     private static let patience: UInt64 = 64
 
     private struct Entry {
@@ -21,7 +23,7 @@ struct BlockResults {
     private let isRemoved: Bool
     private var entries: [Entry] = []
 
-    /// - Throws: if the receipts aren't there, as long as they come from peers.
+    /// - Throws: if the body or the receipts aren't stored, for example because they are still being downloaded.
     init(_ step: ChainTrail.Step, _ chain: ChainReader) throws(RPCError) {
         let header: Header
         (header, isRemoved) =
@@ -39,19 +41,21 @@ struct BlockResults {
         }
     }
 
-    /// Whether the logs of a block that can't be read now may be there later.
+    /// Whether a block's missing logs are still worth waiting for.
     static func areExpected(of header: Header, _ chain: ChainReader) throws(RPCError) -> Bool {
         try chain.head().number < header.number + patience
     }
 
-    /// The matching logs, as eth_getLogs shows them. Those of a block that has left the chain are `removed`, the last one first.
+    /// Returns the matching logs in the format of `eth_getLogs`. If the block has left the chain, they are marked
+    /// `removed` and in reverse order.
     mutating func texts(matching filter: LogFilter) -> [[UInt8]] {
         var found: [[UInt8]] = []
         for index in entries.indices where filter.matches(entries[index].log) { found.append(text(index)) }
         return isRemoved ? found.reversed() : found
     }
 
-    /// The receipts of the transactions with these hashes, or of all, as one list; nil if there are none.
+    /// Returns the receipts of the given transactions as one JSON array, or all if `hashes` is empty; nil if none
+    /// match.
     func text(of hashes: Set<Hash32>, config: ChainConfig) -> [UInt8]? {
         let found = block.transactions.indices.filter {
             hashes.isEmpty || hashes.contains(block.transactions[$0].hash)

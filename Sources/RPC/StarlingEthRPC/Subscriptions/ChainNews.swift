@@ -3,13 +3,13 @@ import Primitives
 import StarlingJSONRPC
 import Storage
 
-/// What subscribers are told of some blocks.
+/// Builds the subscription notifications for a range of blocks.
 struct ChainNews: Sendable {
-    /// Maximum number of blocks that are read in one go.
+    /// Maximum number of blocks per call of `read`.
     private static let maxBlocks = 64
-    /// About the maximum size of the text.
+    /// The size of the results, in bytes, after which `read` starts no further block.
     private static let maxBytes = 1 << 20
-    /// When to look again for the receipts of a block.
+    /// The retry delay for a block whose receipts are missing.
     private static let pause = Duration.seconds(1)
     /// When to check again whether a rewind has finished.
     private static let rewindPause: Duration = .milliseconds(10)
@@ -19,14 +19,14 @@ struct ChainNews: Sendable {
     private var results: [String: [[UInt8]]] = [:]
     private var bytes = 0
 
-    /// Reads the chain from `trail` on. It may block.
+    /// Returns the notifications for the blocks after `trail`. It may block.
     ///
-    /// - Parameter topics: all of one feed.
+    /// - Parameter topics: the topics by subscription ID. They must all belong to the same feed.
     static func read(
         after trail: ChainTrail, for topics: [String: Topic], _ chain: ChainReader, _ rewinds: RewindLog?
     ) throws(RPCError) -> News {
         var (trail, news) = (trail, ChainNews(chain: chain, topics: topics))
-        // On a development chain, one call can mine any number of blocks after a log.
+        // Don't skip blocks for logs on a development chain, where one call can mine any number of blocks after a log.
         if rewinds == nil || topics.first?.value.key.subject == .newHeads {
             try chain.load { () throws(StorageError) in try trail.catchUp(chain.store, rewinds) }
         }
@@ -49,7 +49,7 @@ struct ChainNews: Sendable {
 
     private init(chain: ChainReader, topics: [String: Topic]) { (self.chain, self.topics) = (chain, topics) }
 
-    /// - Returns: false if the block isn't complete yet.
+    /// Adds a block's notifications. Returns false if its receipts are missing, and still worth waiting for.
     private mutating func add(_ step: ChainTrail.Step) throws(RPCError) -> Bool {
         let header = step.header
         if case .joined = step {
@@ -72,7 +72,7 @@ struct ChainNews: Sendable {
         }
     }
 
-    /// The topics of receipts that the block may have, with the transactions that are wanted.
+    /// Returns the transaction hash filter of each `transactionReceipts` topic, if the block is new and isn't empty.
     private func receivers(of step: ChainTrail.Step) -> [String: Set<Hash32>] {
         guard case .joined(let header) = step, header.transactionsRoot != .emptyTrieRoot else { return [:] }
         return topics.compactMapValues { topic in

@@ -9,7 +9,7 @@ package struct ChainTrail: Hashable, Sendable {
     package enum Step: Sendable {
         /// The block has joined the canonical chain.
         case joined(Header)
-        /// The block has left it.
+        /// The block has left the canonical chain.
         case left(Header)
     }
 
@@ -23,10 +23,10 @@ package struct ChainTrail: Hashable, Sendable {
         case blocked
     }
 
-    /// A cursor that is further behind skips to this distance. Otherwise a sync of the whole chain would be reported block by block.
+    /// The maximum lag in blocks; see `catchUp`. Without it, a full sync would be reported block by block.
     private static let maxDistance: UInt64 = 10_000
 
-    /// The last block that the reader knows.
+    /// The cursor's position: the last block that the subscriber knows.
     private var number: UInt64
     private var hash: Hash32
     /// The number of rewinds in the `RewindLog` that the cursor has followed.
@@ -66,7 +66,7 @@ package struct ChainTrail: Hashable, Sendable {
             case .nothing:
                 var moved: ChainTrail = self
                 let step: Result<Step?, StorageError> = Result { () throws(StorageError) in try moved.advance(store) }
-                // What was read is worthless if a rewind has begun meanwhile.
+                // Discard the read and retry if a rewind has begun in the meantime.
                 guard rewinds?.count ?? 0 == followedRewinds else { continue }
                 self = moved
                 return try step.get().map(Move.step) ?? .atHead
@@ -84,7 +84,7 @@ package struct ChainTrail: Hashable, Sendable {
                     (number, hash) = (number - 1, header.parentHash)
                     return .left(header)
                 }
-                // The store has forgotten the block.
+                // The block is no longer in the database, so jump to the head.
                 guard let head = try store.head() else { return nil }
                 (number, hash) = (head.number, head.hash)
                 continue
@@ -99,7 +99,7 @@ package struct ChainTrail: Hashable, Sendable {
         }
     }
 
-    /// Skips blocks if the head is too far ahead.
+    /// Skips ahead to `maxDistance` blocks before the head, if the cursor is further behind.
     mutating func catchUp(_ store: ChainStore, _ rewinds: RewindLog?) throws(StorageError) {
         guard case .nothing = rewinds?.next(after: followedRewinds) ?? .nothing,
             let head = try store.head()?.number, head > number, head - number > Self.maxDistance,

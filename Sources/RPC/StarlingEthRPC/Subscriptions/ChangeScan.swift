@@ -2,15 +2,15 @@ import Chain
 import StarlingJSONRPC
 import Storage
 
-/// What a filter's client hasn't been told yet of blocks or logs.
+/// Computes the result of `eth_getFilterChanges` for a block filter or a log filter.
 struct ChangeScan: Scan {
-    /// What is beyond these is told at the next poll.
+    /// The limits of one poll. Further results are returned by the next poll.
     private static let (maxCount, maxBytes) = (20_000, 25_000_000)
     private static let maxSteps: Int = 200_000
 
-    /// Nil for blocks.
+    /// The log filter; nil for a block filter.
     private let filter: LogFilter?
-    /// How far the client is after this.
+    /// The filter's cursor, after the results collected so far.
     private(set) var trail: ChainTrail
     /// The result, after the last step.
     private(set) var text = [UInt8(ascii: "[")]
@@ -25,12 +25,13 @@ struct ChangeScan: Scan {
     var heldBytes: Int { text.count }
 
     mutating func advance(on chain: ChainReader) throws(RPCError) -> Bool {
-        // On a development chain, one call can mine any number of blocks after a log.
+        // Don't skip blocks for logs on a development chain, where one call can mine any number of blocks after a log.
         if steps == 0, rewinds == nil || filter == nil {
             try chain.load { () throws(StorageError) in try trail.catchUp(chain.store, rewinds) }
         }
         steps += 1
-        // A full scan ends in the same step: one block's logs may be too large to wait for another turn.
+        // Finish in the step that reaches a limit: one block's logs may be too large to hold in the queue for another
+        // turn.
         if steps <= Self.maxSteps, try move(chain), count < Self.maxCount, text.count < Self.maxBytes { return false }
         text.append(UInt8(ascii: "]"))
         return true
@@ -50,7 +51,7 @@ struct ChangeScan: Scan {
         return true
     }
 
-    /// - Returns: false if the block isn't complete yet.
+    /// Adds a block's results. Returns false if its receipts are missing, and still worth waiting for.
     private mutating func add(_ step: ChainTrail.Step, _ chain: ChainReader) throws(RPCError) -> Bool {
         if let filter {
             guard filter.concerns(step.header) else { return true }

@@ -2,7 +2,8 @@ package import StarlingJSONRPC
 package import Sync
 
 extension JSON {
-    /// What subscribers are told when a download begins, and `false` when it has ended. The names are go-ethereum's.
+    /// The `syncing` notification: the progress when a sync starts, and `false` when it ends. The names are
+    /// go-ethereum's.
     package static func syncing(_ progress: DownloadProgress?) -> JSON {
         guard let progress else { return false }
         func number(_ value: UInt64) -> JSON { .number("\(value)") }

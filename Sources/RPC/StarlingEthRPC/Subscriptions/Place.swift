@@ -1,17 +1,17 @@
-/// How far someone knows what has happened.
+/// The position of a subscription or a polled filter in its feed (`Subject.Feed`).
 package enum Place: Hashable, Sendable {
     case block(ChainTrail)
-    /// The number of transactions that have become executable, of all since the node's start.
+    /// The number of transactions that have become executable since the node's start.
     case transaction(UInt64)
     case sync(isSyncing: Bool)
 }
 
-/// What is told of one feed.
+/// A batch of notifications from one feed.
 struct News: Sendable {
-    /// Where the next ones begin.
+    /// The position after this batch.
     var place: Place
-    /// The text of the results for each topic, by its id.
+    /// The JSON text of each notification's result, by subscription ID.
     var results: [String: [[UInt8]]] = [:]
-    /// When to look again; nil for when something has changed.
+    /// The delay until the feed is read again; nil to wait for the next change.
     var again: Duration?
 }

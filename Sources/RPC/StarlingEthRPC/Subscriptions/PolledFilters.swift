@@ -2,15 +2,16 @@ import Primitives
 import StarlingJSONRPC
 import Synchronization
 
-/// A filter that its client polls. It only remembers how far the client is, so one whose client never returns costs next to
-/// nothing.
+/// A filter that a client polls with `eth_getFilterChanges`.
+///
+/// It stores a position rather than buffered results, so an abandoned filter costs almost nothing.
 struct PolledFilter: Sendable {
-    /// What the client wants to know. Without a filter, new blocks are told by their hashes.
+    /// The kind of filter. `newHeads` is a block filter, which returns block hashes.
     let subject: Subject
     let filter: LogFilter?
     var place: Place
 
-    /// Who has made it, and the size of its request in bytes.
+    /// The client that created the filter, and the size of its request. Both count towards `PolledFilters.Limits`.
     let caller: Caller
     /// The time of the last poll.
     var polled = ContinuousClock.now
@@ -22,11 +23,11 @@ struct PolledFilter: Sendable {
 final class PolledFilters: Sendable {
     /// The limits of a server.
     struct Limits {
-        /// A filter ends so long after its last poll.
+        /// The time after its last poll at which a filter expires.
         var lifetime = Duration.seconds(300)
-        /// Maximum number of filters; half of them for one client.
+        /// Maximum number of filters. One client may have half of them.
         var total = 16_384
-        /// Maximum size of the requests that have made them, in bytes; half of it for one client.
+        /// Maximum total size in bytes of the requests that created the filters. One client may use half of it.
         var bytes = 32 << 20
     }
 
@@ -40,6 +41,7 @@ final class PolledFilters: Sendable {
         try filters.withLock { (filters) throws(RPCError) in
             let now = ContinuousClock.now
             filters = filters.filter { $0.value.polled + limits.lifetime > now }
+            // Check all filters against the full limits, and this client's filters against half of them.
             for (share, others) in [
                 (1, Array(filters.values)), (2, filters.values.filter { $0.caller.client == filter.caller.client }),
             ] {
@@ -62,13 +64,14 @@ final class PolledFilters: Sendable {
         }
     }
 
-    /// The filter with an id.
+    /// Returns a filter, and resets its expiry.
     func find(_ id: String) throws(RPCError) -> PolledFilter {
         try filters.withLock { (filters) throws(RPCError) in try poll(id, &filters) }
     }
 
-    /// Has a poll answered by `body`, which also says how far the client is then. If it fails, the next poll begins at the same place.
-    /// Of two polls at the same time, the second one has no news.
+    /// Polls a filter with `body`, which returns the result and the filter's new position.
+    ///
+    /// If `body` throws, the position is unchanged. A second concurrent poll returns an empty list.
     func poll(
         _ id: String, _ body: (PolledFilter) async throws(RPCError) -> (text: [UInt8], place: Place)
     ) async throws(RPCError) -> [UInt8] {

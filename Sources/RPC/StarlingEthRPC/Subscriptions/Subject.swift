@@ -3,21 +3,21 @@ import Primitives
 import StarlingJSONRPC
 import Storage
 
-/// What a client can subscribe to. The names are go-ethereum's.
+/// A subscription type with its parameters. The names are go-ethereum's.
 enum Subject: Hashable, Sendable {
     case newHeads
-    /// With the filter as the client has written it.
+    /// Logs that match a filter, which is kept as the client's JSON.
     case logs(JSON)
-    /// - isFull: whether they are whole; otherwise they are hashes.
+    /// New pool transactions: full objects if `isFull`, and otherwise hashes.
     case newPendingTransactions(isFull: Bool)
-    /// The receipts of new blocks: of these transactions, or of all if there are none.
+    /// The receipts of the given transactions in new blocks, or all receipts if the set is empty.
     case transactionReceipts(of: Set<Hash32>)
     case syncing
 
-    /// As in go-ethereum.
+    /// The maximum number of hashes in a receipts filter, as in go-ethereum.
     private static let maxHashes = 200
 
-    /// Which of the tasks of `Subscriptions` tells about it.
+    /// A source of notifications. `Subscriptions` keeps one position per feed, which all of its subscribers share.
     enum Feed: CaseIterable {
         case heads, logs, transactions, sync
     }
@@ -67,7 +67,7 @@ enum Subject: Hashable, Sendable {
 
     /// The filter of new logs; nil for other subjects.
     ///
-    /// - Parameter index: which argument it is, for the error.
+    /// - Parameter index: the filter's position among the arguments, for the error message.
     func filter(argument index: Int) throws(RPCError) -> LogFilter? {
         guard case .logs(let json) = self else { return nil }
         do throws(ArgumentError) {
@@ -79,7 +79,7 @@ enum Subject: Hashable, Sendable {
 }
 
 extension LogFilter {
-    /// A filter for logs that don't exist yet.
+    /// Parses the filter of a subscription or a polled filter.
     init(ofNewLogs json: JSON) throws(ArgumentError) {
         try self.init(json)
         guard case .range(let from, let to) = blocks else { return }
@@ -90,7 +90,7 @@ extension LogFilter {
         }
     }
 
-    /// Whether a new block may have logs that are wanted.
+    /// Whether a block may have matching logs, judging by its number and its bloom filter.
     func concerns(_ header: Header) -> Bool {
         if case .range(.number(let first), _) = blocks, header.number < first { return false }
         if case .range(_, .number(let last)) = blocks, header.number > last { return false }

@@ -1,25 +1,27 @@
 import StarlingHTTP
 import StarlingJSONRPC
 
-/// What is told to all who have subscribed to the same. They have the same id too, so that they can be sent the same text: an id
-/// means something only on its own connection.
+/// A group of identical subscriptions on different connections.
+///
+/// They share one subscription ID, so that each notification is encoded only once. That is safe because an ID is only
+/// meaningful on its own connection.
 struct Topic: Sendable {
     struct Key: Hashable {
         let subject: Subject
-        /// How many subscriptions to the subject the connection had before. Two of one connection have different ids.
+        /// The number of earlier subscriptions to this subject on the connection, so that duplicates get different IDs.
         let ordinal: Int
     }
 
     let key: Key
     let filter: LogFilter?
     fileprivate(set) var subscribers: [UInt64: Subscriber] = [:]
-    /// Those who don't have the id yet.
+    /// The connections that have subscribed, but haven't been sent the ID yet.
     fileprivate var expected: Set<UInt64> = []
 
     fileprivate var isGone: Bool { subscribers.isEmpty && expected.isEmpty }
 }
 
-/// Who has subscribed to what.
+/// The registry of a server's subscriptions. A *member* is a connection, identified by its ID.
 struct SubscriptionBook {
     /// The limits of a server.
     struct Limits {
@@ -32,7 +34,7 @@ struct SubscriptionBook {
     }
 
     struct Member {
-        /// The size of the filter for each topic.
+        /// The filter size in bytes of each of the connection's subscriptions, by ID.
         var topics: [String: Int] = [:]
         var filterBytes = 0
         /// The next ordinal for each subject. The key is the subject's hash value, because a filter may be large.
@@ -61,11 +63,11 @@ struct SubscriptionBook {
 
     init(limits: Limits = Limits()) { self.limits = limits }
 
-    /// Notes a subscription, which begins when the client has its id.
+    /// Registers a subscription, which stays inactive until `begin`.
     ///
     /// - Parameters:
     ///   - bytes: the size of the filter as text.
-    ///   - newID: makes an id that nobody has.
+    ///   - newID: generates an unused ID.
     /// - Returns: the id.
     mutating func reserve(
         _ subject: Subject, _ filter: LogFilter?, bytes: Int, for member: UInt64, _ newID: () -> String
@@ -85,7 +87,7 @@ struct SubscriptionBook {
         return id
     }
 
-    /// Called when the client has the id: from now on it is told.
+    /// Activates a subscription, once the client has been sent its ID.
     mutating func begin(_ id: String, _ subscriber: Subscriber) {
         if topics[id]?.expected.remove(subscriber.id) != nil { topics[id]?.subscribers[subscriber.id] = subscriber }
     }
@@ -98,7 +100,7 @@ struct SubscriptionBook {
         return true
     }
 
-    /// The connection has ended, and its subscriptions with it.
+    /// Removes all subscriptions of a closed connection.
     mutating func leave(_ member: UInt64) {
         for id in (members.removeValue(forKey: member)?.topics ?? [:]).keys { remove(member, from: id) }
     }
@@ -113,7 +115,7 @@ struct SubscriptionBook {
         }
     }
 
-    /// The topics of one feed, also those whose first subscriber doesn't have the id yet.
+    /// The topics of one feed by subscription ID, including those without an active subscriber yet.
     func topics(of feed: Subject.Feed) -> [String: Topic] { topics.filter { $0.value.key.subject.feed == feed } }
 
     func hasTopics(of feed: Subject.Feed) -> Bool { topics.values.contains { $0.key.subject.feed == feed } }

@@ -1,5 +1,5 @@
 enum SubscriptionID {
-    /// 128 random bits, as go-ethereum writes them.
+    /// Returns a random 128-bit ID in go-ethereum's format: hexadecimal without leading zeros.
     static func random() -> String {
         let (high, low) = (UInt64.random(in: 1...(.max)), UInt64.random(in: 0...(.max)))
         let digits = String(low, radix: 16)

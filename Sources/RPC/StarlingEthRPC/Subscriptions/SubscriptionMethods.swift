@@ -4,7 +4,7 @@ import StarlingHTTP
 package import StarlingJSONRPC
 
 extension RPCMethod {
-    /// What a client learns without asking again and again, or by asking only for what is new.
+    /// The methods for subscriptions and polled filters.
     package static let ethSubscriptions: [RPCMethod] = [
         RPCMethod(
             "eth_subscribe", ["subject", "option?"],
@@ -75,7 +75,7 @@ extension RPCContext {
             try filters.add(PolledFilter(subject: subject, filter: filter, place: place, caller: caller)))
     }
 
-    /// What a client hasn't been told yet.
+    /// Returns a filter's changes since its last poll, and its new position.
     fileprivate func changes(_ filter: PolledFilter) async throws(RPCError) -> (text: [UInt8], place: Place) {
         switch filter.place {
         case .block(let trail):

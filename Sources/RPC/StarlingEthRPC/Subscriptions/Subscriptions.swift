@@ -6,21 +6,21 @@ package import StarlingHTTP
 import StarlingJSONRPC
 import Synchronization
 
-/// Tells subscribers what happens in the chain and in the pool.
+/// Notifies subscribers of changes in the chain and the transaction pool.
 ///
-/// It doesn't hold up the node: what has changed is read from the database, on a thread for that, when the node says that something
-/// has; and the pool is looked at every 50 ms while someone wants to know. The text of each notification is made once for all.
+/// It never blocks the node. When the node signals a change, the new blocks are read from the database on a worker
+/// thread. The pool is polled every 50 ms while it has subscribers. Each notification is encoded once per `Topic`.
 package final class Subscriptions: SubscriptionSource {
     private struct State {
         var book = SubscriptionBook()
-        /// How far each feed has been told; nil if nobody follows it.
+        /// The position of each feed that has subscribers.
         var places: [Subject.Feed: Place] = [:]
         var tasks: [Task<Void, Never>] = []
-        /// Looks at the pool, while someone wants to know.
+        /// The task that polls the pool while it has subscribers.
         var polling: Task<Void, Never>?
         var isStopped = false
 
-        /// What there is to tell, and to whom.
+        /// Returns a feed's position and topics. If it has no topics, forgets the position and returns nil.
         mutating func pending(_ feed: Subject.Feed) -> (place: Place, topics: [String: Topic])? {
             let topics = book.topics(of: feed)
             guard topics.isEmpty else { return places[feed].map { ($0, topics) } }
@@ -29,16 +29,16 @@ package final class Subscriptions: SubscriptionSource {
         }
     }
 
-    /// How often the pool is looked at.
+    /// The interval at which the pool is polled.
     private static let poolInterval = Duration.milliseconds(50)
-    /// After this time the chain is looked at again if it couldn't be read.
+    /// The retry delay after a feed couldn't be read.
     private static let pause = Duration.seconds(1)
 
     private let node: any NodeAccess
     private let chain: ChainReader
     private let threads: CallThreads
     private let state = Mutex(State())
-    /// One signal stands for any number of changes.
+    /// Wakes the task that reads the chain. Signals are coalesced.
     private let (signals, signal) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
     init(_ node: any NodeAccess, _ chain: ChainReader, _ workers: Workers) {
@@ -47,11 +47,11 @@ package final class Subscriptions: SubscriptionSource {
 
     // MARK: Subscribers
 
-    /// Notes a subscription, which begins when the client has its id.
+    /// Registers a subscription, and returns its ID. It stays inactive until `begin`.
     ///
     /// - Parameters:
     ///   - bytes: the size of the request.
-    ///   - member: the number of the connection.
+    ///   - member: the connection's ID.
     func reserve(_ subject: Subject, _ filter: LogFilter?, bytes: Int, for member: UInt64) async throws(RPCError)
         -> String
     {
@@ -70,20 +70,20 @@ package final class Subscriptions: SubscriptionSource {
         }
     }
 
-    /// Called when the client has the id.
+    /// Activates subscriptions, once the client has been sent their IDs.
     package func begin(_ ids: [String], _ subscriber: Subscriber) {
         guard !ids.isEmpty else { return }
         state.withLock { state in
             for id in ids { state.book.begin(id, subscriber) }
         }
-        // Something may have happened since.
+        // The chain may have changed since `reserve`.
         signal.yield()
     }
 
     /// - Returns: whether there was such a subscription.
     func end(_ id: String, of member: UInt64) -> Bool { state.withLock { $0.book.end(id, of: member) } }
 
-    /// The connection has ended.
+    /// Removes all subscriptions of a closed connection.
     package func leave(_ member: UInt64) { state.withLock { $0.book.leave(member) } }
 
     package func stop() {
@@ -98,7 +98,7 @@ package final class Subscriptions: SubscriptionSource {
 
     // MARK: The node
 
-    /// Where a feed is now.
+    /// Returns the current end of a feed, where a new subscription or filter starts.
     func place(of feed: Subject.Feed) async throws(RPCError) -> Place {
         switch feed {
         case .heads, .logs:
@@ -119,7 +119,7 @@ package final class Subscriptions: SubscriptionSource {
         for await _ in signals {
             for feed in [Subject.Feed.heads, .logs, .sync] {
                 guard let delay = await tellAll(feed) else { continue }
-                // Meanwhile the others are told.
+                // Wait in a separate task, so that the other feeds aren't delayed.
                 Task {
                     try? await Task.sleep(for: delay)
                     signal.yield()
@@ -145,15 +145,15 @@ package final class Subscriptions: SubscriptionSource {
         }
     }
 
-    /// Tells all that there is to tell of a feed.
+    /// Sends all outstanding notifications of a feed.
     ///
-    /// - Returns: when to look again; nil for when something has changed.
+    /// - Returns: the delay until the feed should be read again; nil to wait for the next change.
     private func tellAll(_ feed: Subject.Feed) async -> Duration? {
         while !Task.isCancelled, let (place, topics) = state.withLock({ $0.pending(feed) }) {
             do throws(RPCError) {
                 let news = try await news(after: place, for: topics)
                 state.withLock { state in
-                    // Otherwise all have gone meanwhile.
+                    // Keep the stored position if it was reset in the meantime, after all subscribers had left.
                     if state.places[feed] == place { state.places[feed] = news.place }
                 }
                 let bytes = news.results.values.joined().reduce(0) { $0 + Notices.envelopeBytes + $1.count }
@@ -202,7 +202,9 @@ package final class Subscriptions: SubscriptionSource {
         return news
     }
 
-    /// The text of the transactions that are still in the pool. On a development chain they may be in a block at once, and count too.
+    /// Returns the JSON text of those transactions that are still in the pool.
+    ///
+    /// On a development chain it includes mined ones, because automine removes them from the pool immediately.
     func wholeTransactions(_ hashes: [Hash32]) async throws(RPCError) -> [[UInt8]] {
         let (transactions, chain) = (await node.pooledTransactions(hashes), chain)
         let pooled = Set(transactions.map(\.transaction.hash))
