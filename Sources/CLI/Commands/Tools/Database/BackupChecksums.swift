@@ -3,7 +3,7 @@ import Foundation
 import Primitives
 import StarlingArchives
 
-/// The list of a backup's files, `chain/SHA256SUMS`, in the format of `sha256sum`. Earlier releases wrote none.
+/// A backup's checksum file, `chain/SHA256SUMS`, in the format of `sha256sum`. Backups of earlier releases have none.
 struct BackupChecksums {
     /// The directory of the database, to which the names are relative.
     let directory: String
@@ -16,7 +16,7 @@ struct BackupChecksums {
             hashes.sorted { $0.key < $1.key }.map { "\(Hex.encode($1.bytes))  \($0)\n" }.joined().utf8, to: path)
     }
 
-    /// Call it before the database changes.
+    /// Deletes the checksum file. Call it before the database changes, which would invalidate the checksums.
     func remove() throws {
         guard exists else { return }
         guard unlink(path) == 0 else { throw FileError(errno, path) }
@@ -25,13 +25,15 @@ struct BackupChecksums {
     /// Checks all listed files. A missing file outside the database is only a warning, because users leave the node key out on purpose.
     ///
     /// - Parameters:
-    ///   - isDataDirectory: whether to skip the files outside the database, which may then be the node's own.
+    ///   - isDataDirectory: whether the backup is in use as a data directory. Files outside the database are then
+    ///     skipped, because the node may have its own.
     ///   - progress: receives the completed share, and returns whether to continue.
     func verify(isDataDirectory: Bool = false, warn: (String) -> Void, progress: (Double) -> Bool) throws {
         guard exists else { return }
         let lines = String(decoding: try Data(contentsOf: URL(fileURLWithPath: path)), as: UTF8.self).split(
             separator: "\n")
         for (index, line) in lines.enumerated() {
+            // A line is 64 hex digits, two spaces, and the file name.
             let name = String(line.dropFirst(66))
             guard let expected = Hash32(hex: line.prefix(64)), !name.isEmpty else {
                 throw damage("line \(index + 1) of \(path) is malformed")

@@ -4,20 +4,21 @@ import KeyValue
 import RocksStore
 import Storage
 
-/// The folder of a node's chain, which an earlier version of the program may have written.
+/// The directory of a node's chain database, which an earlier release may have written.
 ///
-/// `open` takes such a chain over first. The old data stay until the new are complete and on the disk: after a Ctrl-C, a full disk or a
-/// kill, the next start begins anew, and the old program can still go on.
+/// `open` first migrates a database in the old format (`FirstFormat`). The old data is kept until the new data is
+/// complete and synced. After Ctrl-C, a full disk or a kill, the next start repeats the migration, and the earlier
+/// release can still use the database.
 struct ChainFolder {
     let path: String
-    /// All tables that this program uses.
+    /// All tables that this binary uses.
     let columns: [Column]
     var options = RocksOptions()
-    /// Gets a line when the takeover begins and ends, and each ten seconds if nobody looks at a terminal.
+    /// Receives status lines: at the start and end of a migration, and every ten seconds if stderr isn't a terminal.
     let say: (String) -> Void
     var warn: (String) -> Void = Commands.warn
 
-    /// Whether there is a chain.
+    /// Returns whether a database exists, after completing an interrupted switch to a migrated one.
     func isPresent() throws(StorageError) -> Bool {
         try RocksStore.finishReplacing(path: path)
         return RocksStore.isPresent(at: path)
@@ -26,9 +27,9 @@ struct ChainFolder {
     /// Opens the database, and creates it if there is none.
     ///
     /// - Parameters:
-    ///   - isStopped: asked often while a chain is taken over: whether the user wants the program to end.
-    ///   - onChange: as for `RocksStore.open`.
-    /// - Returns: nil if the user has stopped it.
+    ///   - isStopped: polled during backup verification and migration; returns whether the user has interrupted.
+    ///   - onChange: see `RocksStore.open`.
+    /// - Returns: nil if the migration was interrupted.
     func open(
         isStopped: () -> Bool, onChange: @escaping @Sendable (StorageError?) -> Void = { _ in }
     ) throws -> RocksStore? {
@@ -48,7 +49,7 @@ struct ChainFolder {
         return try accept(store)
     }
 
-    /// Opens a database whose files can't be written: on a read-only file system, or of another user.
+    /// Opens a database read-only, for example on a read-only file system or if it belongs to another user.
     func openForReading() throws -> RocksStore {
         guard try !isOfFirstFormat() else {
             throw SetupError(
@@ -58,7 +59,7 @@ struct ChainFolder {
         return try accept(try RocksStore.openForReading(path: path, columns: columns, options: options))
     }
 
-    /// Whether the chain has to be taken over. Refuses one that has unknown tables.
+    /// Returns whether the database needs migration. Throws if it has unknown tables.
     func isOfFirstFormat() throws -> Bool {
         let tables = try RocksStore.tables(in: path) ?? []
         if tables.contains(FirstFormat.column.name) { return true }
@@ -68,7 +69,7 @@ struct ChainFolder {
         return false
     }
 
-    /// Returns the store if this program reads its format, and closes it otherwise.
+    /// Returns the store if this binary supports its format. Otherwise closes it and throws.
     private func accept(_ store: RocksStore, unknown table: String? = nil) throws -> RocksStore {
         guard let refusal = try ChainFormat(of: store).refusal(unknown: table) else { return store }
         store.close()
@@ -110,7 +111,7 @@ struct ChainFolder {
     }
 }
 
-/// How far it is: a bar in a terminal, else a line now and then.
+/// Shows a migration's progress: as a bar in a terminal, and otherwise as a line every ten seconds.
 private final class TakeoverProgress {
     private let bar = ProgressLine()
     private let isScreen = OutputDescriptor.standardError.isScreen

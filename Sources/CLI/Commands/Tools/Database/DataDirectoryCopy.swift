@@ -36,8 +36,9 @@ struct DataDirectoryCopy {
         name.hasPrefix("chain.") && name.hasSuffix(".part") && UInt32(name.dropFirst(6).dropLast(5)) != nil
     }
 
-    /// Copies the database, and those of the node's own files that the target lacks. The database gets its name last, once it
-    /// has been verified.
+    /// Copies the database, and those of the node's own files that the target lacks.
+    ///
+    /// The database is copied to a temporary directory, which is renamed to `chain` only after verification.
     ///
     /// - Parameter progress: receives the completed share, and returns whether to continue.
     /// - Returns: the number of the copy's head block.
@@ -62,7 +63,7 @@ struct DataDirectoryCopy {
         for path in stale { try files.removeItem(atPath: path) }
         try BackupChecksums(directory: source + "/chain").verify(warn: warn) { progress($0 / 4) }
         for problem in NodeFiles(directory: source).problems { warn(problem) }
-        // The journal comes first: a transaction leaves it only when it is in the database.
+        // Open the journal before the database: a transaction leaves the journal only once it is in the database.
         let keepsKey = files.fileExists(atPath: target + "/nodekey") || !files.fileExists(atPath: source + "/nodekey")
         let own = try Self.ownFiles.filter { !keepsKey || !$0.hasPrefix("nodekey") }.compactMap {
             try DatabaseImage.Part($0, in: source)
@@ -99,7 +100,8 @@ struct DataDirectoryCopy {
                 return progress(Double(done) / total)
             }
         }
-        // A backup has the rollback marker too, because a node may be started on it directly.
+        // Write the commit marker, and the rollback marker that identifies a restored database. A backup needs the
+        // latter too, because a node may be started on it directly.
         for (name, content) in [
             DatabaseCheck.markerName: image.marker, String(SignedHeightFiles.rollbackMarker.dropFirst()): [],
         ] {

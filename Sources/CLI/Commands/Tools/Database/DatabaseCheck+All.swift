@@ -5,7 +5,7 @@ extension DatabaseCheck {
     /// Receives the completed share and the current table, and returns whether to continue.
     typealias Progress = (Double, String) -> Bool
 
-    /// Throws unless the log, the manifest and all tables are intact.
+    /// Throws unless the write-ahead log, the manifest and all tables are intact.
     func checkAll(progress: Progress) throws {
         if let warning = Self.warning(lostBatches: try checkLog()) { warn(warning) }
         let damaged = try damagedTables(progress: progress)
@@ -42,7 +42,7 @@ extension StorageError {
 }
 
 extension Error {
-    /// Adds the command to an error about damage.
+    /// For `StorageError.damaged`, an error that tells the user to run `db repair`. Other errors are unchanged.
     var withRepairHint: any Error {
         guard case .damaged(let reason)? = self as? StorageError else { return self }
         return SetupError(

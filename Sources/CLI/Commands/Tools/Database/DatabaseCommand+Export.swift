@@ -63,7 +63,7 @@ extension DatabaseCommand {
                 case .era1: count = try exportEra1(chain, named: prepareArchives(chain, network))
                 case .ere: count = try exportEre(chain, named: prepareArchives(chain, network))
                 }
-                // The standard output may be the file.
+                // If the blocks go to standard output, print the summary to standard error.
                 let output = OutputFile.isStandardOutput(path) ? OutputDescriptor.standardError : .standardOutput
                 output.writeLine(counted(count, "block"))
                 let start = try DatabaseCommand.firstBlock(of: chain)
@@ -86,7 +86,7 @@ extension DatabaseCommand {
             return network.name.split(separator: "/").last.map(String.init) ?? "chain"
         }
 
-        /// - Returns: the number of blocks, with the genesis block.
+        /// Writes ere archives, and returns the number of blocks, including the genesis block.
         private func exportEre(_ chain: ChainStore, named name: String) throws -> UInt64 {
             guard let last = try chain.head()?.number else { return 0 }
             let signals: SignalTrap = SignalTrap()
@@ -124,7 +124,7 @@ extension DatabaseCommand {
             }
         }
 
-        /// - Returns: the number of blocks, with the genesis block.
+        /// Writes era1 archives, and returns the number of blocks, including the genesis block.
         private func exportEra1(_ chain: ChainStore, named name: String) throws -> UInt64 {
             var entries: [MirrorIndex.Entry] = []
             var archive = try ArchiveFile(folder: path, network: name)

@@ -86,7 +86,8 @@ extension DatabaseCommand {
                 let spans = try await session.importBlocks(with: importer)
                 guard let head = try chain.head() else { return [] }
                 if let state { try StateFile(state).load(into: chain, after: head) }
-                // Peers read accounts and slots in ranges, which is fastest from one run of files. Few new blocks aren't worth it.
+                // Compact the state tables, so that snap range requests read a single sorted run. Skip it unless the
+                // import has loaded a state, or more than doubled the chain.
                 if !Task.isCancelled, state != nil || head.number / 2 > before {
                     for column in [Column.accounts, .slots] { try chain.store.compact(column) }
                 }
@@ -94,7 +95,9 @@ extension DatabaseCommand {
             }
         }
 
-        /// Repairs a state that an earlier release's rewind has left behind. New blocks would otherwise be stored unexecuted.
+        /// Moves the state back to the canonical chain, if an earlier release's rewind has left it on a removed block.
+        ///
+        /// New blocks would otherwise be stored unexecuted.
         private func returnStateToChain(_ importer: ChainImporter) throws {
             guard importer.executor != nil, let block = try importer.chain.stateHead()?.block,
                 try importer.chain.contains(block.hash), try !importer.chain.isCanonical(block.hash)

@@ -83,7 +83,7 @@ extension DatabaseCommand {
 
         private func verifyState(of chain: ChainStore) throws {
             guard let head = try chain.stateHead() else { return print("there is no state") }
-            // An unfinished state sync leaves the state at a hash that is no block's.
+            // The state's block is unknown during an unfinished state sync, which isn't an error.
             if try chain.number(of: head.block.hash) != nil, try !chain.isCanonical(head.block.hash),
                 try StateLead(chain) == nil
             {
@@ -95,7 +95,7 @@ extension DatabaseCommand {
             let bar = ProgressLine()
             defer { bar.end() }
             let counts = try chain.verifyState { counts, hash in
-                // Hashes are spread evenly, so the last one tells how far it is.
+                // Accounts are visited in hash order, and hashes are uniform, so the current hash measures progress.
                 if counts.accounts % 1024 == 0 {
                     bar.update(Double(hash.prefix64) / Double(UInt64.max), "\(counted(counts.accounts, "account"))")
                 }
@@ -135,7 +135,7 @@ extension DatabaseCommand {
 }
 
 extension DatabaseCommand.Target {
-    /// Runs work on the closed database, with a progress bar and Ctrl-C.
+    /// Runs `body` without opening the database, with a progress callback that draws a bar and stops at Ctrl-C.
     fileprivate func withFiles<Value>(_ body: (DatabaseCheck.Progress) throws -> Value) throws -> Value {
         let signals = SignalTrap()
         let bar = ProgressLine()

@@ -19,7 +19,7 @@ struct DatabaseCommand: AsyncParsableCommand {
             Prune.self, Rewind.self, Backup.self, Restore.self, Repair.self,
         ])
 
-    /// The chain in a node's folder.
+    /// The options that select a data directory, and access to its database.
     struct Target: ParsableArguments {
         @OptionGroup var network: NetworkOptions
 
@@ -32,14 +32,15 @@ struct DatabaseCommand: AsyncParsableCommand {
             /// It only reads, so nothing needs to be writable.
             case reading
             case changing
-            /// It changes the database, and makes one where there is none.
+            /// It changes the database, and creates it if there is none.
             case making
         }
 
         /// The network that a database belongs to.
         typealias Label = (name: String, networkID: UInt64)
 
-        /// Whether `dev` made the chain. Its genesis depends on the options of `dev`, so only the database identifies it.
+        /// Whether `starling dev` created the chain. Its genesis depends on that command's options, so only the
+        /// database identifies it.
         var isDevelopment: Bool {
             network.isDevnet && FileManager.default.fileExists(atPath: network.folder + "/dev.json")
         }
@@ -108,11 +109,12 @@ struct DatabaseCommand: AsyncParsableCommand {
                 OutputDescriptor.standardError.writeLine(line)
             }
             guard try access == .making || chain.isPresent() else { throw missing }
-            // A normal open changes the files.
+            // Open a backup read-only: a normal open would change its files, and invalidate the checksums.
             if access == .reading, BackupChecksums(directory: folder).exists, try !chain.isOfFirstFormat() {
                 return try chain.openForReading()
             }
-            // Ctrl-C stops a takeover. Each command has its own way with it afterwards.
+            // Trap Ctrl-C only during backup verification or migration. Afterwards, each command installs its own
+            // handler.
             var signals: SignalTrap?
             defer { if signals != nil { for number in [SIGINT, SIGTERM] { signal(number, SIG_DFL) } } }
             do {

@@ -4,7 +4,7 @@ import Primitives
 import RocksStore
 import StarlingArchives
 
-/// The files of a RocksDB database at one moment, as a crash would have left them. Another process may be writing to it.
+/// A crash-consistent snapshot of a RocksDB database's files. Another process may be writing to the database.
 ///
 /// RocksDB only appends to its files, and records a file in its manifest before it deletes those that the file replaces. So the
 /// files that were opened while the manifest didn't change are complete. They stay readable after RocksDB has deleted them.
@@ -62,7 +62,9 @@ struct DatabaseImage {
     private static let maxAttempts: Int = 100
 
     let parts: [Part]
-    /// The commit marker, which is overwritten in place. It is read first, so that it claims no more than the parts have.
+    /// The content of the `CommitMarker` file, which is overwritten in place.
+    ///
+    /// It is read first, so that it never records a commit that `parts` lack.
     let marker: [UInt8]
 
     init(of directory: String) throws {
@@ -71,7 +73,7 @@ struct DatabaseImage {
             let before = try Self.manifest(in: directory)
             let names = try Self.names(in: directory)
             let parts = try names.compactMap { try Part($0, in: directory) }
-            // A listing may miss a log that is created meanwhile, so it is repeated.
+            // A listing may miss a write-ahead log that is created meanwhile, so list the directory again.
             let hasAllLogs = try Self.names(in: directory).allSatisfy { !$0.hasSuffix(".log") || names.contains($0) }
             if hasAllLogs, let before, let after = try Self.manifest(in: directory), before.name == after.name,
                 before.size == after.size

@@ -5,7 +5,7 @@ import KeyValue
 import RocksStore
 import Storage
 
-/// Rebuilds damaged indexes, and cuts a damaged write-ahead log.
+/// Rebuilds damaged indexes, or truncates a damaged write-ahead log.
 struct DatabaseRepair {
     /// The directory of the database.
     let path: String
@@ -18,7 +18,7 @@ struct DatabaseRepair {
         throw SetupError("a repair of \(path) hasn't finished; run '\(StarlingProgram.name) db repair' again")
     }
 
-    /// Returns a line for each change.
+    /// Repairs the database, and returns a message for each change.
     func run(acceptsLoss: Bool, progress: DatabaseCheck.Progress) throws -> [String] {
         let (logDamage, indexes) = try diagnose(progress)
         guard let logDamage else { return try rebuild(indexes, progress) }
@@ -39,7 +39,7 @@ struct DatabaseRepair {
         ]
     }
 
-    /// Throws for damage that can't be repaired.
+    /// Returns the damage of the write-ahead log, if any, and the indexes to rebuild. Throws if repair is impossible.
     private func diagnose(_ progress: DatabaseCheck.Progress) throws -> (log: String?, indexes: [Column]) {
         let check = try DatabaseCheck(path: path)
         try BackupChecksums(directory: path).verify(isDataDirectory: true, warn: warn) { progress($0, "backup") }

@@ -3,7 +3,7 @@ import Networks
 import RocksStore
 import Storage
 
-/// The data directory without `--datadir`.
+/// The default data directory, which is used without `--datadir`.
 enum DefaultDirectory {
     static let root: String = "starling-data"
 
@@ -14,7 +14,7 @@ enum DefaultDirectory {
         guard let network else { return root }
         let own: String = "\(root)/\(network)"
         guard !RocksStore.isPresent(at: own + "/chain"), RocksStore.isPresent(at: root + "/chain") else { return own }
-        // If the database can't be read here, the start says why, or migrates it.
+        // If the database can't be read here, use it anyway: the node then reports the error, or migrates it.
         guard let store = try? RocksStore.openForReading(path: root + "/chain", columns: ChainFormat.columns) else {
             return root
         }

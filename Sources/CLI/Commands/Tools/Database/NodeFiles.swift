@@ -6,18 +6,21 @@ import Foundation
 import NodeRPC
 import Primitives
 
-/// Checks the files beside the database. A key file has no checksum, so `nodekey.id` remembers its node ID.
+/// Checks a data directory's files outside the database: the node key, the transaction journal and the signed heights.
+///
+/// A key file has no checksum, so `nodekey.id` stores the node ID to compare it with.
 struct NodeFiles {
     let directory: String
 
     private var keyPath: String { directory + "/nodekey" }
     private var idPath: String { keyPath + ".id" }
 
-    /// A sentence for each damaged file, with the remedy.
+    /// A message for each damaged file, with the remedy.
     var problems: [String] {
         let text = (try? InputFile.text(keyPath, .key))?.bare
-        // A keystore has a MAC, and another user's file can't be checked.
+        // Skip the key check for a JSON keystore, which has its own MAC, and for a file that this user can't read.
         let isOpaque = text?.hasPrefix("{") ?? FileManager.default.fileExists(atPath: keyPath)
+        // The error message if the key doesn't match `nodekey.id`.
         let key = isOpaque ? nil : mismatch(text.flatMap { try? PrivateKey(hex: $0) })
         var problems = [key, TransactionJournal.damage(at: directory + "/transactions")].compactMap(\.self)
         for path in DataDirectory.signedHeights(in: directory) where !path.hasSuffix(".tmp") {
@@ -26,7 +29,7 @@ struct NodeFiles {
         return problems
     }
 
-    /// Remembers the node's first key, and returns a warning if this is another one.
+    /// Stores the node ID on first use, and returns a warning if `key` doesn't match the stored ID.
     func check(_ key: PrivateKey) -> String? {
         if !FileManager.default.fileExists(atPath: idPath) {
             try? AtomicFile.write("\(key.publicKey.nodeID.hex)\n".utf8, to: idPath)

@@ -16,7 +16,7 @@ struct StateFile {
         dump = try StateDump(try InputFile.textBytes(path, .state), file: path)
     }
 
-    /// Makes this the state after the head, if it has the root that the head's header says.
+    /// Imports the dump as the head's state. Throws unless its root matches the head's state root.
     func load(into chain: ChainStore, after head: ChainHead) throws {
         guard try StateLead.executedBlock(of: chain)?.hash != head.hash else {
             return print("the state of the head is already stored")
@@ -26,7 +26,7 @@ struct StateFile {
                 "--state would delete the states that --state-history keeps; to give them up, add --state-history "
                     + "\(StateHead.rowsKept) --shrink-state-history")
         }
-        // First only the root: a wrong file changes nothing.
+        // The first pass only computes the root, so that a wrong file changes nothing.
         let root = try load(into: nil, "checked").root
         guard root == head.stateRoot else {
             throw SetupError(
@@ -44,7 +44,7 @@ struct StateFile {
         defer { bar.end() }
         var loader = StateLoader(into: chain)
         for (index, entry) in dump.accounts.enumerated() {
-            // The writing pass has deleted the old state, so it isn't interrupted.
+            // Only the first pass can be cancelled: the writing pass has already deleted the old state.
             if chain == nil { try Task.checkCancellation() }
             try loader.add(entry.account, at: entry.hash, code: entry.code, slots: entry.slots)
             if index % 4096 == 0 {
