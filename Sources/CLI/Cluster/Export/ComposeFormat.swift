@@ -1,7 +1,7 @@
 import Foundation
 import NodeRPC
 
-/// A container and a volume for each node. Only JSON-RPC is published, on the machine's loopback.
+/// The Docker Compose export: a container and a volume per node. Only JSON-RPC is published, on the host's loopback.
 struct ComposeFormat: ExportFormat {
     let network: ExportedNetwork
 

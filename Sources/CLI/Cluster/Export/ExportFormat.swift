@@ -1,14 +1,14 @@
-/// The files with which one engine runs a network.
+/// The files with which one deployment engine (Docker Compose, Kubernetes or systemd) runs a network.
 protocol ExportFormat {
-    /// The contents by their paths in the folder.
+    /// The file contents, by path relative to the output directory.
     var files: [String: String] { get }
-    /// What to type in the folder.
+    /// The shell commands that start the network from the output directory.
     var commands: [String] { get }
 }
 
-/// What a node's command line has to know of the place where it runs.
+/// The addresses and paths of a deployed node, from which its command line is built.
 struct NodePlace {
-    /// By which the other nodes reach it.
+    /// The host name or IP address at which the other nodes reach this one.
     var host: String
     var genesis: String
     var key: String
@@ -16,17 +16,17 @@ struct NodePlace {
     var datadir = Self.volume
     var port = 30_303
     var rpcPort = 8_545
-    /// For `/health` and `/metrics`.
+    /// The port for `/health` and `/metrics`.
     var metricsPort = 6_060
-    /// Where it listens for peers; `::` is all addresses of both families.
+    /// The listen address for peers; `::` means all IPv4 and IPv6 addresses.
     var address = "::"
-    /// Where it listens for JSON-RPC and probes.
+    /// The listen address for JSON-RPC, metrics and health probes.
     var serviceAddress = "0.0.0.0"
-    /// The address that it announces; nil if it learns that from its peers.
+    /// The advertised external address (`--nat extip:`); nil if the node learns it from its peers.
     var announced: String?
-    /// The names by which clients reach its JSON-RPC.
+    /// The host names that JSON-RPC accepts (`--http.vhosts`).
     var rpcNames = ["localhost"]
 
-    /// The volume of the Dockerfile's image.
+    /// The data volume that the Dockerfile declares.
     static let volume = "/var/lib/starling"
 }

@@ -7,18 +7,18 @@ package struct ExportOptions: Sendable {
     }
 
     package let engine: Engine
-    /// The beginning of the names of services.
+    /// The prefix of the service names.
     package let name: String
-    /// The image of containers.
+    /// The container image.
     package var image = "starling"
-    /// The machines for systemd, which get nodes in turn.
+    /// The hosts of a systemd export, to which nodes are assigned round-robin.
     package var hosts = ["127.0.0.1"]
-    /// Whether the network has the public keys of every cluster, and so the same genesis.
+    /// Whether to use the publicly known test keys of local clusters, and so the same genesis, instead of random keys.
     package var hasTestKeys = false
 
     package init(engine: Engine, name: String) { (self.engine, self.name) = (engine, name) }
 
-    /// These texts become names of files, hosts and services.
+    /// Validates the options, which become file, host and service names.
     func check() throws(ClusterError) {
         guard name.wholeMatch(of: /[a-z]([a-z0-9-]{0,18}[a-z0-9])?/.matchingSemantics(.unicodeScalar)) != nil else {
             throw .options(

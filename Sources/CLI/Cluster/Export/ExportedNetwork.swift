@@ -8,7 +8,7 @@ import Networks
 import NodeCore
 import Primitives
 
-/// A cluster's network for another engine: its keys, its genesis, and the command line of each node.
+/// A cluster's network, prepared for deployment: its keys, its genesis, and the command line of each node.
 package struct ExportedNetwork {
     struct Node {
         let index: Int
@@ -31,7 +31,7 @@ package struct ExportedNetwork {
     private let neighbours: [[Int]]?
     private let sentryPlan: SentryPlan?
 
-    /// - Parameter given: with `datadir`, the parameters are those of the cluster there, if there is one.
+    /// - Parameter given: the cluster options. If `datadir` holds a cluster, its stored parameters are used.
     package init(_ given: ClusterOptions, _ export: ExportOptions) throws(ClusterError) {
         try export.check()
         (self.options, self.export) = (given, export)
@@ -109,12 +109,12 @@ package struct ExportedNetwork {
         }
     }
 
-    /// The first ports, where nodes share a machine.
+    /// The first ports of the ranges that nodes on the same host use.
     var basePort: Int { options.basePort.flatMap { $0 == 0 ? nil : $0 } ?? 30_303 }
     var baseRPCPort: Int { options.baseHTTPPort.flatMap { $0 == 0 ? nil : $0 } ?? 8_545 }
     static let baseMetricsPort = 6_060
 
-    /// The number of signers without which the chain stands still; all of them for a consensus that isn't known here.
+    /// The number of validators that must run for the chain to advance; all of them for an unknown consensus.
     var quorum: Int {
         switch record.consensusName {
         case Clique.title: record.signerCount / 2 + 1
@@ -124,9 +124,9 @@ package struct ExportedNetwork {
         }
     }
 
-    /// The arguments of the program.
+    /// Returns a node's arguments for `starling`.
     ///
-    /// - Parameter literal: protects a user's text from the engine's substitutions.
+    /// - Parameter literal: escapes user-supplied text, so that the engine doesn't expand variables in it.
     func arguments(of node: Node, place: (Node) -> NodePlace, literal: (String) -> String) -> [String] {
         func enodes(_ indices: some Sequence<Int>) -> [String] {
             indices.map { index in
@@ -137,12 +137,12 @@ package struct ExportedNetwork {
         }
         func list(_ texts: [String]) -> String? { texts.isEmpty ? nil : texts.joined(separator: ",") }
         let (own, fixed) = (place(node), neighbours?[node.index])
-        // Several bootnodes, because any machine may be away.
+        // Use several bootnodes, because any host may be down.
         let others: [Int] = (sentryPlan?.publicNodes ?? nodes.indices).filter { $0 != node.index }
         let bootnodes = options.bootnodes.map(literal) + enodes(others.prefix(3))
         let sentries: [Int]? = sentryPlan?.sentries(of: node.index)
         let hidden: [String] = sentryPlan?.validators(behind: node.index).map { nodes[$0].key.publicKey.hex } ?? []
-        // A hidden validator only dials, so it keeps its default of listening on loopback.
+        // A validator behind sentries only dials, so it keeps its default of listening on loopback.
         let omitted: Set<String> = sentries == nil ? [] : ["--addr", "--nat", "--maxpeers", "--bootnodes"]
         let values: KeyValuePairs<String, String?> = [
             "--genesis": own.genesis, "--datadir": own.datadir, "--identity": node.name, "--nodekey": own.key,
@@ -180,7 +180,7 @@ package struct ExportedNetwork {
         return files
     }
 
-    /// Writes a new folder that only its owner can enter. After a failure there is none.
+    /// Writes the files to a new directory that only its owner can enter. On failure, the directory is removed.
     package func write(to folder: String) throws(ClusterError) {
         guard mkdir(folder, 0o700) == 0 else {
             let why = errno == EEXIST ? "already exists" : "can't be created: \(String(cString: strerror(errno)))"
@@ -194,7 +194,8 @@ package struct ExportedNetwork {
                 try AtomicFile.write(text.utf8, to: path, mode: 0o600)
                 let isKey = parent.hasSuffix("/keys") && name.contains("/") || name.hasPrefix("accounts/")
                 if isKey { chmod(parent, 0o700) }
-                // Compose mounts a file with its permissions, for another user. There the folders protect the keys.
+                // Compose mounts a key with its permissions into a container that runs as another user, so the key must
+                // be world-readable. Its private parent directories protect it.
                 let isMounted = name.hasPrefix("keys/")
                 if isMounted || !isKey && name != "secrets.yaml" { chmod(path, 0o644) }
             }
@@ -204,7 +205,7 @@ package struct ExportedNetwork {
         }
     }
 
-    /// What is allowed but may not be meant.
+    /// Warnings about options that are valid, but may be unintended.
     package var warnings: [String] {
         var warnings: [String] = []
         if export.hasTestKeys {
@@ -218,7 +219,7 @@ package struct ExportedNetwork {
         return warnings
     }
 
-    /// What was written, and how to run it.
+    /// Returns a summary of the export, with the commands that start it.
     package func instructions(folder: String) -> String {
         """
         Wrote \(folder). Nodes: \(nodes.count); consensus: \(record.consensusName); signers that must run: \(quorum) of \(record.signerCount).

@@ -4,11 +4,13 @@ extension JSON {
     static func whole(_ value: Int) -> JSON { .number("\(value)") }
     static func texts(_ texts: [String]) -> JSON { .array(texts.map(JSON.string)) }
 
-    /// The value as a YAML document. Names of members must be plain words. Every text is quoted, so none is taken for a number,
-    /// a boolean or structure.
+    /// The value as a YAML document.
+    ///
+    /// Member names are written unquoted, so they must be plain words. Every string is quoted, so none is parsed as a
+    /// number, a Boolean or YAML syntax.
     var yaml: String { (block ?? [scalar]).joined(separator: "\n") + "\n" }
 
-    /// The lines of an object or array that isn't empty.
+    /// The lines of a non-empty object or array in YAML block style; nil for any other value.
     private var block: [String]? {
         if case .object(let members) = self, !members.isEmpty {
             return members.flatMap { member -> [String] in
@@ -22,7 +24,9 @@ extension JSON {
         }
     }
 
-    /// JSON's form, in ASCII: YAML takes some other characters for line breaks, and forbids others.
+    /// The value's JSON text, which is also valid YAML, with DEL and non-ASCII characters escaped.
+    ///
+    /// YAML treats some of those characters as line breaks, and forbids others.
     private var scalar: String {
         String(decoding: encoded, as: UTF8.self).unicodeScalars.map { character in
             character.value < 0x7f

@@ -1,7 +1,8 @@
 import Foundation
 import NodeRPC
 
-/// A StatefulSet for each node, so that a pod has only its own keys and needs no script to find its options.
+/// The Kubernetes export. Each node has its own StatefulSet, so that a pod has only its own keys, and needs no script
+/// to derive its options.
 struct KubernetesFormat: ExportFormat {
     private typealias Node = ExportedNetwork.Node
 
@@ -67,7 +68,7 @@ struct KubernetesFormat: ExportFormat {
         return .array(ports.map { ["name": $0, field: .whole($1), "protocol": $2] })
     }
 
-    /// A node is ready only with peers, so they must find it before that.
+    /// Returns a node's headless Service. It publishes pods that aren't ready, because readiness requires a peer.
     private func service(_ node: Node) -> JSON {
         object(
             "v1", "Service", node.name, "spec",
@@ -97,7 +98,7 @@ struct KubernetesFormat: ExportFormat {
             "labelSelector": ["matchLabels": labels(role: role(node))],
         ]
         return [
-            // A service called starling would set STARLING_PORT, which is an option.
+            // Service links for a Service named starling would set STARLING_PORT, which the node reads as an option.
             "enableServiceLinks": false,
             "automountServiceAccountToken": false,
             "terminationGracePeriodSeconds": 60,
@@ -132,7 +133,7 @@ struct KubernetesFormat: ExportFormat {
             "args": .texts(arguments),
             "env": [variable("POD_IP", "status.podIP"), variable("POD_NAMESPACE", "metadata.namespace")],
             "ports": ports(node, as: "containerPort"),
-            // A chain that stands still is no reason to restart its nodes, so only readiness asks for their health.
+            // A stalled chain is no reason to restart its nodes, so only the readiness probe uses /health.
             "startupProbe": probe("/metrics", failures: 120),
             "livenessProbe": probe("/metrics", failures: 12),
             "readinessProbe": probe(network.nodes.count > 1 ? "/health?min_peers=1" : "/health", failures: 3),

@@ -2,7 +2,7 @@ import Files
 import Foundation
 import Primitives
 
-/// A folder for each machine, with the units and keys of its nodes only. JSON-RPC and metrics stay on loopback.
+/// The systemd export: a directory per host, with only its own units and keys. JSON-RPC and metrics stay on loopback.
 struct SystemdFormat: ExportFormat {
     let network: ExportedNetwork
 
@@ -54,7 +54,7 @@ struct SystemdFormat: ExportFormat {
             serviceAddress: "127.0.0.1", announced: ip?.description)
     }
 
-    /// One word of a command line, without substitutions (systemd.service(5), "Command lines").
+    /// Escapes text as one literal argument of `ExecStart` (systemd.service(5), "Command lines").
     static func literal(_ text: String) -> String {
         guard !text.isEmpty else { return "\"\"" }
         return text.utf8.map { byte -> String in
