@@ -26,15 +26,15 @@ public indirect enum ExecutionError: Error, Hashable, Sendable {
     case senderHasCode(Address)
     /// A balance would need more than 256 bits.
     case balanceOverflow(Address)
-    /// The recipient has code, or is a precompiled contract. This node has no EVM.
+    /// The recipient has code, or is a precompile, and the executor has no EVM.
     case contractCall(Address)
-    /// The transaction creates a contract. This node has no EVM.
+    /// The transaction creates a contract, and the executor has no EVM.
     case contractCreation
-    /// The transaction has blobs (EIP-4844) or sets code (EIP-7702). This node has no EVM.
+    /// The transaction has blobs (EIP-4844) or sets code (EIP-7702), and the executor has no EVM.
     case unsupportedType(TransactionType)
-    /// Blocks of this fork can't be executed here.
+    /// The executor doesn't support this fork.
     case unsupportedFork(Fork)
-    /// A contract that every block needs is missing, or doesn't do what it should.
+    /// A required system contract is missing or failed, or the deposit contract emitted a malformed log.
     case systemContract(Address)
     /// The executor refuses the transaction for a reason of its own.
     case refused(String)
@@ -42,11 +42,11 @@ public indirect enum ExecutionError: Error, Hashable, Sendable {
     case executorFailed(String)
     /// The transaction at this index in the block failed.
     case inTransaction(index: Int, ExecutionError)
-    /// The state after this block isn't there, or not any more.
+    /// The state after this block was pruned, or never stored.
     case stateNotKept(Hash32)
     /// The state can't be read, because a node of its trie is missing or damaged.
     case state(TrieError)
-    /// The record of an account or of one of its storage slots can't be decoded.
+    /// A storage slot of this account can't be decoded, or its code is missing.
     case malformedState(Address)
     /// The store failed.
     case storage(StorageError)

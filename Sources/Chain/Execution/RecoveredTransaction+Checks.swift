@@ -1,9 +1,9 @@
 import Chain
 import Primitives
 
-// What every executor checks before it executes a transaction. The order is go-ethereum's.
+// The validity checks that all executors share, in go-ethereum's order.
 extension RecoveredTransaction {
-    /// Checks what depends on the fork only.
+    /// Checks the stateless rules of the block's fork.
     func checkRules(in context: BlockContext, config: ChainConfig) throws(ExecutionError) {
         let fork = config.fork(number: context.number, time: context.timestamp)
         do throws(ChainError) {
@@ -15,8 +15,8 @@ extension RecoveredTransaction {
         }
     }
 
-    /// The sender's account, if the transaction may be executed on this state or a later one: the nonce isn't used yet, and
-    /// the balance covers all costs.
+    /// Returns the sender's account after checking that the transaction is valid on this state or a later one: the
+    /// nonce is unused, the sender has no code except a delegation, and the balance covers the maximum cost.
     ///
     /// - Parameter acceptsContracts: as in `EVMExecutor`.
     func payingAccount(
@@ -36,7 +36,7 @@ extension RecoveredTransaction {
         return account
     }
 
-    /// Checks what depends on the block and its earlier transactions.
+    /// Checks that the transaction can be next in the block: its nonce, its fee cap, and the block's remaining gas.
     func checkPosition(after account: Account, in context: BlockContext, gasUsed: UInt64) throws(ExecutionError) {
         guard transaction.nonce == account.nonce else {
             throw .nonceTooHigh(expected: account.nonce, found: transaction.nonce)
@@ -57,7 +57,7 @@ extension RecoveredTransaction {
         guard maxFee >= price else { throw .maxFeeBelowBlobBaseFee(maxFee: maxFee, blobBaseFee: price) }
     }
 
-    /// Checks whether a block can have the transaction at all.
+    /// Checks that the transaction's gas limit doesn't exceed the block's.
     func checkGasLimit(in context: BlockContext) throws(ExecutionError) {
         guard transaction.gasLimit <= context.gasLimit else {
             throw .blockGasLimitReached(required: transaction.gasLimit, available: context.gasLimit)
@@ -66,7 +66,7 @@ extension RecoveredTransaction {
 }
 
 extension [UInt8] {
-    /// Whether this code names the contract whose code an account runs: `ef0100 || address` (EIP-7702). Such an account can send
-    /// transactions like one without code.
+    /// Whether this code is a delegation designator, `ef0100 || address` (EIP-7702). An account with one can still send
+    /// transactions.
     package var isDelegation: Bool { count == 23 && starts(with: [0xef, 0x01, 0x00]) }
 }

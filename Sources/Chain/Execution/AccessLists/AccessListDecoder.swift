@@ -1,20 +1,21 @@
 import Primitives
 import RLP
 
-/// Reads an access list item by item, so that nothing is kept of what a rule forbids.
+/// Decodes an access list, validating each item as it is read, so that an invalid list is rejected before it uses
+/// memory.
 struct AccessListDecoder {
     /// EIP-7928 (`ITEM_COST`).
     static let gasPerItem: UInt64 = 2_000
-    /// The largest code from Amsterdam on (go-ethereum's `MaxCodeSizeAmsterdam`).
+    /// The maximum code size from Amsterdam on (go-ethereum's `MaxCodeSizeAmsterdam`).
     private static let maxCodeSize = 65_536
 
-    /// The index of what comes after all transactions.
+    /// The highest valid index: that of the changes after the last transaction.
     private let lastIndex: UInt64
-    /// How many addresses and slots there may still be.
+    /// The number of further addresses and slots that the gas limit allows.
     private var itemsLeft: UInt64
-    /// The rule that has ended the decoding; nil if the encoding itself is wrong.
+    /// The violated rule, if decoding failed because of one; nil for malformed RLP.
     private(set) var brokenRule: AccessListRule?
-    /// Unless it is nil, collects all accounts and slots, whether they were read or written.
+    /// Set it to an empty array to collect all accounts and slots, whether read or written.
     var accessed: [(address: Address, slots: [Hash32])]?
 
     init(gasLimit: UInt64, transactionCount: Int?) {

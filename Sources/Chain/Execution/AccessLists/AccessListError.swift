@@ -2,12 +2,12 @@ public import RLP
 
 /// Why bytes aren't the access list of a block.
 public enum AccessListError: Error, Hashable, Sendable {
-    /// The bytes don't have the form of a list.
+    /// The bytes aren't RLP with the structure of an access list.
     case malformed(RLPError)
     case brokenRule(AccessListRule)
 }
 
-/// A rule for access lists (EIP-7928). The raw value is a sentence that is true for valid ones.
+/// A rule for access lists (EIP-7928). The raw value states the rule, for error messages.
 public enum AccessListRule: String, Hashable, Sendable, CaseIterable {
     case addressOrder = "each address is there once, in ascending order"
     case slotOrder = "each slot of an account is there once, in ascending order"

@@ -3,36 +3,38 @@ import EVM
 import Primitives
 import RLP
 
-/// What a block has read and changed so far, from which its access list follows (EIP-7928), and its gas, whose two kinds are limited
-/// separately (EIP-8037). Blocks have one from Amsterdam on.
+/// Tracks a block's state accesses and gas during execution, from Amsterdam on.
+///
+/// The accesses become the block access list (EIP-7928). Execution gas and state gas are counted and limited separately
+/// (EIP-8037).
 struct BlockRecord: Sendable {
-    /// 0 before the transactions, n in the nth of them, one more after all.
+    /// The block access index: 0 before the transactions, n in the nth transaction, and one more after the last.
     private(set) var index: UInt32 = 0
-    /// The gas of all transactions for their execution, and for the growth of the state.
+    /// The total execution gas and state gas of the transactions so far.
     private(set) var executionGas: UInt64 = 0
     private(set) var stateGas: UInt64 = 0
     private var accounts: [Address: AccountRecord] = [:]
-    /// As `ChainConfig.isAmsterdamDraft(at:)`.
+    /// Whether the block follows the earlier draft of Amsterdam (`ChainConfig.isAmsterdamDraft(at:)`).
     private let isDraft: Bool
 
     init(isDraft: Bool) { self.isDraft = isDraft }
 
     private var position: Position { Position(index: index, cancelsChanges: !isDraft) }
 
-    /// The gas that counts for the block.
+    /// The header's `gasUsed`.
     var gasUsed: UInt64 { max(executionGas, stateGas) }
 
-    /// Goes on from what comes before all transactions to the first one.
+    /// Advances from the pre-execution system calls to the first transaction.
     mutating func beginTransactions() { index += 1 }
 
-    /// Goes on to the next transaction, or to what comes after all.
+    /// Adds a transaction's gas, and advances to the next index.
     mutating func finishTransaction(executionGas: UInt64, stateGas: UInt64) {
         self.executionGas += executionGas
         self.stateGas += stateGas
         index += 1
     }
 
-    /// Checks whether a transaction fits into the block, whichever kind of gas it uses.
+    /// Checks that the block has enough execution gas and enough state gas left for a transaction's gas limit.
     func checkRoom(for gasLimit: UInt64, in context: BlockContext) throws(ExecutionError) {
         for (used, required) in [(executionGas, min(gasLimit, Transaction.maxGasLimit)), (stateGas, gasLimit)] {
             let available = context.gasLimit - min(used, context.gasLimit)
@@ -42,18 +44,18 @@ struct BlockRecord: Sendable {
         }
     }
 
-    /// Adds what a message has read and changed.
+    /// Records the reads and writes of a transaction or system call.
     mutating func add(_ records: [Journal.Record]) {
         for record in records { accounts[record.address, default: AccountRecord()].add(record, position) }
     }
 
-    /// Adds a payment from outside of the EVM, with the new balance.
+    /// Records a withdrawal or other credit outside the EVM. `balance` is the balance after it.
     mutating func add(_ address: Address, paid amount: UInt256, balance: UInt256) {
         guard !amount.isZero else { return add(read: address) }
         accounts[address, default: AccountRecord()].balances.change(from: balance &- amount, to: balance, position)
     }
 
-    /// Adds an account that was read outside of the EVM. Chains that follow the draft were built without these.
+    /// Records an account read outside the EVM. Access lists of the Amsterdam draft omit such reads.
     mutating func add(read address: Address) {
         if accounts[address] == nil, !isDraft { accounts[address] = AccountRecord() }
     }
@@ -64,7 +66,7 @@ struct BlockRecord: Sendable {
         return !isDraft && count > gasLimit / AccessListDecoder.gasPerItem
     }
 
-    /// The access list, as `AccessList` reads it.
+    /// The RLP of the access list, in the format that `AccessList` decodes.
     var encoded: [UInt8] {
         var writer = RLPWriter()
         writer.list { list in
@@ -79,14 +81,14 @@ struct BlockRecord: Sendable {
     }
 }
 
-/// The place of a change in its block.
+/// The position of a change in its block.
 private struct Position {
     let index: UInt32
     /// Whether changes that share the index, as system calls and withdrawals do, are dropped if they cancel out.
     let cancelsChanges: Bool
 }
 
-/// The values that something has had after each index that changed it.
+/// The changes of one field or slot, at most one for each index.
 private struct Changes<Value: Equatable & Sendable>: Sendable {
     private(set) var entries: [(index: UInt32, before: Value, after: Value)] = []
 
@@ -124,7 +126,7 @@ private struct AccountRecord: Sendable {
         codeHashes.change(from: original.codeHash, to: current.codeHash, position)
         if let code = record.code { codes[current.codeHash] = code.bytes }
         for (slot, values) in record.slots {
-            // A contract that is gone with its transaction has never written.
+            // The slots of a contract that self-destructed in this transaction count as read only.
             let value = record.isStorageCleared ? values.original : values.current
             slots[slot, default: Changes()].change(from: values.original, to: value, position)
         }

@@ -1,10 +1,10 @@
 public import Chain
 import Primitives
 
-// What a block does before and after its transactions.
+// Block processing before and after the transactions.
 extension BlockExecutor {
-    /// Begins a block: the fork about The DAO moves balances (EIP-779); later, contracts get the root of the parent beacon block
-    /// (EIP-4788) and the hash of the parent (EIP-2935).
+    /// Applies the changes that precede a block's transactions: the DAO fork (EIP-779), and the system calls that store
+    /// the parent beacon block root (EIP-4788) and the parent hash (EIP-2935).
     ///
     /// - Throws: `unsupportedFork`; the errors of `callAsSystem`.
     public func begin(
@@ -12,13 +12,13 @@ extension BlockExecutor {
     ) throws(ExecutionError) {
         try DAOFork.apply(to: &state, in: context, config: config)
         let fork = config.fork(number: context.number, time: context.timestamp)
-        // Blocks have access lists from then on, which say what was read, too (EIP-7928). Programs outside the node don't.
-        // Nor does a wrapper: the results of its `execute` and `callAsSystem` omit the reads.
+        // From Amsterdam on, the block access list includes reads (EIP-7928). External executors don't report those,
+        // and neither do wrappers: the results of `execute` and `callAsSystem` omit them.
         guard fork < .amsterdam || self is EVMExecutor else { throw .unsupportedFork(fork) }
         state.record = fork < .amsterdam ? nil : BlockRecord(isDraft: config.isAmsterdamDraft(at: context.timestamp))
         defer { state.record?.beginTransactions() }
         guard config.hasSystemCalls else { return }
-        // If a contract is missing or fails, the block is valid all the same.
+        // The block is valid even if one of these contracts is missing or fails.
         if fork >= .cancun {
             let root = context.parentBeaconBlockRoot ?? .zero
             _ = try call(SystemContracts.beaconRoots, root.bytes, on: &state, in: context, config: config)
@@ -29,11 +29,12 @@ extension BlockExecutor {
         }
     }
 
-    /// Ends a block after its transactions: pays the withdrawals (EIP-4895) or the reward for the work, and collects the requests to the
-    /// beacon chain (EIP-7685).
+    /// Applies the changes that follow a block's transactions: credits withdrawals (EIP-4895) or proof-of-work rewards,
+    /// and collects the execution requests (EIP-7685).
     ///
-    /// - Parameter outcome: what the transactions have done. It gets the requests, the access list, and the gas that counts.
-    /// - Throws: `systemContract`, with which the block is invalid; `balanceOverflow`; the errors of `callAsSystem`.
+    /// - Parameter outcome: the outcome of the transactions. This sets its requests and, from Amsterdam on, its access
+    ///   list and final `gasUsed`.
+    /// - Throws: `systemContract`, which makes the block invalid; `balanceOverflow`; the errors of `callAsSystem`.
     public func end(
         _ outcome: inout ExecutionOutcome, withdrawals: [Withdrawal], on state: inout WorldState,
         in context: BlockContext, config: ChainConfig
@@ -79,9 +80,9 @@ extension BlockExecutor {
         return requests
     }
 
-    /// Calls a contract, and makes its changes.
+    /// Performs a system call and applies its changes.
     ///
-    /// - Returns: what it has returned; nil if it is missing or has failed, which changes nothing.
+    /// - Returns: the contract's output; nil, with the state unchanged, if the contract is missing or fails.
     private func call(
         _ contract: Address, _ input: [UInt8], on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) -> [UInt8]? {
@@ -101,13 +102,13 @@ extension BlockExecutor {
 }
 
 extension ChainConfig {
-    /// Whether validators agree on each block, by QBFT or IBFT 2.
+    /// Whether the chain uses QBFT or IBFT 2.
     var isBFT: Bool { section("qbft") != nil || section("ibft2") != nil }
 
-    /// Whether blocks call contracts by themselves (EIP-4788, EIP-2935), and have requests (EIP-7685).
+    /// Whether blocks make system calls (EIP-4788, EIP-2935) and have execution requests (EIP-7685).
     ///
-    /// A chain with Clique, IBFT 2 or QBFT has no beacon chain to serve. As in Besu (`MainnetProtocolSpecs`), its blocks do so only if
-    /// the config names all three contracts for requests. Otherwise the header says that there are no requests.
+    /// Clique, IBFT 2 and QBFT chains have no beacon chain. As in Besu (`MainnetProtocolSpecs`), they make system calls
+    /// only if the config names all three request contracts. Otherwise the header commits to an empty list of requests.
     package var hasSystemCalls: Bool {
         guard clique != nil || isBFT else { return true }
         return depositContractAddress != nil && withdrawalRequestContractAddress != nil
@@ -115,17 +116,18 @@ extension ChainConfig {
     }
 }
 
-/// The events of the deposit contract, by which the beacon chain hears of new validators (EIP-6110).
+/// Parses the deposit contract's logs into deposit requests (EIP-6110).
 private enum DepositLog {
     /// Keccak-256 of `DepositEvent(bytes,bytes,bytes,bytes,bytes)`.
     private static let topic = Hash32(hex: "649bbc62d0e31342afea4e5cd82d4049e7e1ee912fc0889aa790803be39038c5")
     private static let byteCount = 576
-    /// Where the ABI puts public key, withdrawal credentials, amount, signature and index.
+    /// The byte ranges of public key, withdrawal credentials, amount, signature and index in the log's data.
     private static let fields = [192..<240, 288..<320, 352..<360, 416..<512, 544..<552]
 
     /// The deposits of a block, 192 bytes each.
     ///
-    /// - Throws: `systemContract` if an event has another size. As in go-ethereum, nothing else of it is checked.
+    /// - Throws: `systemContract` if a log's data has the wrong size. As in go-ethereum, its layout isn't checked
+    ///   otherwise.
     static func deposits(in receipts: [Receipt], of contract: Address?) throws(ExecutionError) -> [UInt8] {
         guard let contract else { return [] }
         var deposits: [UInt8] = []

@@ -16,19 +16,19 @@ public struct BlockContext: Hashable, Sendable {
     public var author: Address
     /// The header's difficulty, which contracts can read.
     public var difficulty = UInt256.zero
-    /// The header's mix hash, which contracts can read in place of the difficulty (EIP-4399); nil if there is a difficulty.
-    /// Then the mix hash may belong to the seal.
+    /// The value of PREVRANDAO (EIP-4399), from the header's mix hash. It is nil if the difficulty isn't zero, because
+    /// the mix hash may then be part of the seal.
     public var randomness: Hash32?
-    /// The hash of the parent. It leads to the earlier blocks whose hashes contracts can read.
+    /// The parent's hash, which selects the branch that BLOCKHASH reads.
     public var parentHash = Hash32()
-    /// The header's excess blob gas, from which the price of blob gas follows (EIP-4844); nil before Cancun.
+    /// The header's excess blob gas, which determines the blob base fee (EIP-4844); nil before Cancun.
     public var excessBlobGas: UInt64?
     /// The root of the parent beacon block, which contracts can read (EIP-4788); nil before Cancun.
     public var parentBeaconBlockRoot: Hash32?
     /// The beacon chain's slot, which contracts can read (EIP-7843); nil before Amsterdam.
     package var slotNumber: UInt64?
-    /// The ommers, which no transaction can see, but whose authors get a part of the reward. Nil if there is no reward: it is paid for
-    /// Ethereum's proof of work, unless whoever executes the block pays it.
+    /// The block's ommers, used only for rewards. It is nil if the executor pays no reward: on chains without Ethash,
+    /// after the merge, or if the caller pays the reward itself.
     package var ommers: [Ommer]?
 
     public init(number: UInt64, timestamp: UInt64, gasLimit: UInt64, baseFee: UInt256?, author: Address) {
@@ -59,10 +59,10 @@ public struct BlockContext: Hashable, Sendable {
         ommers = block.body.ommers.map { Ommer(author: $0.beneficiary, number: $0.number) }
     }
 
-    /// What contracts read in place of the difficulty; nil if they read the difficulty.
+    /// Returns the value of PREVRANDAO; nil if that opcode is still DIFFICULTY.
     ///
-    /// A chain without proof of stake has no randomness. As in Besu, contracts then read the mix hash from Shanghai on: that of all
-    /// blocks of QBFT and IBFT 2, or zero, because elsewhere it may belong to the seal.
+    /// A chain without proof of stake has no RANDAO. As in Besu, the opcode then returns a constant from Shanghai on:
+    /// the fixed mix hash of QBFT and IBFT 2, or zero on other chains, whose mix hash may be part of the seal.
     package func randomness(_ config: ChainConfig) -> Hash32? {
         if let randomness { return randomness }
         guard config.isActive(.shanghai, number: number, time: timestamp) else { return nil }
@@ -105,15 +105,15 @@ public struct RecoveredTransaction: Hashable, Sendable {
 public struct ExecutionOutcome: Hashable, Sendable {
     /// One receipt per transaction, in order.
     public var receipts: [Receipt] = []
-    /// The gas used by all transactions.
+    /// The gas used by all transactions. From Amsterdam on, `end` sets it to the larger of execution gas and state gas.
     public var gasUsed: UInt64 = 0
     /// The union of the receipts' blooms.
     public var bloom = Bloom()
     /// The blob gas of all transactions (EIP-4844).
     public var blobGasUsed: UInt64 = 0
-    /// The requests to the beacon chain, each with its type in front (EIP-7685); nil before Prague.
+    /// The execution requests, each prefixed with its type byte (EIP-7685); nil before Prague.
     public var requests: [[UInt8]]?
-    /// The access list (EIP-7928), as `AccessList` reads it; nil before Amsterdam.
+    /// The RLP of the block access list (EIP-7928); nil before Amsterdam.
     package var accessList: [UInt8]?
     /// Whether the access list has more addresses and slots than the block's gas limit allows (EIP-7928).
     package var isAccessListTooLarge: Bool = false
@@ -138,7 +138,7 @@ public struct ExecutionOutcome: Hashable, Sendable {
     }
 }
 
-/// Executes transactions. An executor that runs contracts conforms to `ContractExecutor`, which needs less.
+/// Executes transactions. To plug in a virtual machine, implement the simpler `ContractExecutor`.
 ///
 /// An executor has no state of its own. Everything that it reads and writes is in its arguments.
 public protocol BlockExecutor: Sendable {
@@ -151,25 +151,25 @@ public protocol BlockExecutor: Sendable {
         gasUsed: UInt64, config: ChainConfig
     ) throws(ExecutionError) -> Receipt
 
-    /// Checks whether the transaction may be executed on this state or a later one. This is the same as in `apply`,
-    /// except that the nonce may be above the account's, and the fee below the base fee. A transaction pool calls it
-    /// before it adds a transaction.
+    /// Checks whether the transaction may be executed on this state or a later one. The checks are those of `apply`,
+    /// except that the nonce may be above the account's, and the fee cap below the base fee. The transaction pool calls
+    /// this before it adds a transaction.
     func check(
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError)
 
-    /// Calls a contract in the name of the system, and returns what that changes. The state is only read.
+    /// Executes a system call and returns its changes, without applying them.
     ///
-    /// Each block does so from Cancun on (EIP-4788). The caller is `SystemContracts.caller`. The call has 30 million gas, which cost
-    /// nothing and aren't part of the block's gas.
+    /// Blocks make system calls from Cancun on (EIP-4788). The caller is `SystemContracts.caller`. The call has 30
+    /// million gas, which is free and doesn't count toward the block's gas.
     ///
     /// - Throws: as `ContractExecutor.execute`; `contractCall`, the default, if this executor has no EVM.
     func callAsSystem(
         _ contract: Address, _ input: [UInt8], on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) -> TransactionResult
 
-    /// The executor for a block that is made here, and should come in time. It may refuse transactions that take too long; nobody has paid
-    /// for them. By default it is the same one as for the blocks of others.
+    /// Returns the executor for building a block under a time limit. It may refuse transactions that take too long,
+    /// whose senders then pay nothing. The default is this executor, without a limit.
     ///
     /// - Parameter time: how long all of the block's transactions together should take.
     func forNewBlock(within time: Duration) -> any BlockExecutor

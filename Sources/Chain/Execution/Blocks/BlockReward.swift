@@ -10,20 +10,20 @@ package struct Ommer: Hashable, Sendable {
 }
 
 extension WorldState {
-    /// Pays the authors of a block and its ommers (Yellow Paper, section 11.3). Only Ethereum's proof of work does so.
+    /// Pays the block and ommer rewards (Yellow Paper, section 11.3), which only Ethash blocks have.
     mutating func payRewards(in context: BlockContext, config: ChainConfig) throws(ExecutionError) {
         for reward in context.rewards(config) { try add(reward.wei, to: reward.author) }
     }
 }
 
 extension BlockContext {
-    /// The reward of the block's author, and then that of each ommer; empty unless the block has Ethereum's proof of work.
+    /// The reward of the block's author, and then that of each ommer; empty unless this is an Ethash block.
     package func rewards(_ config: ChainConfig) -> [(author: Address, wei: UInt256)] {
         guard let ommers else { return [] }
         let reward = BlockReward.wei(at: config.fork(number: number, time: timestamp))
         var rewards = [(author: author, wei: reward &+ part(UInt64(ommers.count), of: 32, reward))]
         for ommer in ommers {
-            // The rules allow at most six blocks between them.
+            // A valid ommer is at most six blocks older than the block that includes it.
             let age = number - min(number, ommer.number)
             rewards.append((ommer.author, part(8 - min(age, 8), of: 8, reward)))
         }
@@ -38,7 +38,7 @@ extension BlockContext {
 private enum BlockReward {
     private static let ether: UInt256 = 1_000_000_000_000_000_000
 
-    /// EIP-649, EIP-1234.
+    /// The block reward, which EIP-649 and EIP-1234 reduced.
     static func wei(at fork: Fork) -> UInt256 {
         ether &* (fork >= .constantinople ? 2 : fork >= .byzantium ? 3 : 5)
     }

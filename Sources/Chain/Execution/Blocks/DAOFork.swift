@@ -1,12 +1,12 @@
 import Chain
 import Primitives
 
-/// The fork that took back the ether of The DAO (EIP-779).
+/// The irregular state change of the DAO fork (EIP-779).
 enum DAOFork {
-    /// The contract from which its owners could withdraw it.
+    /// The WithdrawDAO contract, which receives the balances.
     private static let refund = Address(hex: "bf4ed7b27f1d666546e30d74d50d173d20bca754") ?? .zero
 
-    /// Moves the balances, if this is the first block of the fork, and the chain follows it.
+    /// Moves the balances if this is the fork block and the chain supports the fork.
     static func apply(to state: inout WorldState, in context: BlockContext, config: ChainConfig) throws(ExecutionError)
     {
         guard config.daoForkSupport, config.daoForkBlock == context.number else { return }
@@ -21,7 +21,7 @@ enum DAOFork {
         state.finishTransaction(removingEmpty: config.removesEmptyAccounts(in: context))
     }
 
-    /// The DAO, its children, and its account of extra balances, as the EIP lists them.
+    /// The DAO, its children, and their extraBalance accounts, as the EIP lists them.
     private static let accounts: [Address] = """
         005f5cee7a43331d5a3d3eec71305925a62f34b6 0101f3be8ebb4bbd39a2e3b9a3639d4259832fd9
         057b56736d32b86616a10f619859c6cd6f59092a 06706dd3f2c9abf0a21ddcc6941d9b86f0596936

@@ -1,8 +1,8 @@
-/// An executor that runs some transactions itself, and passes the others to an executor of contracts.
+/// An executor that runs some transactions itself, and passes the others to a `ContractExecutor`.
 ///
-/// It has no `underlyingEVM`, because the EVM would compute wrong results for the former.
+/// It has no `underlyingEVM`, because the EVM would compute wrong results for the transactions that it runs itself.
 package protocol CompositeExecutor: BlockExecutor {
-    /// The executor of contracts.
+    /// The executor for all other transactions.
     var contracts: any ContractExecutor { get }
 }
 

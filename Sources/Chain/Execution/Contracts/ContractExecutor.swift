@@ -14,7 +14,8 @@ public protocol ContractExecutor: BlockExecutor {
     /// The sender needn't have signed the transaction, because `eth_call` uses this method too.
     ///
     /// - Parameter gasUsed: the gas used by the block's previous transactions.
-    /// - Throws: `refused` if the transaction can't be at this position of the block; `executorFailed`; errors of the state.
+    /// - Throws: `refused` if the transaction can't be at this position of the block; `executorFailed`; errors from
+    ///   reading the state.
     func execute(
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
         gasUsed: UInt64, config: ChainConfig
@@ -30,7 +31,7 @@ extension ContractExecutor {
         let account = try transaction.payingAccount(in: &state)
         try transaction.checkPosition(after: account, in: context, gasUsed: gasUsed)
         try transaction.checkBlobFee(in: context, config: config)
-        // Receipts would need the state's root, and empty accounts would stay.
+        // Earlier forks need a state root in each receipt, and some keep empty accounts.
         guard config.fork(number: context.number, time: context.timestamp) >= .byzantium else {
             throw .refused("contract execution isn't supported before the Byzantium fork")
         }
@@ -62,8 +63,8 @@ extension WorldState {
         try apply(result.changes)
     }
 
-    /// The hash of an earlier block, as the instruction BLOCKHASH gives it: zero unless it is one of the 256 blocks before that
-    /// of the context.
+    /// Returns the result of BLOCKHASH: a block's hash, or zero unless it is one of the 256 blocks before the
+    /// context's.
     ///
     /// - Throws: `storage`.
     public func blockHash(_ number: UInt64, in context: BlockContext) throws(ExecutionError) -> Hash32 {

@@ -1,7 +1,7 @@
 package import Chain
 
 extension EVMExecutor {
-    /// As `execute`, and makes the changes: for one of several transactions that aren't part of the chain.
+    /// Like `execute`, but also applies the changes, to simulate a sequence of transactions.
     package func perform(
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext, config: ChainConfig,
         options: Options
@@ -11,7 +11,7 @@ extension EVMExecutor {
         return TransactionResult(effect)
     }
 
-    /// As `execute`, for a caller that needs only the changes.
+    /// Like `execute`, for a caller that needs only the changes.
     package func changes(
         of transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext, config: ChainConfig,
         options: Options

@@ -2,19 +2,22 @@ public import Chain
 package import EVM
 public import Primitives
 
-/// Executes transactions, contracts included, with the EVM of this program.
+/// Executes transactions with the built-in EVM.
 public struct EVMExecutor: ContractExecutor {
-    /// Measures a time, and says whether it is over. Nil where time is virtual, as in a simulation.
+    /// Starts a timer, and returns a closure that reports whether it has expired. If nil, as in simulations with
+    /// virtual time, there are no time limits.
     package var timer: (@Sendable (Duration) -> @Sendable () -> Bool)?
-    /// Whether contracts may send transactions, against EIP-3607: on a development chain, where their user sends in any name.
+    /// Whether accounts with code may send transactions, contrary to EIP-3607. Development chains need it for
+    /// impersonation.
     package var acceptsContracts = false
-    /// Polled during system calls. A simulation needs it, because its client can replace the code of the system contracts.
+    /// Polled during system calls. JSON-RPC simulations need it, because a state override can replace a system
+    /// contract's code.
     package var isSystemCallCancelled: (@Sendable () -> Bool)?
-    /// Whether the time for the block that is being made is over. No transaction starts after that.
+    /// Whether the time for building the block has run out. No transaction starts after that.
     private var isLate: (@Sendable () -> Bool)?
     /// The time after which a transaction of a new block is abandoned, if its gas doesn't bound it (`mayRunLong`).
     private var transactionTimeout: Duration?
-    /// The gas that such a transaction may use in any case.
+    /// The gas that such a transaction may use before `transactionTimeout` applies.
     private var guaranteedGas: UInt64 = 0
 
     public init() {}
@@ -36,7 +39,7 @@ public struct EVMExecutor: ContractExecutor {
         if let isLate, isLate() { throw .blockTimeOver }
         var options = Options()
         options.guaranteedGas = guaranteedGas
-        // A builder's time must predict that of the other nodes, whose caches differ.
+        // A builder bypasses the cache, so that its execution time predicts that of other nodes, whose caches differ.
         options.cachesPrecompiles = transactionTimeout == nil
         if let transactionTimeout, transaction.mayRunLong { options.isOver = timer?(transactionTimeout) }
         do throws(ExecutionError) {
@@ -46,14 +49,14 @@ public struct EVMExecutor: ContractExecutor {
         }
     }
 
-    /// As the other `apply`, for blocks that aren't part of the chain.
+    /// Like the public `apply`, but with explicit options, and without the time limits of block building.
     package func apply(
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
         gasUsed: UInt64, config: ChainConfig, options: Options
     ) throws(ExecutionError) -> Receipt {
         try transaction.checkRules(in: context, config: config)
         let account = try transaction.payingAccount(in: &state, acceptsContracts: acceptsContracts)
-        // Where the state's growth is limited separately, so is the gas that is left (EIP-8037).
+        // From Amsterdam on, `checkRoom` checks the block's remaining gas instead, for each kind of gas (EIP-8037).
         try transaction.checkPosition(after: account, in: context, gasUsed: state.record == nil ? gasUsed : 0)
         try state.record?.checkRoom(for: transaction.transaction.gasLimit, in: context)
         try transaction.checkBlobFee(in: context, config: config)
@@ -83,9 +86,9 @@ public struct EVMExecutor: ContractExecutor {
         return TransactionResult(try call.run(on: &state, until: isSystemCallCancelled))
     }
 
-    /// Makes a call of the system with its changes, and notes what it has read.
+    /// Executes a system call, applies its changes, and records its reads for the block access list.
     ///
-    /// - Returns: what the contract has returned; nil if it has failed, which changes nothing.
+    /// - Returns: the contract's output; nil, with the state unchanged, if the call fails.
     func applySystemCall(
         _ contract: Address, _ input: [UInt8], on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) -> [UInt8]? {
@@ -95,10 +98,10 @@ public struct EVMExecutor: ContractExecutor {
         return effect.ending == .returned ? effect.output : nil
     }
 
-    /// How a transaction is executed that isn't part of a block.
+    /// Options for tracing, limiting or simulating a transaction. The defaults give consensus behavior.
     package struct Options {
         package var tracer: (any Tracer)?
-        /// Asked from time to time whether the run shall end; then `executorFailed` is thrown.
+        /// Polled during execution. Once it returns true, the run throws `executorFailed`.
         package var isOver: (() -> Bool)?
         /// As `Machine.guaranteedGas`.
         var guaranteedGas: UInt64 = 0
@@ -106,16 +109,18 @@ public struct EVMExecutor: ContractExecutor {
         package var maxPrecompileGas: UInt64 = .max
         /// Whether precompile outputs are read from and added to the store's cache.
         var cachesPrecompiles: Bool = false
-        /// eth_call and its like: nobody has signed it, so neither the nonce nor the sender's code nor limits of gas count. Fees are paid as
-        /// the transaction offers them; one that offers none pays none, even below the base fee.
+        /// Whether this is a simulated call such as `eth_call`. If its gas price is zero, the block author's account
+        /// isn't touched.
         package var isDryRun = false
-        /// The most gas for execution from Amsterdam on; the rest pays only for state (EIP-8037). It limits transactions, not calls.
+        /// The cap on execution gas from Amsterdam on; gas above it pays only for state growth (EIP-8037). Simulated
+        /// calls may lift it.
         package var maxExecutionGas: UInt64 = Transaction.maxGasLimit
-        /// Precompiled contracts that are elsewhere, by their new address (eth_simulateV1). An address with zero has lost its own.
+        /// Maps the new address of each moved precompile to its original one (`eth_simulateV1`). An address that maps
+        /// to zero is no longer a precompile.
         package var movedPrecompiles: [Address: Address] = [:]
-        /// The price of blob gas, if it isn't the one that follows from the context.
+        /// Overrides the context's blob base fee.
         package var blobBaseFee: UInt256?
-        /// The hash of one of the 256 blocks before the context's, if some aren't in the store.
+        /// Overrides BLOCKHASH, for simulated blocks whose ancestors aren't all in the store.
         package var blockHash: ((UInt64) throws(ExecutionError) -> Hash32)?
 
         package init() {}
@@ -123,7 +128,8 @@ public struct EVMExecutor: ContractExecutor {
 
     /// Executes a transaction, and returns what it changes. The state is only read.
     ///
-    /// What a block requires of its transactions isn't checked here: `apply` does it before.
+    /// This skips the checks of `apply`, such as those of the nonce, the sender's code, the base fee and the block's
+    /// gas.
     package func execute(
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
         config: ChainConfig, options: Options
@@ -142,15 +148,15 @@ extension EVMExecutor: TimedExecutor {
     }
 }
 
-/// What a message has done to the state, which doesn't have the changes yet.
+/// The result of a transaction or system call, with state changes that are not yet applied.
 struct TransactionEffect {
     var ending: Outcome.Ending
     var output: [UInt8]
-    /// After refunds.
+    /// The gas used, after refunds.
     var gasUsed: UInt64
-    /// What the transaction must be able to pay for.
+    /// The gas used before refunds, which the gas limit must cover.
     var gasBeforeRefunds: UInt64 = 0
-    /// What counts for the block, from Amsterdam on (EIP-8037).
+    /// The execution gas and state gas that count toward the block's limits, from Amsterdam on (EIP-8037).
     var executionGas: UInt64 = 0
     var stateGas: UInt64 = 0
     var logs: [Log]
@@ -177,10 +183,10 @@ extension TransactionResult {
 }
 
 extension AccountChange {
-    /// Nil if the account is gone, or the same as before.
+    /// Returns nil if the account was deleted or is unchanged.
     fileprivate init?(_ record: Journal.Record) {
         guard let current = record.current else { return nil }
-        // An account that begins anew has none of its former values.
+        // An account that was deleted and recreated has none of its former values.
         let original = record.isStorageCleared ? nil : record.original
         self.init(record.address)
         if current.balance != original?.balance { balance = current.balance }

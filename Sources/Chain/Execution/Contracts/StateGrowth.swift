@@ -2,12 +2,13 @@ import Chain
 import EVM
 import Primitives
 
-/// The gas that a running transaction still has, from Amsterdam on: for the execution, and for the growth of the state (EIP-8037).
+/// A transaction's remaining gas from Amsterdam on, split into execution gas and state gas, which pays for state growth
+/// (EIP-8037).
 struct GrowingBudget {
     /// EIP-8037: 1,530 gas for each byte; an account counts as 120 bytes, an authorization as 23.
     static let account: UInt64 = 120 * 1_530
     static let authorization: UInt64 = 23 * 1_530
-    /// For what a call by the system may write: 16 slots of 64 bytes.
+    /// The state gas of a system call: 16 slots of 64 bytes.
     static let systemCall: UInt64 = 16 * 64 * 1_530
     /// EIP-2780 and EIP-8038.
     static let accountWrite: UInt64 = 9_000
@@ -17,14 +18,14 @@ struct GrowingBudget {
     var execution: UInt64
     var state: StateGas
 
-    /// - Parameter intrinsic: what the transaction has paid already, which counts for the limit of the execution's gas (EIP-7825).
+    /// - Parameter intrinsic: the intrinsic gas, which is already charged and counts toward `maxExecution` (EIP-7825).
     init(limit: UInt64, intrinsic: UInt64, maxExecution: UInt64) {
         let available = limit - min(intrinsic, limit)
         execution = min(available, maxExecution - min(intrinsic, maxExecution))
         state = StateGas(available - execution)
     }
 
-    /// - Returns: false if there isn't enough; nothing is taken then.
+    /// - Returns: false, without charging anything, if there isn't enough gas.
     mutating func charge(_ execution: UInt64 = 0, state: UInt64 = 0) -> Bool {
         guard execution <= self.execution else { return false }
         var rest = self.execution - execution
@@ -33,7 +34,7 @@ struct GrowingBudget {
         return true
     }
 
-    /// Ends a message that was halted: the execution's gas is gone, and the state hasn't grown.
+    /// Handles an exceptional halt: refunds the state gas, and consumes all execution gas.
     mutating func halt() {
         state.undo(to: &execution)
         execution = 0
@@ -41,7 +42,10 @@ struct GrowingBudget {
 }
 
 extension TransactionRun {
-    /// Runs the message after the transaction has paid for what depends on the state (EIP-2780).
+    /// Runs a transaction's message under Amsterdam's rules, with a `GrowingBudget`.
+    ///
+    /// It first charges the state-dependent costs (EIP-2780): authorizations, a new recipient or contract account, and
+    /// access to the recipient's delegate. If the gas doesn't cover them, the transaction fails with `outOfGas`.
     func runGrowing(_ machine: Machine, _ message: Message, nonce: UInt64) throws(Interruption) -> Outcome {
         let journal = machine.journal
         var budget = GrowingBudget(limit: gas.limit, intrinsic: gas.intrinsic, maxExecution: options.maxExecutionGas)
@@ -78,7 +82,7 @@ extension TransactionRun {
         return outcome
     }
 
-    /// Whether the failed message had paid for an account that isn't there now.
+    /// Whether a failed message was charged for a new account that doesn't exist now, so that the charge is refunded.
     private func hasPaidForAccount(
         _ message: Message, _ outcome: Outcome, _ journal: Journal
     ) throws(Interruption) -> Bool {
@@ -107,18 +111,18 @@ extension TransactionRun {
         return true
     }
 
-    /// Applies the authorizations (EIP-7702), each of which pays for what it writes.
+    /// Applies the authorizations (EIP-7702), and charges each for its writes. Returns false if the gas runs out.
     private func payAuthorizations(
         to recipient: Address?, _ budget: inout GrowingBudget, _ journal: Journal
     ) throws(Interruption) -> Bool {
-        // The sender's account is paid for, and that of the recipient if it gets something.
+        // Writing the sender's account is already paid for, and so is writing the recipient's if it receives value.
         var written: Set<Address> = [sender]
         if let recipient, !transaction.value.isZero { written.insert(recipient) }
         var delegated: Set<Address> = []
         for authorization in transaction.authorizations {
             guard let authority = try valid(authorization, on: journal) else { continue }
             let isDelegated = try journal.code(of: authority).bytes.isDelegation
-            // What had a delegation before the transaction has paid for it.
+            // An account that already has a delegation isn't charged state gas for it again.
             if isDelegated { delegated.insert(authority) }
             let execution = written.insert(authority).inserted ? GrowingBudget.accountWrite : 0
             var state = try journal.account(authority)?.isEmpty ?? true ? GrowingBudget.account : 0

@@ -4,11 +4,11 @@ import KeyValue
 import Primitives
 import Storage
 
-/// A state that the EVM reads. It is moved in and out, not copied, so that its caches grow in place.
+/// Lends a `WorldState` to the EVM. The state is moved in and out, not copied, so that its caches grow in place.
 final class StateLoan: StateSource {
     private var state = WorldState()
     private let context: BlockContext
-    /// Gives the hashes of earlier blocks, if not the store does.
+    /// Overrides BLOCKHASH; nil to read the hashes from the store.
     private let otherBlockHash: ((UInt64) throws(ExecutionError) -> Hash32)?
     /// Why the state couldn't be read.
     private var failure: ExecutionError?

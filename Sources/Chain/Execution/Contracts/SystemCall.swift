@@ -2,7 +2,7 @@ import Chain
 import EVM
 import Primitives
 
-/// A call that a block makes by itself. It costs nobody anything.
+/// A system call: a contract call that the protocol makes outside of any transaction. Its gas is free.
 struct SystemCall {
     /// EIP-4788.
     private static let gas: UInt64 = 30_000_000
@@ -20,7 +20,7 @@ struct SystemCall {
         if environment.fork >= .amsterdam { message.stateGas = GrowingBudget.systemCall }
     }
 
-    /// The state is only read.
+    /// Executes the call without changing `state`.
     func run(on state: inout WorldState, until isCancelled: (() -> Bool)?) throws(ExecutionError) -> TransactionEffect {
         try StateLoan.with(&state, in: context) { (source) throws(Interruption) in
             let journal = Journal(source, at: environment.fork)
@@ -33,7 +33,7 @@ struct SystemCall {
                 ending: outcome.ending, output: outcome.output,
                 gasUsed: message.gas - min(outcome.gasLeft, message.gas),
                 logs: journal.logs,
-                // The caller isn't an account: it has nothing to read (EIP-7928).
+                // The system address belongs in the access list only if the call changed it (EIP-7928).
                 records: journal.finish().filter { $0.address != SystemContracts.caller || $0.current != $0.original })
         }
     }

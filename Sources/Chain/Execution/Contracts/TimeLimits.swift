@@ -1,11 +1,12 @@
 import Chain
 
 extension RecoveredTransaction {
-    /// The most gas that bounds the execution time by itself, to a few seconds: about a block of a public network.
+    /// The highest gas limit that keeps execution within a few seconds without a timer: about one block of a public
+    /// network.
     package static let maxBoundingGas: UInt64 = 60_000_000
 
-    /// Whether the gas limit is too high to end an infinite loop soon, as is common on free-gas networks. Any execution of
-    /// such a transaction that no block requires needs another limit.
+    /// Whether the gas limit is too high to end an infinite loop soon, as is common on free-gas networks. Such a
+    /// transaction needs an additional limit, except when a block is imported.
     package var mayRunLong: Bool { transaction.gasLimit > Self.maxBoundingGas }
 }
 
@@ -35,7 +36,7 @@ package protocol TimedExecutor: BlockExecutor {
 }
 
 extension BlockExecutor {
-    /// As `TimedExecutor.forNewBlock`. Any other executor has the whole time.
+    /// Calls `TimedExecutor.forNewBlock(within:fillTime:)`. Other executors ignore `fillTime`, and get all of `time`.
     package func forFirstAttempt(within time: Duration, fillTime: Duration) -> any BlockExecutor {
         (self as? any TimedExecutor)?.forNewBlock(within: time, fillTime: fillTime) ?? forNewBlock(within: time)
     }

@@ -1,29 +1,29 @@
 public import Chain
 public import Primitives
 
-/// What a transaction has done, according to an executor that runs contracts.
+/// The result of a transaction, as a `ContractExecutor` reports it.
 public struct TransactionResult: Hashable, Sendable {
     /// How a transaction ends.
     public enum Ending: Hashable, Sendable {
-        /// The call has returned these bytes.
+        /// The call succeeded with this output.
         case returned([UInt8])
-        /// The contract has undone its changes, and says why in these bytes, usually as `Error(string)` of Solidity.
+        /// The call reverted with this data, usually Solidity's `Error(string)`.
         case reverted([UInt8])
-        /// The execution was aborted, for instance because it was out of gas.
+        /// Execution halted exceptionally, for example out of gas.
         case halted(String)
     }
 
-    /// How it has ended. In every case the sender pays for the gas.
+    /// How the transaction ended. The sender pays for the gas in every case.
     public var ending: Ending
     /// The gas used, after refunds.
     public var gasUsed: UInt64
-    /// The gas used before refunds, if the executor says it.
+    /// The gas used before refunds; equal to `gasUsed` if the executor doesn't report it.
     package var gasBeforeRefunds: UInt64
-    /// The events logged, in order; none unless the call has returned.
+    /// The logs, in order; empty unless the call succeeded.
     public var logs: [Log]
     /// The new values of the accounts that have changed, those of sender and author included.
     public var changes: [AccountChange]
-    /// The accounts that are gone, with their storage.
+    /// The accounts to delete, with their storage, before `changes` are applied.
     public var removed: [Address]
 
     public init(

@@ -2,8 +2,8 @@ import Chain
 import EVM
 import Primitives
 
-/// A transaction on the EVM (Yellow Paper, section 6.2): its sender buys the gas, the message runs, the rest of the gas is paid back,
-/// and the author of the block gets the tip.
+/// Executes one transaction on the EVM (Yellow Paper, section 6.2): buys the gas, runs the message, refunds the unused
+/// gas, and pays the tip to the block's author.
 struct TransactionRun {
     let transaction: Transaction
     let sender: Address
@@ -14,13 +14,13 @@ struct TransactionRun {
 
     private var fork: Fork { environment.fork }
 
-    /// What the sender pays for, and how much.
+    /// A transaction's gas amounts and prices.
     struct GasPurchase {
         var limit: UInt64
         var intrinsic: UInt64
-        /// The minimum that is charged (EIP-7623).
+        /// The calldata floor: the minimum gas charged (EIP-7623).
         var floor: UInt64
-        /// In wei per unit; what is above the base fee is the tip.
+        /// The effective gas price in wei. `tip` is its part above the base fee.
         var price: UInt256
         var tip: UInt256
         var blobFee: UInt256
@@ -52,7 +52,7 @@ struct TransactionRun {
         self.environment = environment
     }
 
-    /// The state is only read.
+    /// Executes the transaction without changing `state`.
     func run(on state: inout WorldState) throws(ExecutionError) -> TransactionEffect {
         let available = try state.account(sender)?.balance ?? .zero
         let cost = gas.price.multiplied(by: UInt256(gas.limit))?.adding(gas.blobFee)?.adding(transaction.value)
@@ -94,7 +94,7 @@ struct TransactionRun {
             logs: journal.logs, records: journal.finish())
     }
 
-    /// What a transaction has paid for already needn't be paid for at the first access (EIP-2929, EIP-2930, EIP-3651).
+    /// Marks the addresses and slots that are warm from the start (EIP-2929, EIP-2930, EIP-3651).
     private func warm(_ journal: Journal) {
         journal.warm(sender)
         if let recipient = transaction.to { journal.warm(recipient) }
@@ -106,19 +106,19 @@ struct TransactionRun {
         }
     }
 
-    /// Pays back what wasn't used, and pays the tip.
+    /// Refunds the unused gas, and pays the tip.
     ///
     /// - Returns: the gas used, after and before refunds.
     private func settle(
         _ outcome: Outcome, on journal: Journal
     ) throws(Interruption) -> (used: UInt64, beforeRefunds: UInt64) {
         let usedAtMost = gas.limit - min(outcome.gasLeft + outcome.stateGas.left, gas.limit)
-        // EIP-3529 has changed the limit.
+        // London lowered the refund cap from a half to a fifth of the gas used (EIP-3529).
         let refund = min(UInt64(max(0, journal.refund)), usedAtMost / (fork >= .london ? 5 : 2))
         let used = max(usedAtMost - refund, gas.floor)
         let payer = try journal.account(sender)?.balance ?? .zero
         try journal.setBalance(payer &+ gas.price &* UInt256(gas.limit - used), of: sender)
-        // The author's account is touched even if there is no tip, unless nobody pays for gas at all.
+        // The author's account is touched even without a tip, except in a simulated call with a gas price of zero.
         guard !options.isDryRun || !gas.price.isZero else { return (used, max(usedAtMost, gas.floor)) }
         let author = try journal.account(context.author)?.balance ?? .zero
         try journal.setBalance(author &+ gas.tip &* UInt256(used), of: context.author)
@@ -129,10 +129,10 @@ struct TransactionRun {
 // MARK: - Authorizations (EIP-7702)
 
 extension TransactionRun {
-    /// What an authorization costs if the account exists, and if it doesn't; the transaction has paid for the latter.
+    /// The cost of an authorization for an existing and for a new account. The intrinsic gas includes the higher cost.
     private static let authorizationGas: (existing: Int64, new: Int64) = (12_500, 25_000)
 
-    /// Sets the code of the accounts that have authorized it.
+    /// Applies the authorization list, before Amsterdam.
     private func authorize(on journal: Journal) throws(Interruption) {
         for authorization in transaction.authorizations {
             guard let authority = try valid(authorization, on: journal) else { continue }
@@ -143,7 +143,7 @@ extension TransactionRun {
         }
     }
 
-    /// The account that has signed an authorization; nil if it is invalid. Then only this one has no effect.
+    /// Returns the authority that signed an authorization; nil if the authorization is invalid, and must be skipped.
     func valid(_ authorization: Authorization, on journal: Journal) throws(Interruption) -> Address? {
         // Thousands of signature recoveries may precede the first instruction.
         if options.guaranteedGas == 0, let isOver = options.isOver, isOver() { throw .cancelled }
@@ -171,7 +171,7 @@ extension [UInt8] {
 
     static func delegation(to address: Address) -> [UInt8] { delegationPrefix + address.bytes }
 
-    /// The contract whose code is run in place of this one (EIP-7702); nil if it is a code itself.
+    /// The target of this delegation designator (EIP-7702); nil for ordinary code.
     var delegate: Address? { isDelegation ? Address(self[3...]) : nil }
 }
 

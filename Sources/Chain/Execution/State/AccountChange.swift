@@ -1,8 +1,8 @@
 import Chain
 public import Primitives
 
-/// What a block changes in one account, as the block's access list says it (EIP-7928): the last value of each field and slot.
-/// Nil and absent slots are unchanged.
+/// The changes of a block or transaction to one account: the last value of each field and slot, as in a block access
+/// list (EIP-7928). Nil fields and absent slots are unchanged.
 public struct AccountChange: Hashable, Sendable {
     /// The account.
     public var address: Address
@@ -31,8 +31,8 @@ public struct AccountChange: Hashable, Sendable {
 }
 
 extension WorldState {
-    /// Makes changes without executing anything. `commit` then returns the new root, which the caller compares with the block's
-    /// header.
+    /// Applies changes without executing anything. `commit` then returns the new root, which the caller compares with
+    /// the block's header.
     ///
     /// Accounts that are empty afterwards are removed (EIP-161). Accounts without a change aren't touched, so they stay even if
     /// they are empty.
@@ -43,7 +43,8 @@ extension WorldState {
         finishTransaction(removingEmpty: true)
     }
 
-    /// Makes changes that no block makes, for the user of a development chain. An empty account stays, because it may have slots.
+    /// Applies changes outside of any block, for methods such as `anvil_setBalance`. Empty accounts are kept, because
+    /// they may have storage.
     ///
     /// - Throws: as `apply`.
     package mutating func amend(_ changes: [AccountChange]) throws(ExecutionError) {

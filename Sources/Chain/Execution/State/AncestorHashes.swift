@@ -5,12 +5,12 @@ import Storage
 /// Caches the hashes that BLOCKHASH returns within one block.
 struct AncestorHashes: Sendable {
     static let maxDepth: UInt64 = 256
-    /// Reading this many neighbours costs about as much as finding the first one.
+    /// The number of consecutive hashes read at once. That costs about as much as seeking the first one.
     private static let pageSize: UInt64 = 32
 
     private var parent: Hash32 = .zero
     private var number: UInt64 = 0
-    /// Nearest first, and so are the hashes of each page. A page is empty until it is read.
+    /// The hashes from the parent backwards, in pages. A page is empty until it is read.
     private var pages: [[Hash32]] = []
 
     /// Returns zero unless the block is one of the 256 before that of the context.

@@ -10,7 +10,7 @@ public enum GenesisState {
     /// Writes the genesis block with its state and code, and makes it the head. If the store already has a head, this
     /// only checks that the store belongs to the chain.
     ///
-    /// A large state is written in several batches. If one fails, the next call begins anew.
+    /// A large state is written in several batches. If one fails, the next call starts over.
     ///
     /// - Parameter networkID: the network id in `eth`'s Status; nil for the chain id.
     /// - Returns: the genesis block.
@@ -26,6 +26,8 @@ public enum GenesisState {
         var block = genesis.block(stateRoot: root)
         var identity = ChainIdentity(genesisHash: block.hash, networkID: networkID ?? genesis.config.chainID)
         do {
+            // Earlier releases derived another base fee from some genesis files. A chain that began so keeps that
+            // block.
             if !isEmpty, let earlier = genesis.ofEarlierReleases?.block(stateRoot: root),
                 try chain.identity()?.genesisHash == earlier.hash
             {
@@ -66,7 +68,7 @@ public enum GenesisState {
         return loader.finish()
     }
 
-    /// The slots that aren't 0 by ascending hash, with their values as in the storage trie.
+    /// Returns the nonzero slots by ascending hash, with RLP-encoded values as in the storage trie.
     private static func slots(of account: GenesisAccount) -> [(hash: Hash32, value: [UInt8])] {
         account.storage.filter { !$0.value.isZero }.map { slot, value in
             var writer = RLPWriter()

@@ -5,8 +5,8 @@ public import Primitives
 public import Storage
 import Trie
 
-/// Writes a whole state account by account, with the tries above it, and computes its root. So the memory that it takes
-/// doesn't grow with the state.
+/// Writes a whole state and its tries account by account, and computes the root. Memory use doesn't grow with the
+/// state.
 ///
 /// There is no state until the caller writes what `finish` returns, with `WriteBatch.finishState(after:root:)`.
 public struct StateLoader: ~Copyable {
@@ -14,7 +14,7 @@ public struct StateLoader: ~Copyable {
     private var builder = StateTrieBuilder()
     private var batch = WriteBatch()
 
-    /// The most bytes in memory before they are written.
+    /// The size at which a batch is written.
     private static let maxBatchBytes = 4 << 20
 
     /// Begins a state without accounts.
@@ -25,13 +25,13 @@ public struct StateLoader: ~Copyable {
         if chain != nil { batch.deleteState() }
     }
 
-    /// Adds an account, which must come after all before it.
+    /// Adds an account. Accounts must be added in ascending order of `hash`.
     ///
     /// - Parameters:
-    ///   - account: the account. The root of its storage and the hash of its code are computed.
+    ///   - account: the account. Its storage root and code hash are recomputed.
     ///   - hash: the Keccak-256 hash of its address.
     ///   - code: its code; empty for none.
-    ///   - slots: its slots that aren't 0, by ascending hash, with their values as in the storage trie.
+    ///   - slots: its nonzero slots by ascending hash, with RLP-encoded values as in the storage trie.
     /// - Throws: `state` if accounts or slots are in the wrong order; `storage`.
     public mutating func add(
         _ account: Account, at hash: Hash32, code: [UInt8], slots: [(hash: Hash32, value: [UInt8])]

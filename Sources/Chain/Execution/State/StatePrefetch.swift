@@ -32,7 +32,7 @@ package struct StatePrefetch: Sendable {
     private let context: BlockContext
     private let config: ChainConfig
 
-    /// Returns nil if the store has no use for a prefetch.
+    /// Returns nil if the store can't prefetch, or if the state fits into its cache.
     package init?(
         _ state: WorldState, in store: any KeyValueStore, _ executor: any BlockExecutor, _ context: BlockContext,
         _ config: ChainConfig
@@ -47,14 +47,14 @@ package struct StatePrefetch: Sendable {
         self.config = config
     }
 
-    /// Returns nil if the block is small.
+    /// Starts the prefetch. Returns nil for a small block without a valid access list.
     ///
     /// - Parameters:
-    ///   - transactions: those of the block.
-    ///   - withdrawals: those of the block.
-    ///   - accessList: the list that came with the block (EIP-7928). It needn't be right.
+    ///   - transactions: the block's transactions.
+    ///   - withdrawals: the block's withdrawals.
+    ///   - accessList: the list that came with the block (EIP-7928). It is unverified, and may be wrong.
     package func start(_ transactions: SenderRecovery, _ withdrawals: [Withdrawal], accessList: [UInt8]?) -> Prefetch? {
-        // In all of these reads, the import reports any error that matters.
+        // Errors are ignored here, because the import reports any that matter.
         if let parts = accessList.flatMap(parts) {
             return store.prefetch(count: parts.count) { try? read(parts[$0]) }
         }

@@ -17,7 +17,8 @@ package struct TransactionChanges: Sendable {
         logCount = effect.logs.count
     }
 
-    /// An upper estimate of the memory, including the spare capacity of dictionaries and the analysis of new code.
+    /// An upper estimate of the memory used, including the spare capacity of dictionaries and the jump analysis of new
+    /// code.
     package var byteCount: Int {
         records.reduce(128) { $0 + 384 + 256 * $1.slots.count + 2 * ($1.code?.count ?? 0) }
     }

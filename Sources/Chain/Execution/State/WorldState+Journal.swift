@@ -3,7 +3,7 @@ import EVM
 import Primitives
 
 extension WorldState {
-    /// Makes the changes of a transaction that the EVM has executed. They can't be rolled back.
+    /// Applies the changes of a transaction that the EVM has executed. They can't be rolled back.
     mutating func apply(_ records: [Journal.Record]) {
         record?.add(records)
         for record in records { apply(record) }

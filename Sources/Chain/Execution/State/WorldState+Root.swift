@@ -15,7 +15,7 @@ extension WorldState {
     public mutating func root() throws(ExecutionError) -> Hash32 {
         do throws(StateError) {
             var tries = if let tries { tries } else { try StateTries(reader, rebuilding: true) }
-            // Changed in place, not as a copy.
+            // Drop the second reference, so that the tries are mutated without a copy.
             self.tries = nil
             for (address, old) in changedAccounts.sorted(by: { $0.key < $1.key }) {
                 try update(address, old, in: &tries)
@@ -30,7 +30,7 @@ extension WorldState {
         }
     }
 
-    /// What was changed since the last commit: accounts, slots, trie nodes, codes and the new root.
+    /// Returns the changes since the last commit: accounts, slots, trie nodes, code and the new root.
     ///
     /// The caller writes it as the state after a block (`ChainStore.put(_:after:parent:isHead:into:)`), or discards this
     /// value.
@@ -45,7 +45,8 @@ extension WorldState {
         return diff
     }
 
-    /// The accounts that may have changed since the last commit, as they are now; an empty one for one that is gone.
+    /// The current values of the accounts that may have changed since the last commit. A deleted account appears as
+    /// empty.
     package var uncommittedAccounts: [Address: Account] {
         let addresses = updatedAccounts.union(changedAccounts.keys)
         return Dictionary(uniqueKeysWithValues: addresses.lazy.map { ($0, (accounts[$0] ?? nil) ?? Account()) })
@@ -77,7 +78,7 @@ extension WorldState {
 }
 
 extension ExecutionError {
-    /// The error of reading or changing a state.
+    /// Converts an error from reading or changing a state.
     public init(_ error: StateError) {
         self =
             switch error {

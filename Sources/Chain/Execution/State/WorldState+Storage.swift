@@ -11,7 +11,7 @@ extension WorldState {
     /// - Throws: `storage`, `malformedState`.
     public mutating func slot(_ key: Hash32, of address: Address) throws(ExecutionError) -> UInt256 {
         if let known = slots[address]?[key] { return known }
-        // An account without a storage root has no slots, even if the store has some of it: it was removed since.
+        // If the account's storage is empty or was cleared, any slots that the store still has are stale.
         guard let account = try account(address), account.storageRoot != .emptyTrieRoot, !emptied.contains(address)
         else {
             return .zero

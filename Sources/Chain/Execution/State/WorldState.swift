@@ -5,7 +5,7 @@ import KeyValue
 public import Primitives
 public import Storage
 
-/// All accounts after a block, with the changes made since.
+/// The state after a block, with uncommitted changes on top.
 ///
 /// Accounts and slots are read once, with one look-up each, and cached. Changes stay in memory until `commit`. Within a
 /// transaction, they can be rolled back. The value's memory grows with the accounts and slots used (`cachedCount`), so
@@ -18,11 +18,11 @@ public struct WorldState: Sendable {
     var accounts: [Address: Account?] = [:]
     /// The cached slots of each account.
     var slots: [Address: [Hash32: UInt256]] = [:]
-    /// The accounts that have had no storage at a call of `root`: what `reader` has of theirs is gone.
+    /// The accounts whose storage was empty at some call of `root`. Any slots that `reader` has for them are stale.
     var emptied: Set<Address> = []
-    /// The codes that were set, by hash. They stay, because `reader` may be older than their commit.
+    /// The code that was set, by hash. It is kept after a commit, because `reader` may be an older snapshot.
     private(set) var codes: [Hash32: ContractCode] = [:]
-    /// The hashes of those that were set since the last commit.
+    /// The hashes of the code that was set since the last commit.
     var newCodes: Set<Hash32> = []
     /// The codes that were read since the last commit, and their size.
     private var readCodes: [Hash32: ContractCode] = [:]
@@ -32,13 +32,13 @@ public struct WorldState: Sendable {
     var ancestors: AncestorHashes = .init()
     /// The last account whose slot was read, with its hash. The next slot mostly belongs to it too.
     var lastOwner: (address: Address, hash: Hash32)?
-    /// The accounts that may differ from the tries, with what these have.
+    /// The accounts that may differ from the tries, each with its value in the tries.
     var changedAccounts: [Address: Account?] = [:]
     /// The accounts that `root` has put into the tries since the last commit.
     var updatedAccounts: Set<Address> = []
-    /// The slots that may differ from the tries, with what these have.
+    /// The slots that may differ from the tries, each with its value in the tries.
     var changedSlots: [Address: [Hash32: UInt256]] = [:]
-    /// What the present block has read and changed; nil before Amsterdam.
+    /// The current block's state accesses and gas; nil before Amsterdam.
     var record: BlockRecord?
     /// The values that the current transaction has replaced, in order.
     var journal: [Replaced] = []
@@ -49,12 +49,12 @@ public struct WorldState: Sendable {
         case slots(Address, [Hash32: UInt256], changed: [Hash32: UInt256])
     }
 
-    /// The state that a reader reads.
+    /// Creates a state on top of a reader, without changes.
     public init(_ reader: StateReader = .empty) { self.reader = reader }
 
     /// The state after a block, in a snapshot of the store: later imports don't change it.
     ///
-    /// - Throws: `stateNotKept` if the state after this block isn't there, or not any more.
+    /// - Throws: `stateNotKept` if the state after this block was pruned, or never stored.
     public init(after block: Hash32, in chain: ChainStore) throws(ExecutionError) {
         do throws(StateError) { self.init(try chain.state(after: block)) } catch { throw ExecutionError(error) }
     }
@@ -87,7 +87,8 @@ public struct WorldState: Sendable {
         journal.append(.account(address, old))
         if changedAccounts[address] == nil { changedAccounts[address] = .some(old) }
         if account == nil {
-            // Also if no slot is cached: those that are read from now on are those of a new account.
+            // Journal this even if no slot is cached, so that a rollback discards the slots cached for a recreated
+            // account.
             let (old, changed) = (slots.removeValue(forKey: address), changedSlots.removeValue(forKey: address))
             journal.append(.slots(address, old ?? [:], changed: changed ?? [:]))
         }
@@ -112,7 +113,7 @@ public struct WorldState: Sendable {
         return try contractCode(account.codeHash, of: address).bytes
     }
 
-    /// The code with a hash, which an account has.
+    /// Returns the code with this hash. `address` only names the account in an error.
     mutating func contractCode(_ hash: Hash32, of address: Address) throws(ExecutionError) -> ContractCode {
         if let code = readCodes[hash] ?? codes[hash] { return code }
         let code = try reading { () throws(StorageError) in try reader.code(hash) { ContractCode($0, hash: hash) } }
@@ -123,7 +124,7 @@ public struct WorldState: Sendable {
         return code
     }
 
-    /// Keeps more of the codes that are read. It is for the one state on which a block is built or imported.
+    /// Raises the limit of the code cache, for the single state on which a block is built or imported.
     package mutating func raiseCodeLimit() { maxReadCodeBytes = 256 << 20 }
 
     mutating func releaseReadCodes() {
@@ -131,7 +132,7 @@ public struct WorldState: Sendable {
         readCodeBytes = 0
     }
 
-    /// Keeps a code that an account has from now on.
+    /// Records newly set code, for the next commit.
     mutating func add(_ code: ContractCode) {
         guard !code.bytes.isEmpty else { return }
         codes[code.hash] = code

@@ -3,8 +3,8 @@ import Primitives
 
 /// Executes transfers of value between accounts without code. It has no EVM.
 ///
-/// Transactions of the types 0, 1 and 2 have the same results as in every Ethereum node: data costs gas, the base fee
-/// is burnt from London on, and the tip goes to the author. Transactions that need an EVM are refused: calls of
+/// Transactions of the types 0, 1 and 2 have the same results as in any Ethereum client: calldata costs gas, the base
+/// fee is burnt from London on, and the tip goes to the author. Transactions that need an EVM are refused: calls of
 /// contracts, including precompiled ones, the creation of contracts, and the types 3 and 4.
 public struct TransferExecutor: BlockExecutor {
     /// Creates an executor.
