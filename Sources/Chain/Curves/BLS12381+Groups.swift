@@ -1,9 +1,9 @@
 extension BLS12381 {
-    /// The number that the curve is made from, without its sign: it is negative. The order of the groups is x⁴ - x² + 1.
+    /// The absolute value of the curve parameter x, which is negative. The group order is x⁴ - x² + 1.
     static let x: UInt64 = 0xd201_0000_0001_0000
     private static let xSquared = UInt128(x) * UInt128(x)
 
-    /// The groups that numbers of `Scalar` multiply, with coordinates that have a sign.
+    /// G1 or G2: a group of order `Scalar.modulus`, whose points can be compressed.
     package protocol Group: Curve where Coordinate: SignedField {}
 
     package enum G1Curve: Group {
@@ -13,7 +13,8 @@ extension BLS12381 {
             y: 0x08b3f481e3aaa0f1a09e30ed741d8ae4fcf5e095d5d00af600db18cb2c04b3edd03cc744a2888ae40caa232946c5e7e1)
         package static var order: [UInt64] { Scalar.modulus }
 
-        /// A cube root of one: (βx, -y) is the product of (x, y) with x².
+        /// The cube root of unity β. On G1, the endomorphism (βx, -y) is multiplication by the square of the curve
+        /// parameter.
         private static let beta: Base =
             0x5f19672fdf76ce51ba69c6076a0f77eaddb3a93be6f89688de17d813620a00022e01fffffffefffe
 
@@ -21,7 +22,8 @@ extension BLS12381 {
             AffinePoint(x: point.x * beta, y: -point.y)
         }
 
-        /// Only in the group the endomorphism multiplies with x² (Scott, "A note on group membership tests", 2021).
+        /// The subgroup check: the endomorphism equals multiplication by x² only on G1 (Scott, "A note on group
+        /// membership tests", 2021).
         package static func contains(_ point: AffinePoint<G1Curve>) -> Bool {
             Point(point).times(x).times(x) == Point(timesXSquared(point))
         }
@@ -49,12 +51,12 @@ extension BLS12381 {
         package static func timesB(_ a: Fp2<Base>) -> Fp2<Base> { a.timesXi.doubled.doubled }
         package static let psi = psiFactors()
 
-        /// Only in the group ψ multiplies with x (Scott, 2021).
+        /// The subgroup check: ψ equals multiplication by x only on G2 (Scott, 2021).
         package static func contains(_ point: AffinePoint<G2Curve>) -> Bool {
             Point(point).times(x) == Point(-point.psi)
         }
 
-        /// The products with 1, |x|, |x|² and |x|³.
+        /// The point multiplied by 1, |x|, |x|² and |x|³.
         package static func images(of point: AffinePoint<G2Curve>) -> [AffinePoint<G2Curve>] {
             let psi = point.psi, psi2 = psi.psi
             return [point, -psi, psi2, -psi2.psi]
@@ -83,7 +85,7 @@ extension BLS12381: PairingCurves {
 }
 
 extension Point where C: BLS12381.Group {
-    /// A point of 48 or 96 bytes; nil if they are no point of the group.
+    /// Decodes a compressed point of 48 (G1) or 96 (G2) bytes; nil if it is malformed or outside the subgroup.
     package init?(compressed bytes: some Collection<UInt8>) {
         guard let point = AffinePoint<C>(compressed: bytes), C.contains(point) else { return nil }
         self.init(point)
@@ -95,7 +97,7 @@ extension Point where C: BLS12381.Group {
         sum(of: [point.affine], times: [number.number])
     }
 
-    /// The sum of the points, each multiplied with its number. There are as many numbers as points.
+    /// Multi-scalar multiplication. There must be as many scalars as points.
     package static func sum(of points: [Self], times numbers: [BLS12381.Scalar]) -> Self {
         sum(of: affine(points), times: numbers.map(\.number))
     }

@@ -1,9 +1,8 @@
-/// The curve BLS12-381, with the operations of EIP-2537. Points and numbers are bytes as it writes them; nil means an invalid
-/// input.
+/// The BLS12-381 operations of EIP-2537. Inputs and outputs use the EIP's encoding, and nil means invalid input.
 package enum BLS12381 {
     package static func addG1(_ input: UnsafeRawBufferPointer) -> [UInt8]? { add(input, G1Curve.self) }
     package static func addG2(_ input: UnsafeRawBufferPointer) -> [UInt8]? { add(input, G2Curve.self) }
-    /// The sum of points, each multiplied with its number.
+    /// Multi-scalar multiplication (MSM).
     package static func multiplyG1(_ input: UnsafeRawBufferPointer) -> [UInt8]? { multiplyG1(input, until: nil) }
     package static func multiplyG2(_ input: UnsafeRawBufferPointer) -> [UInt8]? { multiplyG2(input, until: nil) }
 
@@ -25,17 +24,17 @@ package enum BLS12381 {
         input.isEmpty ? nil : pairingIsOne(encoded: input, until: isCancelled)
     }
 
-    /// The point of G1 that an element of the field is mapped to.
+    /// Maps an element of Fp to G1.
     package static func mapToG1(_ input: UnsafeRawBufferPointer) -> [UInt8]? {
         guard let element = Base(encoded: input) else { return nil }
         let point = isogenousToG1.map(element)
         return (point.times(x) + point).affine.encoded
     }
 
-    /// The point of G2 that an element of the quadratic extension is mapped to.
+    /// Maps an element of Fp2 to G2.
     package static func mapToG2(_ input: UnsafeRawBufferPointer) -> [UInt8]? {
         guard let element = Fp2<Base>(encoded: input) else { return nil }
-        // (x² - x - 1) P + (x - 1) ψ(P) + ψ²(2P) is a multiple of P in the group (RFC 9380, appendix G.3).
+        // Clear the cofactor: (x² - x - 1) P + (x - 1) ψ(P) + ψ²(2P) (RFC 9380, appendix G.3).
         let point = isogenousToG2.map(element), psi = point.psi
         let timesX = -point.times(x)
         let rest = -(timesX + psi).times(x) - timesX - psi - point

@@ -1,5 +1,5 @@
 extension BN254 {
-    /// The number that the curve is made from: the order of the groups is 36x⁴ + 36x³ + 18x² + 6x + 1.
+    /// The curve parameter x. The group order is 36x⁴ + 36x³ + 18x² + 6x + 1.
     static let x: UInt64 = 0x44e9_92b4_4a69_09f1
 
     static let order: [UInt64] = [
@@ -10,23 +10,26 @@ extension BN254 {
         package static let b: Base = 3
         package static let generator = AffinePoint<G1Curve>(x: 1, y: 2)
         package static var order: [UInt64] { BN254.order }
-        /// The whole curve is the group.
+        /// The cofactor is 1, so every point of the curve is in G1.
         package static func contains(_ point: AffinePoint<G1Curve>) -> Bool { true }
 
-        /// A cube root of one: (βx, y) is the product of (x, y) with λ, a cube root of one modulo the order.
+        /// The cube root of unity β. The endomorphism (βx, y) is multiplication by λ, a cube root of unity modulo the
+        /// order.
         private static let beta: Base = 0x59e26bcea0d48bacd4f263f1acdb5c4f5763473177fffffe
 
         package static func images(of point: AffinePoint<G1Curve>) -> [AffinePoint<G1Curve>] {
             [point, AffinePoint(x: point.x * beta, y: point.y)]
         }
 
-        /// (a, b) with a + bλ = number, by the short vectors (6x²+4x+1, 2x+1) and (2x+1, -6x²-2x), for which that is zero.
-        /// Their multiples that are nearest to (number, 0) are subtracted from it (Gallant, Lambert and Vanstone, 2001).
+        /// The GLV decomposition: returns short (a, b) with a + bλ = number (Gallant, Lambert and Vanstone, 2001).
+        ///
+        /// It subtracts from (number, 0) the nearest point of the lattice a + bλ = 0, whose short basis is (6x²+4x+1,
+        /// 2x+1) and (2x+1, -6x²-2x).
         package static func split(_ number: [UInt64]) -> [SignedPart] {
             let x = UInt128(BN254.x), short = 2 * x + 1, long = 6 * x * x + 2 * x
             let low = UInt128(number[1]) << 64 | UInt128(number[0]),
                 high = UInt128(number[3]) << 64 | UInt128(number[2])
-            // 2^256 long / order and 2^256 short / order.
+            // The constants are 2^256 · long / order and 2^256 · short / order.
             let first = productAbove256(low, high, 0x4ccef014a773d2cf7a7bd9d4391eb18d, 2)
             let second = productAbove256(low, high, 0x2d91d232ec7e0b3d7, 0)
             let a = low &- first &* (long + short) &- second &* short
@@ -37,7 +40,7 @@ extension BN254 {
             }
         }
 
-        /// The product of two numbers, given by halves, divided by 2^256 and rounded.
+        /// The product of two 256-bit integers, given as 128-bit halves, divided by 2^256 and rounded.
         private static func productAbove256(
             _ aLow: UInt128, _ aHigh: UInt128, _ bLow: UInt128, _ bHigh: UInt128
         ) -> UInt128 {
@@ -68,14 +71,14 @@ extension BN254 {
         package static var isMultiplied: Bool { false }
         package static let psi = psiFactors()
 
-        /// [x+1]P + ψ([x]P) + ψ²([x]P) = ψ³([2x]P) (El Housni, Guillevic and Piellard, 2022).
+        /// The subgroup check: [x+1]P + ψ([x]P) + ψ²([x]P) = ψ³([2x]P) (El Housni, Guillevic and Piellard, 2022).
         package static func contains(_ point: AffinePoint<G2Curve>) -> Bool {
             let multiple = Point(point).times(BN254.x)
             let psi = multiple.psi, psi2 = psi.psi
             return multiple + point + psi + psi2 == psi2.psi.doubled
         }
 
-        /// ψ multiplies with p, which is 6x² modulo the order.
+        /// On G2, ψ is multiplication by p, which is 6x² modulo the order.
         package static func images(of point: AffinePoint<G2Curve>) -> [AffinePoint<G2Curve>] { [point, point.psi] }
 
         package static func split(_ number: [UInt64]) -> [SignedPart] {

@@ -1,4 +1,4 @@
-/// The curve of EIP-196 and EIP-197, also called alt_bn128. Points are bytes as these EIPs write them.
+/// The curve of EIP-196 and EIP-197, also called alt_bn128. Inputs and outputs use the encoding of these EIPs.
 package enum BN254 {
     /// The sum of two points; nil if one isn't on the curve. Missing bytes at the end of the input are zero.
     package static func add(_ input: UnsafeRawBufferPointer) -> [UInt8]? {
@@ -10,7 +10,7 @@ package enum BN254 {
         }
     }
 
-    /// The product of a point with a number; nil if it isn't on the curve.
+    /// Scalar multiplication; nil if the point isn't on the curve.
     package static func multiply(_ input: UnsafeRawBufferPointer) -> [UInt8]? {
         withPadding(input, to: 96) { input in
             guard let point = AffinePoint<G1Curve>(encoded: input.part(0, 64)) else { return nil }
@@ -27,7 +27,7 @@ package enum BN254 {
         pairingIsOne(encoded: input, until: isCancelled)
     }
 
-    /// Calls the function with as many bytes as it reads.
+    /// Calls `body` with the input truncated or zero-padded to `count` bytes.
     private static func withPadding(
         _ input: UnsafeRawBufferPointer, to count: Int, _ body: (UnsafeRawBufferPointer) -> [UInt8]?
     ) -> [UInt8]? {

@@ -28,10 +28,10 @@ extension Fp12 {
     private static func triple(_ a: Fp2<Base>, minusTwice b: Fp2<Base>) -> Fp2<Base> { (a - b).doubled + a }
     private static func triple(_ a: Fp2<Base>, plusTwice b: Fp2<Base>) -> Fp2<Base> { (a + b).doubled + a }
 
-    /// The power with an exponent as signed digits, the lowest first.
+    /// Exponentiation by an exponent given as signed digits (wNAF), least significant first.
     func cyclotomicPower(_ digits: [Int8]) -> Self {
         guard let last = digits.last, let largest = digits.max() else { return .one }
-        // With the exponents 1, 3, 5 and so on.
+        // The odd powers: 1, 3, 5 and so on.
         var powers = [self]
         if largest > 1 {
             let square = cyclotomicSquare
@@ -48,7 +48,8 @@ extension Fp12 {
         return result
     }
 
-    /// The power with an exponent of which few bits are 1: only their squares need all coordinates.
+    /// Exponentiation by an exponent of low Hamming weight. It uses compressed squarings, and decompresses only those
+    /// for the set bits.
     func cyclotomicPower(sparse exponent: UInt64) -> Self {
         var square = self, factors: [Self] = []
         for bit in 0..<(64 - exponent.leadingZeroBitCount) {
@@ -59,7 +60,7 @@ extension Fp12 {
         return factors.dropFirst().reduce(factors.first ?? .one, *)
     }
 
-    /// The elements with the coordinates that `compressedSquare` leaves out (Karabina, 2013, theorem 3.1).
+    /// Decompresses elements, restoring the coordinates that `compressedSquare` omits (Karabina, 2013, theorem 3.1).
     private static func expanded(_ elements: [Self]) -> [Self] {
         let fractions = elements.map { element in
             let (a, b) = (element.c0, element.c1)

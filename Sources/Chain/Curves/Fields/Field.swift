@@ -1,6 +1,6 @@
-/// A finite field: the coordinates of points, and the towers that pairings end in.
+/// A finite field: a prime field, or one of the extension fields that pairings use.
 ///
-/// Nothing here is secret, so operations may take as long as their operands make them.
+/// Operations aren't constant-time, because no operand is secret.
 package protocol Field: Equatable, Sendable {
     static var zero: Self { get }
     static var one: Self { get }
@@ -20,7 +20,7 @@ extension Field {
     package static func -= (a: inout Self, b: Self) { a = a - b }
     package static func *= (a: inout Self, b: Self) { a = a * b }
 
-    /// The power with an exponent of limbs, the lowest first, four bits at a time.
+    /// Exponentiation with 4-bit windows. The exponent's limbs are least significant first.
     @inline(never)
     package func power(_ exponent: [UInt64]) -> Self {
         var powers = [Self.one, self]
@@ -36,7 +36,8 @@ extension Field {
         return result
     }
 
-    /// The inverses of all elements for one inversion and three products each (Montgomery); zero for zero.
+    /// Batch inversion by Montgomery's trick: one inversion in total, and three multiplications per element. Zero maps
+    /// to zero.
     package static func inverses(_ elements: [Self]) -> [Self] {
         var product = Self.one
         var inverses = elements.map { element in

@@ -67,10 +67,10 @@ struct Fp12<Base: TowerBase>: Field {
         return Self(c0 * norm, .zero - c1 * norm)
     }
 
-    /// The power with the exponent p^6, which is the inverse in the cyclotomic subgroup.
+    /// The element raised to p^6, which is its inverse in the cyclotomic subgroup.
     var conjugate: Self { Self(c0, .zero - c1) }
 
-    /// The power with the exponent p.
+    /// The Frobenius map: the element raised to p.
     var frobenius: Self {
         let g = Base.frobenius
         return Self(

@@ -1,12 +1,12 @@
-/// The numbers modulo a prime.
+/// The integers modulo a prime.
 package protocol PrimeField: Field, ExpressibleByIntegerLiteral where IntegerLiteralType == StaticBigInt {
-    /// The limbs of the prime, the lowest first.
+    /// The prime's 64-bit limbs, least significant first.
     static var modulus: [UInt64] { get }
-    /// A number below the modulus, given by as many limbs as that has.
+    /// Creates an element from an integer below the modulus, with as many limbs as the modulus.
     init(belowModulus limbs: [UInt64])
-    /// The number, as limbs.
+    /// The element as an integer below the modulus, in limbs.
     var number: [UInt64] { get }
-    /// From as many bytes as the limbs have, the highest first; nil if the number isn't below the modulus.
+    /// Reads `byteCount` big-endian bytes; nil if the integer isn't below the modulus.
     init?(reading bytes: UnsafePointer<UInt8>)
     func write(to bytes: UnsafeMutablePointer<UInt8>)
 }
@@ -25,7 +25,7 @@ extension PrimeField {
     /// The number of bytes of an element.
     package static var byteCount: Int { modulus.count * 8 }
 
-    /// A number of `byteCount` bytes, the highest first; nil if it isn't below the modulus or of another length.
+    /// Decodes `byteCount` big-endian bytes; nil if the length is wrong, or the integer isn't below the modulus.
     package init?(_ bytes: some Collection<UInt8>) {
         let element = Array(bytes).withUnsafeBufferPointer { bytes in
             bytes.count == Self.byteCount ? bytes.baseAddress.flatMap(Self.init(reading:)) : nil
@@ -34,7 +34,7 @@ extension PrimeField {
         self = element
     }
 
-    /// `byteCount` bytes, the highest first.
+    /// The big-endian encoding, of `byteCount` bytes.
     package var bytes: [UInt8] {
         var bytes = [UInt8](repeating: 0, count: Self.byteCount)
         bytes.withUnsafeMutableBufferPointer { bytes in
@@ -43,7 +43,7 @@ extension PrimeField {
         return bytes
     }
 
-    /// A number of any length, modulo the prime.
+    /// Reduces a big-endian integer of any length modulo the prime.
     package init(reducing bytes: some Collection<UInt8>) {
         self = bytes.reduce(.zero) { $0 * Self(256) + Self(UInt64($1)) }
     }
@@ -51,9 +51,9 @@ extension PrimeField {
     package func power(_ exponent: UInt64) -> Self { power([exponent]) }
 }
 
-/// Whole numbers as limbs, the lowest first.
+/// Arithmetic on unsigned integers stored as 64-bit limbs, least significant first.
 enum Limbs {
-    /// From bytes, the highest first, a multiple of 8.
+    /// Converts big-endian bytes, whose count must be a multiple of 8.
     static func read(_ bytes: some Collection<UInt8>) -> [UInt64] {
         var limbs: [UInt64] = []
         var limb: UInt64 = 0
@@ -70,7 +70,7 @@ enum Limbs {
         return false
     }
 
-    /// A number modulo a prime that isn't much smaller.
+    /// Reduces by repeated subtraction, so the input must be at most a small multiple of the prime.
     static func reduce(_ limbs: [UInt64], modulo prime: [UInt64]) -> [UInt64] {
         var rest = limbs
         while !isBelow(rest, prime) {
@@ -98,19 +98,21 @@ enum Limbs {
         return quotient
     }
 
-    /// The rest and the quotient of a number of four limbs that is below the square of the divisor.
+    /// Returns the remainder and the quotient of a four-limb integer that is below the square of the divisor.
     static func divide(_ limbs: [UInt64], by divisor: UInt128) -> [SignedPart] {
         let low = UInt128(limbs[1]) << 64 | UInt128(limbs[0]), high = UInt128(limbs[3]) << 64 | UInt128(limbs[2])
         let (quotient, rest) = divisor.dividingFullWidth((high, low))
         return [SignedPart(magnitude: rest), SignedPart(magnitude: quotient)]
     }
 
-    /// Digits of a number, the lowest first: zero, or odd between -2^(width-1) and 2^(width-1) with at least width - 1 zeros
-    /// after it. But the highest are 1, 1 instead of -1, 0, 1, which spares a doubling.
+    /// Returns the windowed non-adjacent form (wNAF), least significant digit first.
+    ///
+    /// Each nonzero digit is odd, between -2^(width-1) and 2^(width-1), and followed by at least width - 1 zeros. As an
+    /// exception, the top digits -1, 0, 1 become 1, 1, which saves a doubling.
     static func signedDigits(_ number: UInt128, width: Int) -> [Int8] {
         let mask = UInt128(1) << width - 1
         var digits: [Int8] = []
-        // What is left is the sum of both, which could be one too many for the type.
+        // The remaining value is `rest + carry`, which could overflow `UInt128`.
         var rest = number, carry: UInt128 = 0
         while rest > 0 || carry > 0 {
             var digit = 0

@@ -95,7 +95,7 @@ extension BLS12381 {
         package static func timesXi(_ a: Pair) -> Pair { starling_bls12381_pair_times_xi(a) }
     }
 
-    /// A number modulo the order of the groups.
+    /// An element of the scalar field: an integer modulo the group order r.
     package struct Scalar: PrimeField {
         var limbs: starling_bls12381_scalar
 

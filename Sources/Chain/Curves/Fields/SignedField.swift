@@ -1,16 +1,16 @@
-/// A field in which an element and its negative are told apart, and roots are taken.
+/// A field with square roots, and with sign conventions that distinguish an element from its negative.
 package protocol SignedField: Field {
     /// The square root; nil if there is none.
     var squareRoot: Self? { get }
-    /// The square root or, if there is none, that of the negative, if there is one.
+    /// The square root if there is one. Otherwise Fp returns the root of the negative, and Fp2 returns zero.
     var squareRootOrOfNegative: Self { get }
-    /// The sign of RFC 9380, section 4.1.
+    /// The function `sgn0` of RFC 9380, section 4.1.
     var isOdd: Bool { get }
-    /// Whether the element comes after its negative in the order of `bytes`.
+    /// Whether the element is lexicographically larger than its negative: the sign bit of a compressed point.
     var isLarge: Bool { get }
     /// The number of bytes of an element.
     static var byteCount: Int { get }
-    /// The element's numbers, the highest byte first.
+    /// The big-endian encoding.
     var bytes: [UInt8] { get }
     init?(_ bytes: some Collection<UInt8>)
 }

@@ -1,17 +1,18 @@
 import EthCrypto
 import Primitives
 
-/// A blob with the commitment that it is said to have.
+/// A blob with its claimed KZG commitment.
 package struct CommittedBlob: Sendable {
     typealias Scalar = BLS12381.Scalar
     typealias G1 = BLS12381.G1
 
     private let polynomial: BlobPolynomial
     private let commitment: G1
-    /// A hash of both: `compute_challenge` of the consensus specification.
+    /// The Fiat-Shamir challenge for the blob and commitment: `compute_challenge` of the consensus specification.
     private let challenge: Scalar
 
-    /// - Returns: nil if the blob has numbers that aren't below the order of the groups, or if the commitment is no point.
+    /// - Returns: nil if the blob has the wrong length or a non-canonical field element, or if the commitment isn't a
+    ///   point of G1.
     package init?(_ blob: ArraySlice<UInt8>, commitment: ArraySlice<UInt8>) {
         guard let polynomial = BlobPolynomial(blob), let point = G1(compressed: commitment) else { return nil }
         (self.polynomial, self.commitment) = (polynomial, point)
@@ -27,11 +28,12 @@ package struct CommittedBlob: Sendable {
 
     // MARK: Proofs
 
-    // Each proof says that a difference is zero. All differences are multiplied with factors and added. If the sum is zero, so are
-    // they, but for a chance of some 2^-240: the factors come from a hash of everything, so nobody can make proofs that fit them.
+    // Proofs are verified in a batch, by checking one random linear combination of their equations. A false proof
+    // passes with a probability of about 2^-240. The factors are powers of a hash of all inputs, so a prover can't
+    // adapt proofs to them.
 
-    /// Whether the blobs have their commitments, by one proof each (EIP-4844): of the value at the challenge, which nobody could know
-    /// before the blob.
+    /// Verifies the commitments with one proof per blob (EIP-4844). Each proof opens its polynomial at the challenge,
+    /// which can't be known before the blob.
     package static func verify(_ blobs: [Self], blobProofs: [ArraySlice<UInt8>]) -> Bool {
         guard let proofs = points(blobProofs), proofs.count == blobs.count else { return false }
         let factors = RootsOfUnity.powers(of: factor(blobs, blobProofs), count: blobs.count)
@@ -48,10 +50,11 @@ package struct CommittedBlob: Sendable {
         return KZG.isProduct(claim, of: .sum(of: proofs, times: factors), with: TrustedSetup.tau)
     }
 
-    /// Whether the blobs have their commitments, by a proof for each of their 128 cells (EIP-7594).
+    /// Verifies the commitments with one proof for each of a blob's 128 cells (EIP-7594).
     ///
-    /// A cell has the values at those 64 places x where x^64 is a certain number s. There p is the same as its remainder by X^64 - s,
-    /// whose coefficient i is the sum of p's coefficients 64j + i times s^j. With the commitment R of that remainder:
+    /// A cell holds the evaluations of the polynomial p on a coset: the 64 points x with x^64 = s, for the cell's
+    /// constant s. There p equals its remainder modulo X^64 - s, whose coefficient i is the sum over j of p's
+    /// coefficient 64j + i times s^j. With that remainder's commitment R, the proof π satisfies:
     ///
     ///     C - R = (τ^64 - s)·π
     package static func verify(_ blobs: [Self], cellProofs: [ArraySlice<UInt8>]) -> Bool {
@@ -86,7 +89,7 @@ package struct CommittedBlob: Sendable {
         return KZG.isProduct(claim, of: .sum(of: proofs, times: factors), with: TrustedSetup.tauTo64)
     }
 
-    /// Whether the blobs have their commitments, without any proofs. It takes longer than valid ones.
+    /// Verifies the commitments by recomputing them, without proofs. This is slower than verifying proofs.
     package static func areRight(_ blobs: [Self]) -> Bool {
         let factors = RootsOfUnity.powers(of: factor(blobs, []), count: blobs.count)
         var sum = [Scalar](repeating: .zero, count: KZG.valuesPerBlob)
@@ -99,7 +102,7 @@ package struct CommittedBlob: Sendable {
     private static let cellsPerBlob = 128
     private static let valuesPerCell = 64
 
-    /// For each cell the 64th power of its places: the 128th roots of unity.
+    /// Each cell's constant s: the 128th roots of unity, in bit-reversed order.
     private static let cellPlaces: [Scalar] = {
         let roots = RootsOfUnity.powers(of: .rootOfUnity(exponent: 7), count: cellsPerBlob)
         return roots.indices.map { roots[RootsOfUnity.reversed($0, bits: 7)] }

@@ -1,11 +1,12 @@
-/// The numbers w^i at which a blob has its values, with w^4096 = 1, and the fast Fourier transform between values and coefficients.
+/// The evaluation domain of a blob, the 4,096th roots of unity, and the FFT between evaluations and coefficients.
 ///
-/// Values are in bit-reversed order, as in blobs: so both directions work in place, and the first half of an extended blob is the blob.
+/// Evaluations are in bit-reversed order, as in blobs. Both directions therefore work in place, and the first half of
+/// an extended blob is the blob itself.
 enum RootsOfUnity {
     typealias Scalar = BLS12381.Scalar
 
     private static let exponent = 12
-    /// All of them, in the order of the powers.
+    /// The roots w^0, w^1, …, in natural order.
     private static let all = powers(of: .rootOfUnity(exponent: exponent), count: 1 << exponent)
 
     /// 1, x, x^2, …
@@ -17,12 +18,12 @@ enum RootsOfUnity {
         }
     }
 
-    /// The number with the lowest `count` bits of `index` in the reverse order.
+    /// Reverses the lowest `count` bits of `index`.
     static func reversed(_ index: Int, bits count: Int) -> Int {
         Int(truncatingIfNeeded: UInt64(truncatingIfNeeded: index).bitReversed >> UInt64(64 - count))
     }
 
-    /// Replaces 4,096 coefficients by values (Gentleman and Sande).
+    /// The forward FFT: replaces 4,096 coefficients with evaluations (Gentleman-Sande butterflies).
     static func evaluate(_ numbers: inout [Scalar]) {
         var half = numbers.count / 2
         while half > 0 {
@@ -35,7 +36,8 @@ enum RootsOfUnity {
         }
     }
 
-    /// Replaces 4,096 values by coefficients: the steps of `evaluate` undone, each up to a factor of two (Cooley and Tukey).
+    /// The inverse FFT: replaces 4,096 evaluations with coefficients (Cooley-Tukey butterflies). Each stage undoes one
+    /// of `evaluate` up to a factor of two, which the final scaling removes.
     static func interpolate(_ numbers: inout [Scalar]) {
         var half = 1
         while half < numbers.count {
@@ -50,7 +52,8 @@ enum RootsOfUnity {
         for index in numbers.indices { numbers[index] = numbers[index] * factor }
     }
 
-    /// The pairs of a step, `half` apart in blocks of twice that, each with the index of its root.
+    /// Calls `body` for each butterfly of a stage, with its two indices, which are `half` apart, and the index of its
+    /// twiddle factor.
     @inline(__always)
     private static func forEachPair(_ count: Int, _ half: Int, _ body: (Int, Int, Int) -> Void) {
         for block in stride(from: 0, to: count, by: 2 * half) {

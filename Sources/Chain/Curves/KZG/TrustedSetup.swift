@@ -1,6 +1,6 @@
 import CTrustedSetup
 
-/// Powers of a number τ that nobody knows, as points: what Ethereum's ceremony of 2023 has made.
+/// The powers of the secret τ as curve points, from Ethereum's KZG ceremony of 2023.
 enum TrustedSetup {
     typealias G1 = BLS12381.G1
     typealias G2 = BLS12381.G2
@@ -11,7 +11,7 @@ enum TrustedSetup {
 
     /// G, τ·G … τ^63·G.
     static let firstPowers = (0..<64).map(power)
-    /// As many as a blob has values.
+    /// All 4,096 powers in G1.
     static let allPowers = (0..<KZG.valuesPerBlob).map(power)
 
     /// τ^exponent·G.
@@ -19,7 +19,7 @@ enum TrustedSetup {
         guard let point = AffinePoint<BLS12381.G1Curve>(compressed: bytes(48 * exponent, 48)) else {
             preconditionFailure("the setup has points")
         }
-        // That it is in the group needs no check.
+        // The embedded setup is trusted, so the subgroup check is skipped.
         return G1(point)
     }
 

@@ -1,29 +1,29 @@
-/// A curve y² = x³ + ax + b with an isogeny to one that has a = 0: where the simplified map of Shallue, van de Woestijne and
-/// Ulas leads (RFC 9380, section 6.6.2), which needs a and b.
+/// A curve y² = x³ + ax + b that is isogenous to `C`, for the simplified SWU map (RFC 9380, section 6.6.2). That map
+/// needs nonzero a and b, but `C` has a = 0.
 struct IsogenousCurve<C: Curve> where C.Coordinate: SignedField {
     typealias Element = C.Coordinate
     var a, b, z: Element
-    /// The square root of -z, if -1 is no square.
+    /// The square root of -z, in a field where -1 is not a square; otherwise nil.
     var rootOfMinusZ: Element?
-    /// The isogeny: x is xNumerator(x) / xDenominator(x) and y is y yNumerator(x) / yDenominator(x). The coefficients of the
-    /// polynomials start with the lowest.
+    /// The isogeny's polynomials, lowest degree first. It maps (x, y) to (xNumerator(x) / xDenominator(x), y ·
+    /// yNumerator(x) / yDenominator(x)).
     var xNumerator, xDenominator, yNumerator, yDenominator: [Element]
 
-    /// The point that an element of the field is mapped to, before it is multiplied into the group.
+    /// Maps a field element to a point of `C`. The caller must clear the cofactor.
     func map(_ element: Element) -> Point<C> {
         let zuu = z * element.squared
         let divisor = zuu.squared + zuu
         let x = divisor.isZero ? (z * a).inverse * b : (divisor + .one) * (divisor * -a).inverse * b
-        // Either x or zuu x is on the curve: the right sides differ by the factor zuu³.
+        // Either x or zuu·x is the x-coordinate of a point: the equation's right sides differ by the non-square zuu³.
         let (root, isSquare) = root(right(x))
         return isSquare ? isogeny(x, root, like: element) : isogeny(zuu * x, zuu * element * root, like: element)
     }
 
-    /// The square root or, if there is none, that of the product with z.
+    /// Returns the square root of `side` or, if it is not a square, of z · `side`.
     private func root(_ side: Element) -> (root: Element, isSquare: Bool) {
         let root = side.squareRootOrOfNegative
         if root.squared == side { return (root, true) }
-        // The product is that of the negatives too, of which the roots are known where -1 is no square.
+        // If -1 is not a square, `root` is √(-side), so √(z·side) = √(-z) · `root`.
         return (rootOfMinusZ.map { $0 * root } ?? (side * z).squareRoot ?? .zero, false)
     }
 

@@ -1,23 +1,26 @@
-/// The line through points of the twist, at a point (x, y) of the first group: `y` y + `x` x + `constant`, where each has its
-/// place in Fp12. Factors of subfields don't matter, because the final exponentiation makes them one.
+/// The coefficients of a line function through points of the twist. At a G1 point (x, y), its value is the sparse Fp12
+/// element with the terms `y`·y, `x`·x and `constant`. Factors in a subfield don't matter, because the final
+/// exponentiation maps them to one.
 struct Line<Base: TowerBase> {
     var y, x, constant: Fp2<Base>
 }
 
-/// A point of the twist as (x / z, y / z), which moves on in Miller's loop and gives the lines on its way.
+/// The running point of the Miller loop, in homogeneous projective coordinates (x / z, y / z). Each step returns a line
+/// function.
 ///
-/// The formulas are those of Costello, Lange and Naehrig, "Faster Pairing Computations on Curves with High-Degree Twists"
-/// (2010), without their halves.
+/// The formulas are those of Costello, Lange and Naehrig, "Faster Pairing Computations on Curves with High-Degree
+/// Twists" (2010), scaled to avoid divisions by two.
 struct LoopPoint<C: Twist> {
     typealias Coordinate = Fp2<C.Base>
     private var x, y, z: Coordinate
 
     init(_ point: AffinePoint<C>) { (x, y, z) = (point.x, point.y, .one) }
 
-    /// Where the formulas don't hold, for sums with infinity and for doublings by addition, z becomes zero and stays so.
+    /// False after any exceptional case of the formulas (a sum with infinity, or adding a point to itself), because z
+    /// then stays zero.
     static func == (a: Self, b: AffinePoint<C>) -> Bool { !a.z.isZero && a.x == b.x * a.z && a.y == b.y * a.z }
 
-    /// Doubles the point. The line is its tangent.
+    /// Doubles the point, and returns its tangent line.
     @inline(never)
     mutating func double() -> Line<C.Base> {
         let xx = x.squared, yy = y.squared, zz = z.squared
@@ -31,7 +34,7 @@ struct LoopPoint<C: Twist> {
         return line
     }
 
-    /// Adds another point. The line goes through both.
+    /// Adds another point, and returns the line through both.
     @inline(never)
     mutating func add(_ other: AffinePoint<C>) -> Line<C.Base> {
         let theta = y - other.y * z, lambda = x - other.x * z
@@ -46,7 +49,8 @@ struct LoopPoint<C: Twist> {
 }
 
 extension Fp12 {
-    /// The product with a line at a point.
+    /// Multiplies by a line function evaluated at a G1 point. `isMultiplied` is the twist's type
+    /// (`Twist.isMultiplied`).
     @inline(never)
     func times<C: Curve>(_ line: Line<Base>, at point: AffinePoint<C>, isMultiplied: Bool) -> Self
     where C.Coordinate == Base {

@@ -6,7 +6,8 @@ extension PairingCurves {
         finalPower(millerLoop(pairs.filter { !$0.0.isInfinity && !$0.1.isInfinity }).product) == .one
     }
 
-    /// As `pairingIsOne`, with points as bytes, one pair after the other; nil if one isn't in its group.
+    /// Like `pairingIsOne(_:)`, for concatenated encoded pairs; nil if the input is malformed, or a point is outside
+    /// its subgroup.
     ///
     /// - Parameter isCancelled: polled after every 32 pairs. The result is nil once it returns true.
     static func pairingIsOne(encoded input: UnsafeRawBufferPointer, until isCancelled: (() -> Bool)?) -> Bool?
@@ -24,7 +25,7 @@ extension PairingCurves {
             guard let a = AffinePoint<G1Curve>(encodedMember: input.part(start, first)),
                 let b = AffinePoint<G2Curve>(encoded: input.part(start + first, second))
             else { return nil }
-            // Miller's loop finds points outside the group, but there is none for pairs with infinity.
+            // The Miller loop does the G2 subgroup check, but pairs with infinity skip that loop.
             if a.isInfinity {
                 guard G2Curve.contains(b) else { return nil }
             } else if !b.isInfinity {
@@ -35,8 +36,8 @@ extension PairingCurves {
         return areInGroup ? finalPower(earlier.map { $0 * product } ?? product) == .one : nil
     }
 
-    /// Miller's loop, for all pairs at once: they share the squares. Only points of the second group end where it says
-    /// `areInGroup`.
+    /// Runs the Miller loop for all pairs at once, so that they share the squarings. `areInGroup` is whether all second
+    /// points are in G2, which the final running points show (`end(of:)`).
     private static func millerLoop(_ pairs: [Pair]) -> (product: Fp12<Base>, areInGroup: Bool) {
         var points = pairs.map { LoopPoint($0.1) }
         var result = Fp12<Base>.one
@@ -56,7 +57,7 @@ extension PairingCurves {
         return (result, zip(points, pairs).allSatisfy { $0 == end(of: $1.1) })
     }
 
-    /// The power with the exponent (p¹² - 1) / order, or a multiple of that by a number without common factors with the order.
+    /// The final exponentiation, by (p¹² - 1) / order times a factor coprime to the order.
     private static func finalPower(_ f: Fp12<Base>) -> Fp12<Base> {
         let power = f.conjugate * f.inverse
         return lastPower(power.frobenius.frobenius * power)
@@ -70,12 +71,13 @@ extension BN254 {
         return [psi, -psi.psi]
     }
 
-    /// 6x + 2 + p - p² + p³ is a multiple of the order. Of the twist's points, only those of the group are zero times
-    /// 6x + 2 + ψ - ψ² + ψ³: its norm and the number of points have no other common factor (El Housni, Guillevic and Piellard,
-    /// 2022).
+    /// 6x + 2 + p - p² + p³ is a multiple of the order. The endomorphism 6x + 2 + ψ - ψ² + ψ³ maps a point of the twist
+    /// to zero only if it is in G2, because its norm and the number of points have no other common factor (El Housni,
+    /// Guillevic and Piellard, 2022).
     static func end(of point: AffinePoint<G2Curve>) -> AffinePoint<G2Curve> { -point.psi.psi.psi }
 
-    /// By the exponent 2x(6x² + 3x + 1)(p⁴ - p² + 1) / order (Fuentes-Castañeda, Knapp and Rodríguez-Henríquez, 2011).
+    /// Raises to the power 2x(6x² + 3x + 1)(p⁴ - p² + 1) / order (Fuentes-Castañeda, Knapp and Rodríguez-Henríquez,
+    /// 2011).
     static func lastPower(_ f: Fp12<Base>) -> Fp12<Base> {
         let digits = Limbs.signedDigits(UInt128(x), width: 4)
         let f2x = f.cyclotomicPower(digits).cyclotomicSquare
@@ -91,10 +93,11 @@ extension BN254 {
 extension BLS12381 {
     static func lastPoints(_ point: AffinePoint<G2Curve>) -> [AffinePoint<G2Curve>] { [] }
 
-    /// As for `G2Curve.contains`.
+    /// The same condition as in `G2Curve.contains`.
     static func end(of point: AffinePoint<G2Curve>) -> AffinePoint<G2Curve> { -point.psi }
 
-    /// By the exponent 3(p⁴ - p² + 1) / order = (x - 1)²(x + p)(x² + p² - 1) + 3 (Hayashida, Hayasaka and Teruya, 2020).
+    /// Raises to the power 3(p⁴ - p² + 1) / order = (x - 1)²(x + p)(x² + p² - 1) + 3 (Hayashida, Hayasaka and Teruya,
+    /// 2020).
     static func lastPower(_ f: Fp12<Base>) -> Fp12<Base> {
         // x is negative, and conjugates are inverses.
         func powerOfX(_ f: Fp12<Base>) -> Fp12<Base> { f.cyclotomicPower(sparse: x).conjugate }

@@ -3,25 +3,26 @@ protocol PairingCurves {
     associatedtype Base: TowerBase
     associatedtype G1Curve: Curve where G1Curve.Coordinate == Base
     associatedtype G2Curve: Twist where G2Curve.Base == Base
-    /// The number that Miller's loop multiplies with, without its sign: digits 1, 0 and -1, the lowest first.
+    /// The absolute value of the Miller loop's scalar, as signed digits (1, 0, -1), least significant first.
     static var loopDigits: [Int8] { get }
-    /// What is added to a point of the second group after the loop.
+    /// The points to add to the running point after the loop, for a G2 input.
     static func lastPoints(_ point: AffinePoint<G2Curve>) -> [AffinePoint<G2Curve>]
-    /// Where the loop and these additions lead a point of the second group, and no other point of the curve.
+    /// The running point expected after the loop and `lastPoints`. Only inputs in G2 reach it, so it serves as the
+    /// subgroup check.
     static func end(of point: AffinePoint<G2Curve>) -> AffinePoint<G2Curve>
-    /// The power with the exponent (p⁴ - p² + 1) / order, or with a multiple of it by a number without common factors with
-    /// the order, of an element of the cyclotomic subgroup.
+    /// The hard part of the final exponentiation: raises an element of the cyclotomic subgroup to (p⁴ - p² + 1) /
+    /// order, times a factor coprime to the order.
     static func lastPower(_ f: Fp12<Base>) -> Fp12<Base>
 }
 
-/// A curve over Fp2 that is isomorphic in Fp12 to the curve of the first group.
+/// A sextic twist: a curve over Fp2 that is isomorphic over Fp12 to the curve of G1.
 package protocol Twist: Curve where Coordinate == Fp2<Base> {
     associatedtype Base: TowerBase
-    /// Whether b is multiplied with ξ, for (x / w², y / w³) to be on the curve of the first group. Else b is divided by it,
-    /// and that point is (xw², yw³).
+    /// Whether this is an M-type twist: b is multiplied by ξ, and (x / w², y / w³) is on the curve of G1. In a D-type
+    /// twist, b is divided by ξ, and that point is (xw², yw³).
     static var isMultiplied: Bool { get }
     static func timesB(_ a: Coordinate) -> Coordinate
-    /// What the endomorphism ψ multiplies the coordinates with, after their conjugation.
+    /// The factors by which the endomorphism ψ multiplies the conjugated coordinates.
     static var psi: (x: Fp2<Base>, y: Fp2<Base>) { get }
 }
 
@@ -35,8 +36,7 @@ extension Twist {
 }
 
 extension AffinePoint where C: Twist {
-    /// The endomorphism ψ: to the curve of the first group, the power with p there, and back. It multiplies the points of
-    /// the group with p.
+    /// The untwist-Frobenius-twist endomorphism ψ. On G2, it is multiplication by p.
     var psi: Self { Self(x: x.conjugate * C.psi.x, y: y.conjugate * C.psi.y) }
 }
 

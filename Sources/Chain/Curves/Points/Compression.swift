@@ -1,11 +1,11 @@
-/// Points as x and the sign of y, in the format of ZCash that Ethereum's consensus uses.
+/// Point compression to x and the sign of y, in the ZCash format that Ethereum's consensus layer uses.
 extension AffinePoint where C.Coordinate: SignedField {
     // The three highest bits, which no coordinate uses.
     private static var isCompressed: UInt8 { 0x80 }
     private static var isInfinite: UInt8 { 0x40 }
     private static var isLarge: UInt8 { 0x20 }
 
-    /// A point of the curve; nil if there is none with these bytes.
+    /// Decodes a point, without a subgroup check; nil if the bytes encode no point of the curve.
     init?(compressed bytes: some Collection<UInt8>) {
         guard bytes.count == C.Coordinate.byteCount, let flags = bytes.first, flags & Self.isCompressed != 0 else {
             return nil

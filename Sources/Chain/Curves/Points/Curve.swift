@@ -1,26 +1,26 @@
-/// A group of points of y² = x³ + b, with what makes it fast: endomorphisms, which multiply points with constants.
+/// A prime-order subgroup of the curve y² = x³ + b, with the endomorphisms that speed up scalar multiplication (GLV).
 package protocol Curve: Sendable {
     associatedtype Coordinate: Field
     static var b: Coordinate { get }
     static var generator: AffinePoint<Self> { get }
-    /// The order of the group: four limbs, the lowest first.
+    /// The group order as four limbs, least significant first.
     static var order: [UInt64] { get }
-    /// The images of a point whose multiples `split` counts.
+    /// Returns the point and its images under the endomorphisms, one for each part that `split` returns.
     static func images(of point: AffinePoint<Self>) -> [AffinePoint<Self>]
-    /// Numbers whose products with the images of a point add up to the point's product with `number`, which is below the
-    /// order.
+    /// Decomposes a scalar below the order into short parts, such that the sum of part i times image i is `number`
+    /// times the point.
     static func split(_ number: [UInt64]) -> [SignedPart]
-    /// Whether a point of the curve is in the group.
+    /// The subgroup check, for a point that is on the curve.
     static func contains(_ point: AffinePoint<Self>) -> Bool
 }
 
-/// A number between -2^128 and 2^128.
+/// One part of a decomposed scalar, between -2^128 and 2^128.
 package struct SignedPart {
     var magnitude: UInt128
     var isNegative = false
 }
 
-/// A point by its coordinates, or infinity as (0, 0), which is on no curve with another b than zero.
+/// A point in affine coordinates. Infinity is (0, 0), which isn't on the curve because b is nonzero.
 package struct AffinePoint<C: Curve>: Equatable, Sendable {
     var x, y: C.Coordinate
 
@@ -29,7 +29,7 @@ package struct AffinePoint<C: Curve>: Equatable, Sendable {
     var isOnCurve: Bool { isInfinity || y.squared == x.squared * x + C.b }
     static prefix func - (a: Self) -> Self { Self(x: a.x, y: -a.y) }
 
-    /// By the formulas of textbooks: one inversion is needed anyway if coordinates are asked for.
+    /// Adds with the affine formulas, because an affine result needs one inversion anyway.
     static func + (a: Self, b: Self) -> Self {
         if a.isInfinity { return b }
         if b.isInfinity { return a }

@@ -1,4 +1,4 @@
-/// Elements of fields as Ethereum's precompiled contracts read and write them.
+/// A field whose elements have an encoding in the precompiles' inputs and outputs.
 protocol EncodedField: Field {
     static var encodedCount: Int { get }
     /// `encodedCount` bytes; nil if a number isn't below the modulus.
@@ -6,9 +6,9 @@ protocol EncodedField: Field {
     func encode(to bytes: UnsafeMutableRawBufferPointer)
 }
 
-/// A field with numbers of `encodedCount` bytes, which may start with zeros.
+/// A base field whose elements are big-endian, and padded with leading zeros to `encodedCount` bytes.
 protocol EncodedBase: TowerBase, EncodedField {
-    /// Whether c1 comes first in the extension.
+    /// Whether an Fp2 element is encoded with c1 before c0.
     static var isSecondFirst: Bool { get }
 }
 
@@ -56,7 +56,7 @@ extension Fp2: EncodedField where Base: EncodedBase {
 extension AffinePoint where C.Coordinate: EncodedField {
     static var encodedCount: Int { 2 * C.Coordinate.encodedCount }
 
-    /// A point of the curve; nil if there is none with these bytes.
+    /// Decodes a point, without a subgroup check; nil if the bytes encode no point of the curve.
     init?(encoded bytes: UnsafeRawBufferPointer) {
         guard bytes.count == Self.encodedCount, let x = C.Coordinate(encoded: bytes.half(0)),
             let y = C.Coordinate(encoded: bytes.half(1))
@@ -65,7 +65,7 @@ extension AffinePoint where C.Coordinate: EncodedField {
         guard isOnCurve else { return nil }
     }
 
-    /// A point of the group; nil if there is none with these bytes.
+    /// Decodes a point; nil unless it is on the curve and in the subgroup.
     init?(encodedMember bytes: UnsafeRawBufferPointer) {
         self.init(encoded: bytes)
         guard C.contains(self) else { return nil }
@@ -82,7 +82,7 @@ extension AffinePoint where C.Coordinate: EncodedField {
 }
 
 extension UnsafeRawBufferPointer {
-    /// `count` bytes at an offset, which are there.
+    /// The `count` bytes at an offset, which must be in bounds.
     func part(_ offset: Int, _ count: Int) -> Self { Self(rebasing: self[offset..<offset + count]) }
 
     /// The first or the second half.

@@ -1,4 +1,4 @@
-/// A point as (x / z², y / z³), so that sums need no inversions; infinity has z = 0.
+/// A point in Jacobian coordinates (x / z², y / z³), so that additions need no inversion. Infinity has z = 0.
 ///
 /// The formulas are those of the Explicit-Formulas Database for a = 0: dbl-2009-l, madd-2007-bl, add-2007-bl.
 package struct Point<C: Curve>: Sendable {
@@ -26,7 +26,7 @@ package struct Point<C: Curve>: Sendable {
         return AffinePoint(x: x * square, y: y * square * inverse)
     }
 
-    /// All points by their coordinates, with one inversion.
+    /// Converts all points to affine coordinates, with one inversion.
     @inline(never)
     static func affine(_ points: [Self]) -> [AffinePoint<C>] {
         zip(points, C.Coordinate.inverses(points.map(\.z))).map { $0.affine(inverse: $1) }
@@ -70,7 +70,7 @@ package struct Point<C: Curve>: Sendable {
     package static func - (a: Self, b: Self) -> Self { a + -b }
     package static func += (a: inout Self, b: Self) { a = a + b }
 
-    /// The product with a short number, for constants with few bits that are 1.
+    /// Multiplies by double-and-add, for 64-bit constants such as the curve parameter.
     @inline(never)
     func times(_ number: UInt64) -> Self {
         var result = Self.zero

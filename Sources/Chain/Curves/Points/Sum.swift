@@ -1,8 +1,8 @@
 extension Point {
-    /// The sum of points, each multiplied with its number of limbs below the order.
+    /// Multi-scalar multiplication. Each scalar is given as limbs, and must be below the order.
     static func sum(of points: [AffinePoint<C>], times numbers: [[UInt64]]) -> Self {
         let parts = numbers.map(C.split)
-        // Few points repay no buckets.
+        // Pippenger's buckets only pay off with many points.
         if parts.reduce(0, { $0 + $1.count }) < 200 { return interleaved(points, parts) }
         var images: [AffinePoint<C>] = []
         var magnitudes: [UInt128] = []
@@ -46,7 +46,7 @@ extension Point {
     @inline(never)
     private static func buckets(_ points: [AffinePoint<C>], _ numbers: [UInt128]) -> Self {
         let bits = 128 - (numbers.max() ?? 0).leadingZeroBitCount
-        /// The additions that windows of this many bits need; those of buckets cost more.
+        /// Estimates the cost of a window width in additions. Summing a bucket counts as three.
         func additions(_ width: Int) -> Int { (bits / width + 1) * (points.count + 3 << (width - 1)) }
         let width = (4...14).min { additions($0) < additions($1) } ?? 4
         let windows = numbers.map { signedWindows($0, width, count: bits / width + 1) }
@@ -58,7 +58,7 @@ extension Point {
                 let bucket = Int(digits[window].magnitude)
                 buckets[bucket] = buckets[bucket] + (digits[window] < 0 ? -point : point)
             }
-            // Each bucket is in as many of the running sums as its digit says.
+            // Bucket d is part of d running sums, which multiplies it by d.
             var running = Self.zero, sum = Self.zero
             for bucket in buckets.dropFirst().reversed() {
                 running += bucket
@@ -69,7 +69,7 @@ extension Point {
         return result
     }
 
-    /// Digits of `width` bits between -2^(width-1) and 2^(width-1), the lowest first.
+    /// Returns signed digits of `width` bits, between -2^(width-1) and 2^(width-1), least significant first.
     private static func signedWindows(_ number: UInt128, _ width: Int, count: Int) -> [Int16] {
         var rest = number, carry = 0
         return (0..<count).map { _ in
