@@ -1,4 +1,4 @@
-// `KeyValueStore` and `MemoryStore` were in this room in earlier releases. Programs that were written with them import only this one.
+// `KeyValueStore` and `MemoryStore` were in this module in earlier releases, so existing code may import only this one.
 @_exported public import KeyValue
 
 // So was `BlockID`.

@@ -14,7 +14,7 @@ package struct BlockItems: Sendable {
         index < 0 ? nil : try transactions(at: [index], of: block)?.first
     }
 
-    /// The same for ascending indices, which may repeat.
+    /// The transactions at ascending indices, which may repeat; nil if any is missing.
     func transactions(at indices: [Int], of block: BlockID) throws(StorageError) -> [Transaction]? {
         let key = Schema.blockKey(block.number, block.hash)
         guard let bytes = try store.get(key, in: .bodies) else { return nil }

@@ -2,6 +2,6 @@ package import KeyValue
 package import Primitives
 
 extension CachingStore {
-    /// The hash of the chain's head; nil if finding it could block.
+    /// The hash of the chain's head; nil if it isn't cached, so that reading it could block.
     package var cachedHeadHash: Hash32? { cachedValue(of: Schema.headKey, in: .metadata).flatMap { Hash32($0) } }
 }

@@ -5,9 +5,10 @@ import RLP
 
 /// Keeps track of which canonical blocks have their history: body, receipts and entries in the transaction index.
 ///
-/// The methods that write must not run beside an import.
+/// The methods that write must not run concurrently with an import.
 package struct ChainHistory: Sendable {
-    /// The maximum number of transactions that one call of `closeGap` indexes, so that imports get their turn.
+    /// The maximum number of transactions that one call of `closeGap` indexes, so that it doesn't delay imports for
+    /// long.
     private static let maxIndexed: Int = 16_384
 
     private let chain: ChainStore
@@ -37,7 +38,8 @@ package struct ChainHistory: Sendable {
         max(try chain.historyStart(), try gaps()?.end ?? 0)
     }
 
-    /// Returns `head`, unless it is in a gap and lacks its body. Then returns the block before that gap, or else the genesis block.
+    /// Returns `head`, unless it is in a gap and lacks its body. In that case, returns the block before the gap if that
+    /// has a body, and otherwise the genesis block.
     package func newestBlock(withBodyUpTo head: BlockID) throws(StorageError) -> BlockID {
         guard let gap = try gaps()?.ranges.first(where: { $0.contains(head.number) }) else { return head }
         for number in [head.number, max(gap.lowerBound, 1) - 1, 0] {
@@ -65,7 +67,7 @@ package struct ChainHistory: Sendable {
         return start - 1 > head.number
     }
 
-    /// Repairs a database that `isPrunedAboveHead`, and leaves any other unchanged. No node may be running.
+    /// Repairs the pruned range if `isPrunedAboveHead`, and does nothing otherwise. The node must be stopped.
     package func repairPrunedRange() throws(StorageError) {
         guard try isPrunedAboveHead(), let head = try chain.head() else { return }
         var start = head.number + 1
@@ -94,7 +96,8 @@ package struct ChainHistory: Sendable {
         }
     }
 
-    /// Turns the pruned blocks from `first` on into a gap, so that their history can be stored again. No node may be running.
+    /// Turns the pruned blocks from `first` on into a gap, so that their history can be stored again. The node must be
+    /// stopped.
     package func reopen(from first: UInt64) throws(StorageError) {
         try repairPrunedRange()
         let (first, start): (UInt64, UInt64) = (max(1, first), try chain.historyStart())
@@ -122,6 +125,7 @@ package struct ChainHistory: Sendable {
                     break
                 }
                 if try !isIndexed(body, of: hash) { batch.index(body.transactions, of: low - 1) }
+                // Each block counts as four more transactions, so that empty blocks reach the limit too.
                 indexed += body.transactions.count + 4
             }
             low -= 1
@@ -133,7 +137,7 @@ package struct ChainHistory: Sendable {
         return isComplete
     }
 
-    /// A body from a peer is indexed as it arrives, in one batch.
+    /// Checking the last transaction is enough, because a downloaded body is indexed in one batch.
     private func isIndexed(_ body: BlockBody, of hash: Hash32) throws(StorageError) -> Bool {
         guard let last = body.transactions.last, let location = try chain.transactionLocation(last.hash) else {
             return false
@@ -141,7 +145,7 @@ package struct ChainHistory: Sendable {
         return location.blockHash == hash && location.index == body.transactions.count - 1
     }
 
-    /// Prepares a database of a release that didn't record gaps, once, and returns its gaps.
+    /// Returns the gaps. If the database is from a release that didn't record them, first derives and stores them.
     ///
     /// Those releases didn't index backfilled transactions, and could mix two branches in a reorganization across blocks
     /// without bodies.
@@ -161,7 +165,7 @@ package struct ChainHistory: Sendable {
         return gaps
     }
 
-    /// Makes the canonical chain the ancestors of its head.
+    /// Rewrites the canonical hashes and the transaction index to match the ancestors of `head`.
     private func relinkCanonicalChain(to head: ChainHead, _ batch: inout WriteBatch) throws(StorageError) {
         var number: UInt64 = head.number + 1
         while try chain.canonicalHash(number) != nil {

@@ -29,7 +29,8 @@ extension ChainStore {
             return
         }
         guard found == identity else { throw .otherNetwork(expected: identity, found: found) }
-        // This version may have added tables. An older one then names it to the user, so nothing depends on this write.
+        // Update the minimum release, because this one may have added tables. Older releases only quote it in an error
+        // message, so a failed write is harmless.
         let program = Array(Schema.program.utf8)
         guard let written = try? store.get(Schema.programKey, in: .metadata) ?? [], written != program else { return }
         var batch = WriteBatch()
@@ -54,7 +55,7 @@ extension ChainStore {
         return identity
     }
 
-    // The version is the first field in every version, because the others depend on it.
+    // The schema version is always the first field, because it determines the layout of the others.
     private static func fields(_ bytes: [UInt8]) throws(RLPError) -> (UInt64, ChainIdentity?) {
         var reader = RLPReader(bytes)
         var list = try reader.readList()

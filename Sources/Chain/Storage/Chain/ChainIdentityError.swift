@@ -4,7 +4,7 @@ public import KeyValue
 public enum ChainIdentityError: Error, Hashable, Sendable {
     /// The store belongs to another chain.
     case otherNetwork(expected: ChainIdentity, found: ChainIdentity)
-    /// Another version of the program has written the store with another layout.
+    /// The database has a different schema version than this release supports.
     case otherSchema(supported: UInt64, found: UInt64)
     case storage(StorageError)
 }

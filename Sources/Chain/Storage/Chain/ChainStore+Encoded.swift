@@ -3,8 +3,8 @@ public import KeyValue
 public import Primitives
 import RLP
 
-// Records have the encoding of the `eth` protocol, so responses need no decoding and encoding. All methods return nil
-// if the block is unknown.
+// Records are stored in their `eth` wire encoding, so they are served without re-encoding. The single-record methods
+// return nil if the block is unknown.
 extension ChainStore {
     /// The header's RLP.
     public func encodedHeader(_ hash: Hash32) throws(StorageError) -> [UInt8]? { try encoded(.headers, hash) }
@@ -23,8 +23,8 @@ extension ChainStore {
     /// The block's access list (EIP-7928).
     public func encodedAccessList(_ hash: Hash32) throws(StorageError) -> [UInt8]? { try encoded(.accessLists, hash) }
 
-    /// The number of the first block that may lack its record in `column`: bodies, receipts or access lists, on a chain that
-    /// isn't executed.
+    /// The first block that may lack its record in `column` (bodies, receipts or access lists). It tracks the download
+    /// of blocks that aren't executed.
     public func firstMissing(in column: Column) throws(StorageError) -> UInt64 {
         let key = Array(column.name.utf8)
         guard let bytes = try store.get(key, in: .metadata) else { return 1 }
@@ -40,11 +40,11 @@ extension ChainStore {
         try visitCanonicalHeaders(from: number, limit: limit) { body($0, Array($1)) }
     }
 
-    /// As `forEachCanonicalHeader`, with bytes that are valid during the call of `body` only.
+    /// Like `forEachCanonicalHeader`, without copying: the bytes are valid only during the call of `body`.
     package func visitCanonicalHeaders(
         from number: UInt64, limit: Int, _ body: (_ hash: Hash32, _ encoded: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {
-        // `limit` is some thousands at most.
+        // `limit` is at most a few thousand, so this array stays small.
         var hashes: [Hash32] = []
         try store.scanInPlace(.canonical, from: Schema.numberKey(number), limit: limit) { _, value in
             guard value.count == Hash32.byteCount else { return false }
@@ -63,14 +63,14 @@ extension ChainStore {
     /// has none.
     ///
     /// - Parameter column: `bodies` or `receipts`.
-    /// - Complexity: blocks that follow each other take one scan together, others two look-ups each.
+    /// - Complexity: one scan for each run of consecutive blocks, and about two lookups for any other block.
     public func forEachRecord(
         in column: Column, of hashes: [Hash32], _ body: (_ encoded: [UInt8]) -> Bool
     ) throws(StorageError) {
         try visitRecords(in: column, of: hashes) { body(Array($0)) }
     }
 
-    /// As `forEachRecord`, with bytes that are valid during the call of `body` only.
+    /// Like `forEachRecord`, without copying: the bytes are valid only during the call of `body`.
     package func visitRecords(
         in column: Column, of hashes: [Hash32], _ body: (_ encoded: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {
@@ -94,7 +94,7 @@ extension ChainStore {
         }
     }
 
-    /// Calls `body` with the records of blocks as long as each follows the one before.
+    /// Calls `body` with the records of the leading run of consecutive blocks in `hashes`.
     ///
     /// - Returns: the number of blocks; nil if `body` has returned false.
     private func scan(
@@ -116,7 +116,7 @@ extension ChainStore {
         return isEnded ? nil : count
     }
 
-    /// Leaves room for 64 blocks of other branches at each height: a signer may make some of them.
+    /// Allows for about 64 side-branch blocks at each height, because a validator can sign competing blocks.
     private static func scanLimit(_ count: Int) -> Int { 64 * (count + 1) }
 
     private func encoded(_ column: Column, _ hash: Hash32) throws(StorageError) -> [UInt8]? {

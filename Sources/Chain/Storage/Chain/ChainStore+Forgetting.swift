@@ -4,10 +4,10 @@ import Primitives
 import RLP
 
 extension ChainStore {
-    /// Makes a block and all that build on it unknown, so that they are checked like new ones if they come again. Their headers and
-    /// bodies stay.
+    /// Removes a block and its descendants from the hash lookup, so that they are validated again if they are received
+    /// again. Their headers and bodies stay on disk.
     ///
-    /// - Parameter block: not in the canonical chain, so none of the others is.
+    /// - Parameter block: a non-canonical block.
     /// - Complexity: O(headers from this number on).
     public func forget(_ block: BlockID, in batch: inout WriteBatch) throws(StorageError) {
         var branch = [Schema.blockKey(block.number, block.hash)]

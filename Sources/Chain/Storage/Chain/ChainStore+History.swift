@@ -3,9 +3,9 @@ public import KeyValue
 import Primitives
 import RLP
 
-// Old bodies, senders, receipts and access lists can be dropped. Headers stay, and so does block 0.
+// History pruning deletes old bodies, senders, receipts and access lists. Headers and block 0 are kept.
 extension ChainStore {
-    /// The number of the first block whose history (body, receipts, access list) wasn't dropped; 0 if none was.
+    /// The number of the first block whose history (body, receipts, access list) isn't pruned; 0 if nothing is pruned.
     public func historyStart() throws(StorageError) -> UInt64 {
         guard let bytes = try store.get(Schema.historyKey, in: .metadata) else { return 0 }
         guard let number = Schema.number(bytes) else {
@@ -14,15 +14,15 @@ extension ChainStore {
         return number
     }
 
-    /// Drops the history of blocks below a number.
+    /// Prunes the history of the blocks below `end`.
     ///
-    /// - Parameter limit: the maximum number of heights. Call it again until it returns `end`.
+    /// - Parameter limit: the maximum number of heights per call. Repeat the call until it returns `end`.
     /// - Returns: the number of the first block that keeps its history.
-    /// - Complexity: reads the bodies that it drops, for the index of transactions.
+    /// - Complexity: reads each pruned body, to remove its transactions from the index.
     public func dropHistory(below end: UInt64, limit: UInt64) throws(StorageError) -> UInt64 {
         let start = max(1, try historyStart())
         guard start < end else { return start }
-        // Where a node has never had any history, there is nothing to walk through.
+        // Skip the blocks whose history was never downloaded.
         let first = max(start, min(end, try firstBody(from: start) ?? end))
         let last = first + min(end - first, limit)
         var batch = WriteBatch()

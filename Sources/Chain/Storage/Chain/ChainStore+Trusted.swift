@@ -3,7 +3,7 @@ public import KeyValue
 public import Primitives
 import RLP
 
-// Blocks of the trusted chain that aren't in the local chain yet. They have no entry in `numbers`, so the methods that take only
+// Blocks of the `TrustedChain` that aren't imported yet. They have no entry in `numbers`, so the methods that take only
 // a hash don't find them.
 extension ChainStore {
     /// The hash of the block with this number on the trusted chain; nil if it isn't known, or if the block has joined the
@@ -55,9 +55,9 @@ extension ChainStore {
 }
 
 extension WriteBatch {
-    /// Takes a block of the trusted chain into the canonical one. Its header is in the store.
+    /// Makes a block of the trusted chain canonical. Its header must already be stored.
     ///
-    /// - Parameter transactions: those of its body, for the index; empty if the store has no body.
+    /// - Parameter transactions: the block's transactions, to index; empty if its body isn't stored.
     public mutating func putCanonical(
         _ header: Header, hash: Hash32, totalDifficulty: UInt256, transactions: [Transaction]
     ) {
@@ -70,7 +70,7 @@ extension WriteBatch {
 
     /// Removes a block from the canonical chain.
     ///
-    /// - Parameter transactions: those of its body, if the store has it.
+    /// - Parameter transactions: the block's transactions, to remove from the index; empty if its body isn't stored.
     public mutating func deleteCanonical(_ number: UInt64, transactions: [Transaction]) {
         delete(.canonical, Schema.numberKey(number))
         for transaction in transactions { delete(.transactions, transaction.hash.bytes) }

@@ -10,10 +10,10 @@ import RLP
 public struct ChainStore: Sendable {
     /// The key-value store.
     public let store: any KeyValueStore
-    /// The number of blocks before the head of the state whose accounts and slots stay when it moves; `.max` for all. At least
-    /// `StateHead.rowsKept`.
+    /// The length of the state history in blocks, at least `StateHead.rowsKept`; `.max` for an archive node.
     package var statesKept = StateHead.rowsKept
-    /// The highest block from which the state history is counted. Set it to the chain's head to move the tables above that.
+    /// Caps the height from which `statesKept` is counted. Set it to the chain head's number while the state head moves
+    /// ahead of the chain (`StateLead`), so that those blocks don't prune any states.
     package var pruningHeight: UInt64 = .max
 
     /// Creates a reader of this store.
@@ -96,7 +96,7 @@ public struct ChainStore: Sendable {
         return Block(header: header, body: body)
     }
 
-    /// The receipts of a block; nil if it was not executed by this node.
+    /// The receipts of a block; nil if they aren't stored.
     public func receipts(_ hash: Hash32) throws(StorageError) -> [Receipt]? {
         guard let number = try number(of: hash) else { return nil }
         let key = Schema.blockKey(number, hash)

@@ -21,8 +21,9 @@ package struct ChainTail {
 
     /// Deletes the blocks of all branches from a number on, and the progress of their download.
     ///
-    /// The batch must also move the canonical chain and the state below that number. As in `ChainStore.forget`, the headers
-    /// stay, but can't be found by hash. The indexes follow them back to the canonical chain.
+    /// The batch must also move the canonical chain and the state below that number. As in `ChainStore.forget`, the
+    /// headers stay, but can't be found by hash. The indexer needs them to truncate its segments to the canonical
+    /// chain.
     package func deleteBlocks(from number: UInt64, in batch: inout WriteBatch) throws(StorageError) {
         let start = Schema.numberKey(number)
         try chain.store.scan(.difficulties, from: start) { key, _ in

@@ -32,18 +32,18 @@ extension Column {
     public static let trieNodes = Column("trie_nodes").cached().sorted(withinPrefixOf: 1)
     /// The blocks whose states are kept.
     public static let states = Column("states").cached()
-    /// What blocks have changed in the state. Its range deletions start with nine bytes: a table and a window.
+    /// The state history: each block's state diff. It is pruned by range, with 9-byte bounds: a table and a window.
     public static let stateHistory = Column("state_history", isCompressible: true, isOnlyScanned: true)
         .sorted(withinPrefixOf: 10)
-    /// The parts of a state that is being fetched which aren't there yet.
+    /// The parts of the state that snap sync still has to download (`MissingPart`).
     public static let missingState = Column("missing_state", isOnlyScanned: true)
-    /// Accounts, slots and trie nodes of such a state that have come and aren't in their tables yet.
+    /// Downloaded accounts, slots and trie nodes that aren't loaded into their tables yet.
     public static let stagedState = Column("staged_state", isOnlyScanned: true)
-    /// The tables of such a state while an older state is still in use.
+    /// The tables of a downloaded state while an older state is still in use (`IncomingState`).
     package static let incomingState: Column = Column("incoming_state")
     /// Hashes of the trusted chain by number, on chains whose seals this node can't check, until they are canonical.
     public static let trusted = Column("trusted")
-    /// Codes of contracts by hash.
+    /// Contract code by hash.
     public static let code = Column("code", isCompressible: true)
     /// The logs by address and topic.
     package static let logIndex: Column = Column("log_index")

@@ -5,7 +5,7 @@ import RLP
 ///
 /// A gap is written in the batch that makes its blocks canonical, and history backfill closes it from the top.
 package struct HistoryGaps: Hashable, Sendable {
-    /// Beyond this number the lowest two gaps are merged, which only costs lookups.
+    /// Beyond this number, the lowest two gaps are merged. That only makes backfill check some complete blocks.
     private static let maxCount: Int = 64
 
     /// Ascending, and neither empty nor adjacent.

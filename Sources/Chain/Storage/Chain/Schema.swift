@@ -2,17 +2,17 @@ import Chain
 import KeyValue
 import Primitives
 
-/// The layout of the database. Only this file makes keys.
+/// The layout of the database, and the encoding of its keys.
 ///
 /// | table | key | value |
 /// |---|---|---|
 /// | `metadata` | `identity` | RLP `[schema version, genesis hash, network id]` |
-/// | | `program` | the first version of the program that reads all tables, as text |
+/// | | `program` | the oldest release that can read all tables, as text |
 /// | | `head` | the 32-byte hash of the head block |
-/// | | `safe`, `finalized` | the hashes of the newest blocks that the consensus has declared so; absent before |
+/// | | `safe`, `finalized` | the hash of the newest block with that status; absent if there is none |
 /// | | `state`, `state_progress` | see `Schema+State.swift` |
-/// | | `trusted_headers` | the headers that lead to trusted blocks (`TrustedChain`) |
-/// | | `history` | the number of the first block whose body and receipts weren't dropped; absent if none was |
+/// | | `trusted_headers` | the segments of the `TrustedChain` |
+/// | | `history` | the first block whose history isn't pruned; absent or 0 if nothing is pruned |
 /// | | `history_gaps` | RLP `[start, end, …]`: canonical blocks that may lack history (`HistoryGaps`) |
 /// | | `state_history` | the number of blocks whose states are kept, if it isn't the default |
 /// | | `bodies`, `receipts`, `access_lists` | a number: all canonical blocks below it, except in gaps, have a record in the table,
@@ -31,15 +31,16 @@ import Primitives
 /// | `code` | code hash | a contract's code |
 /// | `trusted` | number | the hash of the block with this number on the trusted chain, until it is canonical |
 ///
-/// Numbers have 8 bytes, indices 4 bytes, big-endian: so blocks are in the order of their numbers, a range of headers
-/// takes one scan, and blocks of different branches never overwrite each other.
+/// Block numbers have 8 bytes and indices 4, both big-endian. Blocks therefore sort by number, and a range of headers
+/// takes one scan. The hash in a key keeps blocks of different branches apart.
 ///
 /// The tables of the state are described in `Schema+State.swift`.
 enum Schema {
-    /// The version of the layout. Increment it with each change that older programs can't read, and let the program take over the
-    /// chains of the version before (`FirstFormat`).
+    /// The schema version. Increment it with each change that older releases can't read, and add a migration from the
+    /// previous version, like `FirstFormat`.
     static let version: UInt64 = 2
-    /// The version of the program that is the first to read this layout and all tables. An older one names it when it refuses them.
+    /// The oldest release that can read this layout and all its tables. Older releases quote it when they refuse the
+    /// database.
     static let program = "0.3.0"
 
     static let identityKey = Array("identity".utf8)
@@ -60,7 +61,7 @@ enum Schema {
 
     static func blockKey(_ number: UInt64, _ hash: Hash32) -> [UInt8] { numberKey(number) + hash.bytes }
 
-    /// The block in a key that `blockKey` has made.
+    /// Decodes a key made by `blockKey`.
     static func block(_ key: UnsafeRawBufferPointer) -> BlockID? {
         guard key.count == 8 + Hash32.byteCount else { return nil }
         return BlockID(

@@ -3,12 +3,14 @@ public import KeyValue
 public import Primitives
 import RLP
 
-/// The headers that are stored and lead to trusted blocks. They are found backwards, from a trusted block down to the local
-/// chain.
+/// The progress of downloading headers backwards, from trusted blocks down to the local chain.
+///
+/// A trusted block is one whose hash comes from outside the network, such as a checkpoint or a consensus client's head.
+/// Its ancestors form the *trusted chain*.
 public struct TrustedChain: Hashable, Sendable {
-    /// Headers that are linked by their hashes.
+    /// A run of consecutive headers, linked by their parent hashes.
     public struct Segment: Hashable, Sendable {
-        /// The highest block. All others follow from its hash.
+        /// The highest block, whose hash authenticates all others.
         public var top: BlockID
         /// The number of the lowest header; one more than that of `top` if the local chain has the top itself.
         public var low: UInt64
@@ -25,8 +27,8 @@ public struct TrustedChain: Hashable, Sendable {
         public var numbers: Range<UInt64> { low..<max(low, top.number + 1) }
     }
 
-    /// The segments, the highest first, with gaps between them. A new trusted block begins one. Each grows downwards, until
-    /// it meets the next one or the local chain. Only the last can be joined.
+    /// The segments, highest first, with gaps between them. Each new trusted block starts a segment, which grows
+    /// downwards until it meets the next one or the local chain. Only the last segment can be joined.
     public var segments: [Segment] = []
 
     /// The segment that leads from the local chain to a trusted block; nil if none does yet.
@@ -42,7 +44,7 @@ public struct TrustedChain: Hashable, Sendable {
 }
 
 extension ChainStore {
-    /// The stored headers that lead to trusted blocks.
+    /// Reads the segments of the trusted chain.
     public func trustedChain() throws(StorageError) -> TrustedChain {
         var chain = TrustedChain()
         guard let bytes = try store.get(Schema.trustedKey, in: .metadata) else { return chain }
@@ -65,7 +67,7 @@ extension ChainStore {
 }
 
 extension WriteBatch {
-    /// Writes which headers lead to trusted blocks.
+    /// Writes the segments of the trusted chain.
     public mutating func put(_ chain: TrustedChain) {
         var writer = RLPWriter()
         writer.list { list in
@@ -82,7 +84,7 @@ extension WriteBatch {
         put(.metadata, Schema.trustedKey, writer.bytes)
     }
 
-    /// Adds the hash of a block of the trusted chain, and its header unless the store has it.
+    /// Adds a block of the trusted chain. Pass nil for `header` if it is already stored.
     public mutating func put(trusted hash: Hash32, number: UInt64, header: ArraySlice<UInt8>?) {
         put(.trusted, Schema.numberKey(number), hash.bytes)
         if let header { put(.headers, Schema.blockKey(number, hash), Array(header)) }

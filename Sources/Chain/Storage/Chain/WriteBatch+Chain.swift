@@ -50,7 +50,7 @@ extension WriteBatch {
         put(.metadata, Array(column.name.utf8), Schema.numberKey(number))
     }
 
-    /// Adds the access list of a block, as its header commits to it.
+    /// Adds a block's access list, in the encoding that its header's hash commits to.
     public mutating func put(accessList: [UInt8], number: UInt64, hash: Hash32) {
         put(.accessLists, Schema.blockKey(number, hash), accessList)
     }
@@ -80,7 +80,7 @@ extension WriteBatch {
         deleteCanonical(block.number, transactions: block.transactions)
     }
 
-    /// Makes a block the head, which must be canonical.
+    /// Makes a canonical block the head.
     public mutating func putHead(_ hash: Hash32) { put(.metadata, Schema.headKey, hash.bytes) }
 
     /// Declares a canonical block safe or finalized.

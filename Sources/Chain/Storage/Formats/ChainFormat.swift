@@ -2,17 +2,17 @@ package import KeyValue
 import Primitives
 import RLP
 
-/// The format of a chain's records, as the store itself tells it.
+/// The format of a database, as recorded in its metadata.
 package struct ChainFormat: Hashable, Sendable {
-    /// Counts up with each change that older programs can't read; 0 in an empty store.
+    /// The schema version; 0 in an empty store.
     package let number: UInt64
-    /// The first version of the program that reads all tables; nil if the store doesn't tell it.
+    /// The oldest release that can read all tables; nil if the database doesn't record it.
     package let program: String?
 
-    /// What this program writes.
+    /// The format that this release writes.
     package static let current = ChainFormat(number: Schema.version, program: Schema.program)
 
-    /// The tables to read it from.
+    /// The columns that `init(of:)` reads.
     package static let columns = [Column.metadata]
 
     private init(number: UInt64, program: String?) { (self.number, self.program) = (number, program) }
@@ -33,16 +33,16 @@ package struct ChainFormat: Hashable, Sendable {
         }
     }
 
-    /// Why this program can't use the chain, and what to do, in one sentence; nil if it can.
+    /// Returns an error message with a remedy if this release can't use the database; nil if it can.
     ///
-    /// - Parameter table: one that the store has and this program doesn't know.
+    /// - Parameter table: a table of the database that this binary doesn't know.
     package func refusal(unknown table: String? = nil) -> String? {
         let what =
             number > Schema.version
             ? "has format \(number), but this version of Starling reads formats up to \(Schema.version)"
             : table.map { "has the table \($0), which this binary doesn't support" }
         guard let what else { return nil }
-        // A program with a consensus of its own may have tables too.
+        // If the release matches, the table may belong to a binary with a custom consensus engine.
         let reader = program == Schema.program ? nil : program
         return "the chain in the datadir \(what); run "
             + (reader.map { "Starling \($0) or later" }
@@ -51,7 +51,7 @@ package struct ChainFormat: Hashable, Sendable {
 }
 
 extension ChainStore {
-    /// Declares that all records of the store have today's format. What was written before is on the disk then too.
+    /// Marks the database as having the current format. The write is durable, so it also syncs all earlier writes.
     func confirmFormat() throws(StorageError) {
         guard let bytes = try store.get(Schema.identityKey, in: .metadata) else { return }
         var batch = WriteBatch()
@@ -68,7 +68,7 @@ extension ChainStore {
 }
 
 extension WriteBatch {
-    /// Writes which chain the store has, and in which format.
+    /// Writes the chain's identity and the current format.
     mutating func put(_ identity: ChainIdentity) {
         var writer = RLPWriter()
         writer.list { list in

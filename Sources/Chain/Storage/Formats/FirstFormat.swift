@@ -4,34 +4,35 @@ import Primitives
 import RLP
 import Trie
 
-/// Takes over a chain of format 1, which the first release writes.
+/// Migrates a database from format 1, which the first release writes.
 ///
-/// There, the table `state_nodes` has the nodes of the tries of all states, by their hashes; accounts and slots are only in them. All
-/// other records are as today. The state of a block up to `StateHead.rowsKept` before the head is loaded, and then moved from block
-/// to block. So as much of the past can be read, and as old branches can become the chain, as if this program had made it.
+/// Format 1 has no flat state: `state_nodes` holds the trie nodes of all states, keyed by hash. Its other records are
+/// unchanged in the current format. The migration loads the state up to `StateHead.rowsKept` blocks before the head,
+/// then advances it block by block. That gives the same state history and reorg depth as a database that this release
+/// created.
 package struct FirstFormat: Sendable {
-    /// The table that today's format lacks.
+    /// The table that only format 1 has.
     package static let column = Column("state_nodes")
 
-    /// How far it is: the done share of the work, from 0 to 1, and the same in words.
+    /// Receives the completed fraction, from 0 to 1, and a description. Returns whether to continue.
     package typealias Progress = (_ share: Double, _ words: String) -> Bool
 
     private let chain: ChainStore
     private let nodes: StateNodes
 
-    /// The bytes of records in memory before they are written.
+    /// The size at which a batch is written.
     private static let maxBatchBytes = 4 << 20
-    /// The share of the whole work that it takes to load the first state, as a guess.
+    /// The estimated fraction of the work that loading the first state takes.
     private static let loadingShare = 0.5
 
-    /// - Parameter store: has the tables of both formats.
+    /// - Parameter store: a store with the tables of both formats.
     package init(_ store: any KeyValueStore) { (chain, nodes) = (ChainStore(store), StateNodes(store: store)) }
 
-    /// Writes what today's format has and this one lacks. The table `state_nodes` isn't needed afterwards.
+    /// Performs the migration. The table `state_nodes` can be dropped afterwards.
     ///
-    /// - Parameter progress: called often; returns whether to go on.
-    /// - Returns: whether all is there and on the disk; false if `progress` has stopped it.
-    /// - Throws: `storage(.damaged)` or `trie(.missingNode)` if the old chain isn't whole.
+    /// - Parameter progress: called often; returns whether to continue.
+    /// - Returns: true once the migration is complete and durable; false if `progress` stopped it.
+    /// - Throws: `storage(.damaged)` or `trie(.missingNode)` if the old database is incomplete.
     package func takeOver(_ progress: Progress) throws(StateError) -> Bool {
         let head = try inStorage { () throws(StorageError) in try chain.head() }
         if let head {
@@ -72,7 +73,7 @@ package struct FirstFormat: Sendable {
     static func damaged(_ reason: String) -> StateError { .storage(.damaged(reason: reason)) }
 }
 
-// The first state.
+// Loading the oldest state.
 extension FirstFormat {
     private func load(_ root: Hash32, after block: BlockID, _ progress: Progress) throws(StateError) -> Bool {
         var builder = StateTrieBuilder()
@@ -82,7 +83,7 @@ extension FirstFormat {
             try HashedTrie(root: root, source: nodes).forEach { key, value in
                 do throws(StateError) { try add(value, at: key, &builder, &batch) } catch { failure = error }
                 count += 1
-                // Hashes are spread evenly, so the last one tells how far it is.
+                // Hashes are uniformly distributed, so the current one gives the progress.
                 let share = Hash32(key).map { Double($0.prefix64) / Double(UInt64.max) } ?? 0
                 isStopped = !progress(share, "\(count) accounts")
                 return failure == nil && !isStopped
@@ -137,9 +138,9 @@ extension FirstFormat {
     }
 }
 
-// The states of the blocks after it.
+// Adding the states of the later blocks.
 extension FirstFormat {
-    /// Adds the states of all blocks with a number, and moves the state's head to the canonical one.
+    /// Adds the states of all blocks at one height, and moves the state head to the canonical one.
     private func addBlocks(at number: UInt64) throws(StateError) {
         let canonical = try inStorage { () throws(StorageError) in try chain.canonicalHash(number) }
         for (header, hash) in try headers(at: number) {
@@ -186,7 +187,7 @@ extension FirstFormat {
         return headers
     }
 
-    /// The root of a state that is already taken over; nil if it isn't.
+    /// The state root after a block; nil if that state wasn't migrated.
     private func root(after block: BlockID) throws(StateError) -> Hash32? {
         try inStorage { () throws(StorageError) in
             try chain.store.get(Schema.blockKey(block.number, block.hash), in: .states).flatMap {
@@ -195,7 +196,7 @@ extension FirstFormat {
         }
     }
 
-    /// The accounts and slots that differ, as they are in the second state; empty values stand for absent ones.
+    /// Returns the accounts and slots that differ, with their values in `new`. An empty value means deleted.
     private func changes(from old: Hash32, to new: Hash32) throws(StateError) -> [(key: StateKey, value: [UInt8])] {
         let changed = try inTrie { () throws(TrieError) in
             try HashedTrie(root: old, source: nodes).changes(to: HashedTrie(root: new, source: nodes))
@@ -215,7 +216,7 @@ extension FirstFormat {
     }
 }
 
-/// Nodes by their hashes.
+/// Reads the trie nodes of format 1, which are keyed by hash.
 private struct StateNodes: TrieNodeSource {
     let store: any KeyValueStore
 

@@ -10,7 +10,8 @@ package struct IndexProgress: Hashable, Sendable {
 
 /// Maintains the log index and the state history index. Readers are correct however far behind it is.
 ///
-/// Steps may run beside imports and pruning. They must not run beside each other, `amendState`, or a restore of the whole store.
+/// Steps may run concurrently with imports and pruning, but not with each other, `amendState`, or a restore of the
+/// whole store.
 package struct ChainIndexer: Sendable {
     private let chain: ChainStore
 

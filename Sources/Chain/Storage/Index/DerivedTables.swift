@@ -6,7 +6,7 @@ import Primitives
 package enum DerivedTables {
     package static let all: [Column] = [.numbers, .transactions, .senders, .logIndex, .stateIndex]
 
-    /// Rebuilds a table that was dropped. No node may be running.
+    /// Rebuilds a table that was dropped. The node must be stopped.
     ///
     /// The senders and the two indexes stay empty, because the node fills them once it runs.
     ///
@@ -25,7 +25,8 @@ package enum DerivedTables {
             for block in blocks {
                 guard progress(block.number) else { return }
                 if column == .numbers {
-                    // A trusted header has neither record until it is imported.
+                    // A header of the trusted chain has neither a total difficulty nor a number record until it is
+                    // imported.
                     guard try chain.hasRecord(in: .difficulties, number: block.number, hash: block.hash) else {
                         continue
                     }

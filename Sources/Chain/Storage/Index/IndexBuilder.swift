@@ -21,8 +21,9 @@ protocol IndexSource {
 struct IndexBuilder<Source: IndexSource> {
     /// A merged segment is at least this many times as long as each input, which bounds how often a posting is rewritten.
     private static var growth: Int { 4 }
-    /// Limits the disk space that a merge needs besides its inputs to about 2 GB.
+    /// The maximum number of postings in a merged segment. It limits a merge's extra disk space to about 2 GB.
     private static var maxSegmentCount: UInt64 { 1 << 28 }
+    /// The maximum number of blocks by which one step truncates a segment.
     private static var maxUndoneBlocks: Int { 1_024 }
 
     private let source: Source
@@ -57,7 +58,8 @@ struct IndexBuilder<Source: IndexSource> {
         manifest = try IndexManifest(of: Source.column, in: snapshot)
     }
 
-    /// Returns whether there was any work. The order keeps all segments on one branch, and the inputs of a merge unchanged.
+    /// Returns whether there was any work. The order of the cases keeps all segments on one branch, and the inputs of a
+    /// merge unchanged.
     private mutating func advance() throws(StorageError) -> Bool {
         if let merge = manifest.merge {
             try resume(merge)

@@ -3,7 +3,7 @@ import KeyValue
 import Primitives
 import RLP
 
-/// The segments of an index. It is written in the batch of their pages, so a crash leaves the index consistent.
+/// The segments of an index. It is written in the same batch as their pages, so a crash leaves the index consistent.
 ///
 /// The record is RLP `[nextID, [segment, …]]`, followed by `output, term, position` during a merge. A segment is
 /// `[id, first, last, hash of last, count]`.
@@ -71,7 +71,7 @@ struct IndexManifest: Sendable {
     /// Returns an empty segment with an unused ID.
     mutating func makeSegment(from first: UInt64, through last: BlockID, _ batch: inout WriteBatch) -> IndexSegment {
         if nextID == 0 {
-            // The pages of a discarded manifest, and the index that earlier releases kept.
+            // Delete the pages of any discarded manifest, and the bloom index of earlier releases.
             batch.delete(column, from: [], to: nil)
             batch.delete(.metadata, from: Schema.bloomIndexPrefix, to: Schema.bloomIndexPrefix + [.max])
         }

@@ -1,6 +1,6 @@
 /// An entry of an inverted index: a term occurs at a position in the chain.
 struct Posting: Comparable, Sendable {
-    /// The highest offset. Later items of a block share it.
+    /// The highest offset within a block. All logs from this index on share it.
     static let maxOffset: Int = 0xffff
     static let lowest: Posting = Posting(term: 0, position: 0)
     static let highest: Posting = Posting(term: .max, position: .max)

@@ -23,7 +23,8 @@ package struct LogIndex: Sendable {
     private static let maxHeadersPerStep: Int = 4_096
     private static let maxCandidatesPerStep: Int = 1_024
     private static let maxRoundsPerStep: Int = 8_192
-    /// With more matches in a block, decoding all of it costs little extra.
+    /// The most log indices that a candidate lists. With more matches, decoding all of the block's logs costs little
+    /// extra.
     private static let maxListedLogs: Int = 64
 
     private let chain: ChainStore
@@ -93,7 +94,8 @@ package struct LogIndex: Sendable {
         return (candidates, range.upperBound + 1)
     }
 
-    /// Returns the lowest position at which a match is still possible; nil if the range has none.
+    /// Performs one round of the join. Returns the lowest position at which a match is still possible; nil if the range
+    /// has none.
     private func leap(
         _ conditions: inout [[PostingCursor]], in range: Range<UInt64>, of segment: IndexSegment
     ) throws(StorageError) -> (position: UInt64, isMatch: Bool)? {

@@ -3,7 +3,7 @@ package import Primitives
 
 /// The addresses and topics of the logs to find, as terms of the log index and as bits of a bloom filter.
 package struct LogQuery: Sendable {
-    /// A log matches if it has one term of each element.
+    /// The conditions. A log matches if it has at least one term of each inner array.
     private(set) var terms: [[UInt64]] = []
     /// The same conditions, with each value's bits in a bloom filter.
     private var bloomBits: [[[Int]]] = []

@@ -2,17 +2,17 @@ import Chain
 import KeyValue
 import Primitives
 
-/// The state history between a canonical block and the state's head, read without visiting the blocks in between.
+/// The state history between a canonical block and the state head, read without visiting the blocks in between.
 struct CanonicalHistory: Sendable {
-    /// The blocks after the one whose state is read, up to the state's head.
+    /// The blocks after the target block, up to the state head.
     let blocks: Range<UInt64>
     /// The highest of them that is canonical.
     private let top: UInt64
-    /// The blocks above `top`.
+    /// The blocks above `top`, if the state head is ahead of the chain (`StateLead`).
     private let lead: [BlockID]
     private let segments: ArraySlice<IndexSegment>
 
-    /// Returns nil unless the block is canonical, and an ancestor of the state's head.
+    /// Returns nil unless the block is canonical, and an ancestor of the state head.
     init?(from head: StateHead, to block: BlockID, in store: any KeyValueReader) throws(StorageError) {
         let lead = try StateLead(head, in: store)
         let top = lead?.base ?? head.block
@@ -63,7 +63,7 @@ struct CanonicalHistory: Sendable {
         }
     }
 
-    /// Returns the position in `blocks` of each block of a window.
+    /// Maps the hash of each block in a history window to its position in `blocks`.
     func ranks(in window: UInt64, of store: any KeyValueReader) throws(StorageError) -> [Hash32: Int] {
         let first = max(blocks.lowerBound, window * Schema.historyWindow)
         let last = min(top, (window + 1) * Schema.historyWindow - 1)

@@ -3,12 +3,13 @@ import KeyValue
 import Primitives
 
 extension ChainStore {
-    /// Changes the state after the head, as if the head's block had done so. The states before stay what they are, and the next
-    /// block builds on the new one.
+    /// Modifies the head state as if the head block had made the changes. Earlier states are unaffected, and the next
+    /// block builds on the modified state.
     ///
-    /// The state then has another root than the block's header, so no other node could follow: this is for development chains.
+    /// The state root then differs from the header's, so no other node could follow the chain. Use it only on
+    /// development chains.
     ///
-    /// - Parameter diff: the difference, made by `StateTries` of the present state.
+    /// - Parameter diff: the changes, committed by the `StateTries` of the head state.
     /// - Throws: `notKept` if there is no state.
     package func amendState(by diff: StateDiff, in batch: inout WriteBatch) throws(StateError) {
         guard let block = try inStorage({ () throws(StorageError) in try stateHead() })?.block, let nodes = diff.nodes
@@ -21,7 +22,7 @@ extension ChainStore {
         try inStorage { () throws(StorageError) in try StateHistorySource.invalidate(block, in: store, &batch) }
         for row in diff.rows + nodes {
             let key = Schema.historyKey(row.key, block)
-            // Below the head, the history has the value before the block. If the block has changed the record too, it is there.
+            // The history needs the value before the block. It already has it if the block itself changed this record.
             if try inStorage({ () throws(StorageError) in try store.get(key, in: .stateHistory) }) == nil {
                 batch.put(.stateHistory, key, row.old ?? [])
             }

@@ -10,14 +10,14 @@ package enum RewindObstacle: Hashable, Sendable {
 }
 
 extension ChainStore {
-    /// The most gas that one rewind undoes beyond the default state history: about a million transfers.
+    /// The most gas that one rewind may undo beyond the default state history: about a million transfers.
     package static let maxRewindGas: UInt64 = 20_000_000_000
     /// The gas that each block adds to a rewind, besides that of its transactions.
     private static let rewindGasPerBlock: UInt64 = 5_000
 
-    /// Returns why the head can't return to a canonical block; nil if it can.
+    /// Returns why the head can't be rewound to a canonical block; nil if it can.
     ///
-    /// - Parameter movesState: whether the state must return in the same batch.
+    /// - Parameter movesState: whether the state must be rewound in the same batch.
     package func rewindObstacle(to target: UInt64, movesState: Bool = true) throws(StorageError) -> RewindObstacle? {
         let oldestState = movesState ? try stateHead()?.rowsFrom ?? 0 : 0
         let oldest = max(oldestState, try historyStart())
@@ -26,7 +26,7 @@ extension ChainStore {
         return target < lowest ? .tooLarge(lowest: lowest) : nil
     }
 
-    /// Returns the lowest block, not below `target`, to which the state can return in one step.
+    /// Returns the lowest block, not below `target`, to which the state can be rewound in one step.
     ///
     /// A rewind is one atomic batch, so its size is limited. Repeated rewinds reach every state that is kept.
     package func lowestRewindTarget(toward target: UInt64, maxGas: UInt64 = maxRewindGas) throws(StorageError) -> UInt64

@@ -4,15 +4,15 @@ public import Primitives
 
 // Writing the states of blocks. Like `WriteBatch+Chain.swift`, but these changes depend on what is stored.
 extension ChainStore {
-    /// Adds the state after a block to a batch, which must also have the block.
+    /// Adds the state after a block to a batch, which must also contain the block.
     ///
-    /// The state after the head is in the tables; of each other block, what it changes is in the history. So if the block
-    /// becomes the head, the tables move to it, across a reorganization too. Nothing is executed for that.
+    /// The state tables hold only the state head; all other blocks have a diff in the state history. If this block
+    /// becomes the head, the tables are moved to it by applying diffs, even across a reorg, without executing anything.
     ///
     /// - Parameters:
-    ///   - diff: what the block changes in the state of its parent.
-    ///   - isHead: whether the block becomes the head of the state.
-    /// - Throws: `notKept` if the state after the parent isn't.
+    ///   - diff: the block's changes to its parent's state.
+    ///   - isHead: whether the block becomes the state head.
+    /// - Throws: `notKept` if the parent's state isn't stored.
     /// - Complexity: O(records changed by the blocks between the head and this one).
     public func put(
         _ diff: StateDiff, after block: BlockID, parent: Hash32, isHead: Bool, into batch: inout WriteBatch
@@ -34,7 +34,7 @@ extension ChainStore {
         head.move(to: block, over: head.block.number, keeping: statesKept, upTo: pruningHeight, &batch)
     }
 
-    /// Moves the tables to the state after a block whose state is kept. Nothing is executed for that.
+    /// Moves the state head to a block whose state is kept, by applying diffs from the history.
     ///
     /// - Throws: `notKept`.
     /// - Complexity: O(records changed by the blocks between the head and this one).
@@ -45,12 +45,12 @@ extension ChainStore {
         if head.block != block { try move(head, to: block, then: nil, &batch) }
     }
 
-    /// Whether the state after a block is there, or was there until it became too old: then the block is known to lead to the root
-    /// in its header.
+    /// Whether a block's state is stored, or was until it was pruned. If so, the block is known to produce the state
+    /// root in its header.
     public func hasReachedState(after hash: Hash32) throws(StorageError) -> Bool {
         guard let head = try stateHead(), let number = try number(of: hash) else { return false }
         guard number < head.rowsFrom else { return try hasRecord(in: .states, number: number, hash: hash) }
-        // After a deep reorganization the state is of another branch, and proves nothing about this one.
+        // After a deep reorg, the state head may be on another branch, which proves nothing about this one.
         return try isCanonical(hash) ? try isCanonical(head.base(in: store).hash) : false
     }
 
@@ -77,23 +77,23 @@ extension ChainStore {
     }
 }
 
-/// Moves the tables of the state across blocks. On the way, what the history has for a block and what the tables have change
-/// places.
+/// Moves the state tables across blocks. For each block crossed, the values in its history diff and in the tables are
+/// swapped.
 private struct StateMove {
     private var tries: StateTries
-    /// The records of the tables that differ now.
+    /// The new value of each changed record; nil for a deleted one.
     private var values: [StateKey: [UInt8]?] = [:]
     private var history = WriteBatch()
     /// Blocks up to this one have no trie nodes in the history.
     private let triesFrom: UInt64
 
-    /// - Parameter tries: those of the state's head.
+    /// - Parameter tries: the tries of the state head.
     init(tries: StateTries, triesFrom: UInt64) {
         self.tries = tries
         self.triesFrom = triesFrom
     }
 
-    /// - Parameter changes: the accounts and slots as they are on the other side of the block.
+    /// - Parameter changes: the block's history diff: the values before it if `isUndone`, otherwise those after it.
     mutating func cross(
         _ block: BlockID, _ changes: [(key: StateKey, value: [UInt8])], isUndone: Bool
     ) throws(StateError) {
@@ -101,7 +101,7 @@ private struct StateMove {
         let diff = tries.commit()
         history.put(historyOf: diff.rows, after: block)
         for row in diff.rows { values[row.key] = .some(row.new) }
-        // Nodes are only read for the branch of the head.
+        // The history keeps trie nodes only for the state head's own branch.
         for row in diff.nodes ?? [] {
             let key = Schema.historyKey(row.key, block)
             if !isUndone {
@@ -133,7 +133,7 @@ extension WriteBatch {
         if let value { put(key.table.column, key.key, value) } else { delete(key.table.column, key.key) }
     }
 
-    /// - Parameter parent: zero if its state was never there.
+    /// - Parameter parent: the parent's hash; zero if the parent's state was never stored.
     mutating func put(state root: Hash32, after block: BlockID, parent: Hash32) {
         put(.states, Schema.blockKey(block.number, block.hash), parent.bytes + root.bytes)
     }

@@ -4,18 +4,18 @@ import KeyValue
 public import Primitives
 
 extension ChainStore {
-    /// The most bytes of corrected accounts in memory before they are written.
+    /// The size at which a batch of corrected accounts is written.
     private static let maxBatchBytes = 4 << 20
 
-    /// The root of the tries that are there; nil if the account trie has no branch.
+    /// The hash of the account trie's stored root node; nil if there is none, as with fewer than two accounts.
     public func trieRoot() throws(StateError) -> Hash32? {
         try inStorage { () throws(StorageError) in
             try store.get(Schema.nodeKey(.zero, []), in: .trieNodes).map { Keccak256.hash($0) }
         }
     }
 
-    /// Computes the tries of a state that was loaded without them, from the tables of accounts and slots, and writes them. The
-    /// accounts get the roots of their storage. Slots without an account are removed.
+    /// Builds and writes the tries of a state that was loaded as flat accounts and slots only. It also corrects each
+    /// account's storage root, and removes slots that have no account.
     ///
     /// - Parameter progress: called with the counts and the current account, after each account and inside large storages. It
     ///   returns whether to continue.
@@ -28,13 +28,13 @@ extension ChainStore {
         return try buildTries(&scan, progress)
     }
 
-    /// As `buildTries(_:)`, but where `progress` has stopped it, the next call with the same `scan` continues.
+    /// Like `buildTries(_:)`, but resumable: after `progress` stops it, the next call with the same `scan` continues.
     public func buildTries(
         _ scan: inout StateScan, _ progress: (_ counts: StateCounts, _ hash: Hash32) -> Bool
     ) throws(StateError) -> Hash32? {
         if scan.isAtStart { try inStorage { () throws(StorageError) in try removeTries() } }
         var batch = WriteBatch()
-        // Each gets its nodes in ascending order of their keys. Together they don't.
+        // A loader needs ascending keys. Account nodes and storage nodes each ascend, but they are interleaved.
         let loaders = try inStorage { () throws(StorageError) in
             (accounts: try store.loader(for: .trieNodes), slots: try store.loader(for: .trieNodes))
         }
@@ -78,15 +78,15 @@ extension ChainStore {
         var batch = WriteBatch()
         batch.delete(.trieNodes, from: [], to: nil)
         batch.delete(.metadata, Schema.stateScanKey)
-        // What is loaded afterwards survives a power failure.
+        // Loaded files are durable, so this deletion must be too.
         try store.write(batch, durable: true)
         try store.compact(.trieNodes)
     }
 
-    /// Recomputes the state that the tables hold, and compares its root and all nodes with what is stored.
+    /// Recomputes the tries from the flat state, and compares the root and all nodes with the stored ones.
     ///
     /// - Parameter progress: as for `buildTries`.
-    /// - Returns: what is in the state; nil if `progress` has stopped it.
+    /// - Returns: the numbers of accounts, slots and nodes; nil if `progress` stopped it.
     /// - Throws: `notKept` if there is no state; `storage(.damaged)` with the first difference.
     public func verifyState(
         _ progress: (_ counts: StateCounts, _ hash: Hash32) -> Bool = { _, _ in true }

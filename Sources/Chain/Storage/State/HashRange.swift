@@ -1,6 +1,6 @@
 public import Primitives
 
-/// A range of hashes, both ends included: a part of the accounts, or of an account's slots.
+/// An inclusive range of account hashes or slot hashes.
 public struct HashRange: Hashable, Sendable {
     /// The lowest hash.
     public var first: Hash32
@@ -27,7 +27,7 @@ public struct HashRange: Hashable, Sendable {
         return HashRange(max(first, next), last)
     }
 
-    /// Parts of equal size, in order, which together are this range.
+    /// Splits the range into at most `count` consecutive parts of about equal size.
     public func split(into count: Int) -> [HashRange] {
         let (low, high) = (UInt256(bigEndian: first), UInt256(bigEndian: last))
         guard count > 1, let size = (high &- low).dividedBy(UInt256(UInt64(count)))?.quotient, !size.isZero else {
@@ -43,6 +43,6 @@ public struct HashRange: Hashable, Sendable {
         return parts + [HashRange(unchecked: start.bigEndian, last)]
     }
 
-    /// The share of all hashes that lie in the range, from 0 to 1.
+    /// The fraction of the hash space that the range covers, from 0 to 1.
     public var share: Double { Double(last.prefix64 - first.prefix64) / Double(UInt64.max) }
 }

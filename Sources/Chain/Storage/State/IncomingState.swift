@@ -6,7 +6,7 @@ package import Primitives
 ///
 /// Only when it is complete is the stored state deleted, and this one copied into the state tables.
 package struct IncomingState: Sendable {
-    /// The chain with this state in place of the stored one.
+    /// A view of the chain that has this state in place of the stored one.
     package let chain: ChainStore
     private let store: any KeyValueStore
 

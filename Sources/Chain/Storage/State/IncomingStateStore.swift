@@ -2,7 +2,8 @@ import KeyValue
 
 /// A view of a store in which the state is a second, independent one. Blocks, codes and the download's queues are shared.
 ///
-/// The second state's entries are in `incoming_state`, each behind one byte: the position of its column in `columns`.
+/// The second state's entries are in `incoming_state`, each prefixed with one byte: the position of its column in
+/// `columns`.
 final class IncomingStateStore: KeyValueStore {
     private static let columns: [Column] = [.metadata, .accounts, .slots, .trieNodes, .states, .stateHistory]
     /// The keys of `metadata` that belong to a state. Only lookups and writes are redirected, not scans.

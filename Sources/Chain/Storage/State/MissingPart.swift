@@ -3,18 +3,18 @@ public import KeyValue
 public import Primitives
 import RLP
 
-/// A part of a state from peers that isn't in the tables yet.
+/// A part of the state that snap sync still has to download.
 ///
-/// The missing parts are a table. What a response has brought, the part that it fills, and the parts that it shows to be missing
-/// are changed in one batch. So a sync goes on after anything where it was, and fetches nothing twice.
+/// The parts are stored in `missing_state`. One batch stages a response's data, removes the part that it fills, and
+/// adds the parts that it reveals. After a restart, a sync therefore resumes from its last stored response.
 public enum MissingPart: Hashable, Sendable {
     /// Accounts whose hashes lie in this range.
     case accounts(HashRange)
     case slots(MissingSlots)
     /// The code with this hash.
     case code(Hash32)
-    /// What has changed after this block: some accounts and slots are of its state, others of that of an earlier block. So the tries
-    /// must be computed too. Those of one block come with the nodes above them.
+    /// The changes since a pivot block from which some data was downloaded. This marks a state that mixes several
+    /// pivots, so its tries must be rebuilt and healed. With a single pivot, range proofs supply the trie nodes.
     case changes(since: BlockID)
 }
 
@@ -22,9 +22,9 @@ public enum MissingPart: Hashable, Sendable {
 public struct MissingSlots: Hashable, Sendable {
     /// The hash of the account's address.
     public let account: Hash32
-    /// The root of its storage, as the account has it in the state with the root `state`.
+    /// The account's storage root in `state`.
     public private(set) var root: Hash32
-    /// The root of the state from which the account comes. In another one, its storage may have changed.
+    /// The state root at which the account was downloaded. Its storage may differ in other states.
     public private(set) var state: Hash32
     /// The hashes of the slots.
     public var range: HashRange
@@ -33,7 +33,7 @@ public struct MissingSlots: Hashable, Sendable {
         (self.account, self.root, self.state, self.range) = (account, root, state, range)
     }
 
-    /// The same slots, as another state has them.
+    /// Returns the same range of slots, for the account's storage root in another state.
     public func moved(to root: Hash32, in state: Hash32) -> MissingSlots {
         MissingSlots(of: account, root: root, in: state, range)
     }
@@ -77,7 +77,7 @@ extension MissingPart {
 }
 
 extension WriteBatch {
-    /// Adds a part that is to be fetched. It takes the place of one that begins at the same hash.
+    /// Adds a part that is to be fetched. It replaces any part that begins at the same hash.
     public mutating func put(_ part: MissingPart) {
         let (key, value) = part.record
         put(.missingState, key, value)

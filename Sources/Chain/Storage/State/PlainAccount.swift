@@ -1,14 +1,16 @@
 import Chain
 import Primitives
 
-/// An account with neither slots nor code, as most are: its encodings differ only in their ends, so none needs to be decoded.
+/// Converts accounts without storage or code, the most common kind, from the slim to the full encoding. The two differ
+/// only in their last fields, so nothing needs to be decoded.
 public enum PlainAccount {
     private static let end = [0xa0] + Hash32.emptyTrieRoot.bytes + [0xa0] + Hash32.emptyCodeHash.bytes
 
-    /// The account as in the state trie.
+    /// Returns the account's full RLP, as in the state trie.
     ///
-    /// - Parameter slim: the short form, as the `snap` protocol and the database have it.
-    /// - Returns: nil for any other account. Wrong bytes give wrong ones, which the root shows.
+    /// - Parameter slim: the slim encoding, which the `snap` protocol and the database use.
+    /// - Returns: nil for any other account. Nonce and balance aren't validated; malformed ones show as a wrong state
+    ///   root.
     public static func rlp(slim: ArraySlice<UInt8>) -> [UInt8]? {
         var rlp: [UInt8]?
         _ = slim.withUnsafeBytes { withRLP(slim: $0) { rlp = Array($0) } }
@@ -40,12 +42,12 @@ public enum PlainAccount {
     ///
     /// The last two bytes alone don't show it, because a storage root or a code hash may end like that.
     ///
-    /// - Parameter slim: the short form (`Account.slim`).
+    /// - Parameter slim: the slim encoding (`Account.slim`).
     private static func isPlain(_ slim: UnsafeRawBufferPointer) -> Bool {
         var next = slim.startIndex + 1
         for _ in 0..<2 {
             guard next < slim.endIndex else { return false }
-            // A byte below 0x80 stands for itself; else it is the length of a string, plus 0x80.
+            // In RLP, a byte below 0x80 encodes itself. Otherwise it is 0x80 plus the string's length.
             next += slim[next] < 0x80 ? 1 : Int(slim[next]) - 0x7f
         }
         return slim.endIndex == next + 2 && slim[next] == 0x80 && slim[next + 1] == 0x80

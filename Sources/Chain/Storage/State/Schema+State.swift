@@ -2,38 +2,37 @@ import Chain
 import KeyValue
 import Primitives
 
-/// The tables of the state. They hold the state after one block, the *state's head*: on a chain that is executed, that is
-/// the head of the chain, except during a batch of payloads (`StateLead`).
+/// The state tables. They hold the state after one block, the *state head* (`StateHead`). On a node that executes
+/// blocks, that is the chain's head, except during a batch of payloads (`StateLead`).
 ///
 /// | table | key | value |
 /// |---|---|---|
-/// | `accounts` | account hash | the account in its short form (`Account.slim`), as `snap` sends it |
-/// | `slots` | account hash ‖ slot hash | the slot's value as in the storage trie: the RLP of a number that isn't 0 |
-/// | `trie_nodes` | owner ‖ path | the branch or extension at this place; the owner is 0 for the account trie, else the hash
-/// of the account |
-/// | `states` | number ‖ block hash | parent hash ‖ state root, of each block whose state is kept; the parent is 0 if its
-/// state was never there |
-/// | `state_history` | table ‖ window ‖ key ‖ number ‖ block hash | what the record has on the other side of the block; empty
-/// if there is none |
-/// | `missing_state` | kind ‖ hash ‖ first, or kind ‖ number ‖ block hash | a part of a state from peers that isn't here yet
-/// (`MissingPart`) |
-/// | `staged_state` | see `StagedState.swift` | what has come from peers and isn't in its table yet |
+/// | `accounts` | account hash | the slim account (`Account.slim`), as `snap` sends it |
+/// | `slots` | account hash ‖ slot hash | the slot's value as in the storage trie: the RLP of a nonzero integer |
+/// | `trie_nodes` | owner ‖ path | a branch or extension; the owner is the account hash, or 0 in the account trie |
+/// | `states` | number ‖ block hash | parent hash ‖ state root; the hash is 0 if the parent's state was never stored |
+/// | `state_history` | table ‖ window ‖ key ‖ number ‖ block hash | the value in the block's diff; empty if absent |
+/// | `missing_state` | kind ‖ hash ‖ first, or kind ‖ number ‖ block hash | a part to download (`MissingPart`) |
+/// | `staged_state` | see `StagedState.swift` | downloaded data that isn't in its table yet |
 /// | `incoming_state` | see `IncomingStateStore` | a state that will replace the stored one |
 /// | `metadata` | `state` | RLP `[number, block hash, triesFrom, rowsFrom]` (`StateHead`) |
-/// | | `state_progress` | how far a state from outside is loaded; its loader defines the content |
+/// | | `state_progress` | the progress of loading a state, in an encoding that the loader defines |
+/// | | `state_scan`, `state_outgoing` | see `stateScanKey` and `outgoingStateKey` |
 ///
+/// `states` has a record for each block whose state is kept.
 /// Account and slot hashes are Keccak-256 of the address and of the slot's 32 bytes.
 ///
-/// **Leaves** of the tries have no records, because they follow from `accounts` and `slots`: a leaf is at the place where no
-/// node is and below which one entry is. That saves three quarters of all nodes.
+/// **Leaves** aren't stored, because they can be derived from `accounts` and `slots`: a path without a stored node, and
+/// with exactly one entry below it, is a leaf. That saves three quarters of all nodes.
 ///
-/// **A path** is its nibbles, one a byte, and then 16. So no path begins with another one, and children come before their
-/// parents: a trie that is built from sorted entries gives its nodes in the order of the table.
+/// **A path** is encoded as one byte per nibble, followed by the terminator 16. No key is therefore a prefix of
+/// another, and children sort before their parents, which is the order in which a trie built from sorted entries emits
+/// its nodes.
 ///
-/// **The history** has, for each block and each record that it has changed, the value on the side of the block that the tables
-/// aren't on: below the head the old values, on side branches the new ones. Whoever walks from the head to another block, and
-/// takes the value of each block on the way, arrives at the state after that block. A window is 64 numbers; old ones are
-/// removed as a range.
+/// **The state history** has a diff for each block: the old values of the records that it changed if the block is the
+/// state head or one of its ancestors, and the new values otherwise. Applying the diffs on the path from the state head
+/// to a block gives that block's state. Diffs are grouped into *windows* of 64 block numbers, and old windows are
+/// pruned by range deletion.
 extension Schema {
     static let stateKey = Array("state".utf8)
     static let stateProgressKey = Array("state_progress".utf8)
@@ -44,11 +43,11 @@ extension Schema {
     /// The keys that exist only while a state is being loaded.
     static let stateLoadingKeys: [[UInt8]] = [stateProgressKey, stateScanKey, outgoingStateKey]
 
-    /// The number of blocks whose changes lie together in the history. With more, there is more to search for the changes of
-    /// one block; with fewer, there are more places to look for a key.
+    /// The number of blocks in a window of the history. Larger windows make reading one block's diff slower, and
+    /// smaller ones need more seeks to find a key.
     static let historyWindow: UInt64 = 64
 
-    /// What follows the nibbles of a path.
+    /// The terminator of a path in a node's key.
     static let pathEnd: UInt8 = 16
 
     /// - Parameter owner: zero for the account trie.
@@ -90,7 +89,7 @@ extension Schema {
         }
     }
 
-    /// The key and the block in a key of the history.
+    /// Splits a key of `state_history` into the record's key and the block.
     static func historyEntry(_ bytes: UnsafeRawBufferPointer) -> (key: UnsafeRawBufferPointer, block: BlockID)? {
         guard bytes.count >= 49 else { return nil }
         let end: Int = bytes.count - 40
@@ -115,7 +114,7 @@ enum StateTable: UInt8, CaseIterable {
     }
 }
 
-/// A record of the state.
+/// The key of an account, slot or trie node, with its table.
 struct StateKey: Hashable {
     let table: StateTable
     let key: [UInt8]

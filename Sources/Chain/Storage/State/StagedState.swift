@@ -4,48 +4,50 @@ public import Primitives
 import RLP
 package import Trie
 
-// Accounts, slots and trie nodes from peers wait in a table of their own, `staged_state`, as they have come. So a response is a few
-// records in the log instead of thousands. Many of them together become sorted files of their tables. These are never rewritten,
-// because responses don't overlap.
+// Snap sync first writes downloaded accounts, slots and trie nodes to `staged_state`, as they arrive, so a response
+// adds a few records to the write-ahead log instead of thousands. They are later bulk-loaded into their tables as
+// sorted files. Compaction needn't rewrite those files, because responses don't overlap.
 //
 // | key | value |
 // |---|---|
-// | 0 ‖ first account hash | RLP items `[account hash, account in its short form]` |
+// | 0 ‖ first account hash | RLP items `[account hash, slim account]` |
 // | 1 ‖ account hash ‖ first slot hash | RLP items `[slot hash, value]` |
-// | 2 ‖ owner ‖ first hash below them | nodes: for each two RLP items, its path and its encoding |
-// | 3 ‖ key in `trie_nodes` | a node that has entries of several responses below it |
-// | 4 ‖ account hash | an account that was fetched again, in its short form; empty if it is gone |
+// | 2 ‖ owner ‖ first hash of the range | trie nodes, each as two RLP items: path and encoding |
+// | 3 ‖ key in `trie_nodes` | an edge node, whose subtree spans several responses |
+// | 4 ‖ account hash | a refetched slim account; empty if it no longer exists |
 
 private enum StagedKind: UInt8 {
     case accounts, slots, nodes, edgeNode, newerAccount
 }
 
 extension WriteBatch {
-    /// Adds accounts that no other record has.
+    /// Stages a range of accounts, which must not overlap any other staged range.
     ///
-    /// - Parameter items: RLP items `[account hash, account in its short form]` by ascending hash, at least one.
+    /// - Parameter items: RLP items `[account hash, slim account]` by ascending hash, at least one.
     public mutating func stage(accounts items: ArraySlice<UInt8>, from first: Hash32) {
         put(.stagedState, [StagedKind.accounts.rawValue] + first.bytes, Array(items))
     }
 
-    /// Adds slots that no other record has.
+    /// Stages a range of an account's slots, which must not overlap any other staged range.
     ///
-    /// - Parameter items: RLP items `[slot hash, value]` by ascending hash, at least one. A value is that of the storage trie.
+    /// - Parameter items: RLP items `[slot hash, value]` by ascending hash, at least one. Values are encoded as in the
+    ///   storage trie.
     public mutating func stage(slots items: ArraySlice<UInt8>, of account: Hash32, from first: Hash32) {
         put(.stagedState, [StagedKind.slots.rawValue] + account.bytes + first.bytes, Array(items))
     }
 
-    /// Adds the nodes above a range of entries, in the order of their table. Other ranges may have those at its ends too.
+    /// Stages the trie nodes above a range of entries, given in key order. Nodes on the range's edges are stored
+    /// separately, because adjacent ranges may have them too.
     ///
     /// - Parameter owner: zero for accounts, else the account whose slots they are.
-    /// - Returns: the size of the nodes in bytes.
+    /// - Returns: the size of the nodes in bytes, without those on the edges.
     public mutating func stage(_ nodes: [StateNode], of owner: Hash32, in range: HashRange) -> Int {
         stage(PackedEntries(nodes.lazy.map { ($0.path, $0.encoding) }), of: owner, in: range)
     }
 
-    /// The same for the paths and encodings of nodes.
+    /// Like the other `stage(_:of:in:)`, for nodes given as paths and encodings.
     package mutating func stage(_ nodes: PackedEntries, of owner: Hash32, in range: HashRange) -> Int {
-        // Without the digits that any path may have below a node.
+        // Trim the trailing nibbles that don't constrain a subtree: zeros of the lower bound, and 15s of the upper one.
         var (first, last) = (
             TriePath(range.first.bytes, count: 64).nibbles, TriePath(range.last.bytes, count: 64).nibbles
         )
@@ -72,21 +74,22 @@ extension WriteBatch {
         return writer.bytes.count
     }
 
-    /// Adds an account that takes the place of what another record has; nil if it is gone.
+    /// Stages a refetched account, which overrides the one in its range. Pass nil if the account no longer exists.
     public mutating func stage(newer account: Account?, at hash: Hash32) {
         put(.stagedState, [StagedKind.newerAccount.rawValue] + hash.bytes, account?.slim ?? [])
     }
 }
 
 extension ChainStore {
-    /// Frees the tables of a state that was deleted. What is loaded then lies below everything, and isn't rewritten.
+    /// Compacts the state tables after a deletion, so that files loaded next go to the bottom level and aren't
+    /// rewritten.
     public func compactState() throws(StorageError) {
         for column in Self.stateColumns { try store.compact(column) }
     }
 
     /// Moves the staged records into the tables. More may be staged meanwhile.
     public func loadStagedState() throws(StorageError) {
-        // What is loaded survives a power failure. So what says that it was fetched must do so too.
+        // Loaded files are durable, so the download's progress must be too. This no-op write syncs the log.
         var mark = WriteBatch()
         mark.delete(.stagedState, [])
         try store.write(mark, durable: true)
@@ -111,9 +114,9 @@ extension ChainStore {
         }
     }
 
-    /// Moves the rest into the tables, when all accounts and slots of a state are here.
+    /// Moves all remaining staged records into the tables, once all accounts and slots are downloaded.
     ///
-    /// - Parameter keepsNodes: whether the nodes are those of one state. Otherwise they are dropped.
+    /// - Parameter keepsNodes: whether the staged trie nodes all belong to one state. Otherwise they are dropped.
     public func loadLastStagedState(keepsNodes: Bool) throws(StorageError) {
         if !keepsNodes {
             var batch = WriteBatch()
@@ -139,16 +142,18 @@ extension ChainStore {
 
 /// Turns staged records into sorted files of their tables.
 private struct StagedLoader {
-    /// A file of the tables has at least so many bytes, if there are as many, and not much more than the other number. A small state
-    /// doesn't need a file for each sixteenth of all hashes.
+    /// The size limits of a sorted file. It ends soon after `most` bytes, or at the next sixteenth of the hash space
+    /// once it has `least` bytes, so that a small state doesn't get sixteen tiny files.
     private static let fileBytes = (least: 256 << 10, most: 32 << 20)
 
     let store: any KeyValueStore
 
-    /// Loads the records of one kind, several into one file. What comes from different sixteenths of all hashes is in different files:
-    /// accounts are fetched in that many ranges beside each other, and so later files don't lie within these. RocksDB would merge them.
+    /// Loads the staged records of one kind, several into each file.
     ///
-    /// - Parameter next: takes the next entry of the table from a record.
+    /// Accounts are downloaded in sixteen parallel ranges, so files are split at those boundaries. Otherwise later
+    /// files would overlap earlier ones, and RocksDB would merge them.
+    ///
+    /// - Parameter next: reads the next key and value from a staged record.
     func load(
         _ kind: StagedKind, into column: Column,
         _ next: (_ items: inout RLPReader, _ key: [UInt8]) throws(RLPError) -> (
@@ -196,7 +201,7 @@ private struct StagedLoader {
         }
     }
 
-    /// The first digit of the first hash that isn't zero: nodes of accounts have a zero owner before it.
+    /// Returns the first nibble of the key's hash. It skips the zero owner of account trie nodes.
     private static func sixteenth(of key: [UInt8]) -> UInt8 {
         key.count > 33 && key[1..<33].allSatisfy { $0 == 0 } ? key[33] >> 4 : key[1] >> 4
     }

@@ -1,8 +1,9 @@
 public import Primitives
 
-/// What a block changes in the state. `StateTries.commit()` makes it, `ChainStore.put(_:after:parent:isHead:into:)` writes it.
+/// A block's changes to the state. `StateTries.commit()` creates it, and `ChainStore.put(_:after:parent:isHead:into:)`
+/// writes it.
 public struct StateDiff: Sendable {
-    /// A record before and after the block; nil stands for none.
+    /// A record's value before and after the block; nil if absent.
     struct Row: Hashable {
         let key: StateKey
         let old: [UInt8]?
@@ -13,9 +14,9 @@ public struct StateDiff: Sendable {
     public let root: Hash32
     /// The changed accounts and slots by ascending key.
     let rows: [Row]
-    /// The changed nodes of the tries by ascending key; nil if they weren't computed from those in the tables.
+    /// The changed trie nodes by ascending key; nil unless the diff was computed on the state head.
     let nodes: [Row]?
-    /// New codes of contracts by ascending hash.
+    /// New contract code by ascending hash.
     public var codes: [(hash: Hash32, code: [UInt8])] = []
     /// Whether the caller writes the replaced trie nodes itself (`WriteBatch.put(nodeHistoryOf:after:)`).
     package var omitsNodeHistory: Bool = false

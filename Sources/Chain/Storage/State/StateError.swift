@@ -4,7 +4,7 @@ public import Trie
 
 /// Why a state can't be read or changed.
 public indirect enum StateError: Error, Hashable, Sendable {
-    /// The state after this block isn't kept: the block is too old, or its state was never there.
+    /// The state after this block was pruned, or never stored.
     case notKept(Hash32)
     /// A node of a trie is missing or damaged.
     case trie(TrieError)

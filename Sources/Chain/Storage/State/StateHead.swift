@@ -3,24 +3,23 @@ public import KeyValue
 import Primitives
 import RLP
 
-/// The block after which the tables of the state are, and how far back other states can be read.
+/// The block whose state the state tables hold, and how far back the state history reaches.
 public struct StateHead: Hashable, Sendable {
     /// The block.
     public internal(set) var block: BlockID
     /// The number of the oldest block whose tries are kept, so that its state can be proved.
     public internal(set) var triesFrom: UInt64
-    /// The number of the oldest block whose accounts and slots are kept.
+    /// The number of the oldest block whose accounts and slots (*rows*, as opposed to trie nodes) are kept.
     public internal(set) var rowsFrom: UInt64
 
-    /// The number of blocks before the head whose states are kept with their tries. It is as many as go-ethereum serves to
-    /// peers that sync.
+    /// The number of blocks before the head whose states are kept with their tries. go-ethereum serves as many to snap
+    /// sync.
     public static let triesKept: UInt64 = 128
-    /// The number of blocks before the head whose accounts and slots are kept. A branch can only replace the chain if it
-    /// leaves it within these blocks. So this is how long a network may be divided and still come together again: 11 hours
-    /// with a block each 5 seconds.
+    /// The default number of blocks before the head whose accounts and slots are kept. It is also the maximum reorg
+    /// depth, and so limits how long a network partition can last and still heal: 11 hours with 5-second blocks.
     public static let rowsKept: UInt64 = 8_192
 
-    /// A state that begins with this block.
+    /// Creates a state head without history.
     init(from block: BlockID) {
         self.block = block
         (triesFrom, rowsFrom) = (block.number, block.number)
@@ -40,10 +39,10 @@ public struct StateHead: Hashable, Sendable {
         }
     }
 
-    /// Moves the head to another block, and removes what is too old then.
+    /// Moves the state head to another block, and prunes the history that is then too old.
     ///
     /// - Parameters:
-    ///   - ancestor: the number of the last block that both branches have.
+    ///   - ancestor: the number of the common ancestor of the old and the new head.
     ///   - rows: the number of blocks before the head whose accounts and slots are kept.
     ///   - height: as `ChainStore.pruningHeight`.
     mutating func move(
@@ -56,7 +55,7 @@ public struct StateHead: Hashable, Sendable {
         write(&batch)
     }
 
-    /// Returns the canonical block that a lead builds on, and `block` if the tables aren't ahead of the chain.
+    /// Returns the canonical block that a `StateLead` builds on, or `block` if the state head isn't ahead of the chain.
     func base(in store: any KeyValueReader) throws(StorageError) -> BlockID {
         try StateLead(self, in: store)?.base ?? block
     }
@@ -97,12 +96,12 @@ public struct StateHead: Hashable, Sendable {
 }
 
 extension ChainStore {
-    /// The block after which the tables of the state are; nil if there is no state.
+    /// Reads the state head; nil if there is no state.
     public func stateHead() throws(StorageError) -> StateHead? { try StateHead(store) }
 
     /// Removes the states of old blocks. Up to 63 more are kept, since whole windows are removed.
     ///
-    /// - Parameter count: the number of blocks before the state's head whose states are kept.
+    /// - Parameter count: the number of blocks before the state head whose states are kept.
     public func pruneStates(keeping count: UInt64) throws(StorageError) {
         guard var head = try stateHead() else { return }
         var batch = WriteBatch()

@@ -4,19 +4,20 @@ import Primitives
 
 /// The executed blocks by which the state tables are ahead of the canonical chain.
 ///
-/// The tables follow a batch of payloads before any of them is the head. Meanwhile the head's state is read through the history.
+/// A batch of payloads advances the state head before any of them becomes the chain's head. Meanwhile the state of the
+/// chain's head is read through the history.
 package struct StateLead: Sendable {
     /// The maximum number of blocks.
     package static let maxCount: Int = 1_024
 
-    /// The blocks that aren't canonical, from the state's head downwards.
+    /// The blocks that aren't canonical, from the state head downwards.
     package let blocks: [BlockID]
     /// The canonical block that they build on.
     let base: BlockID
 
-    /// Returns nil unless the state's head is above the chain's head, on a branch whose states are kept.
+    /// Returns nil unless the state head is above the chain's head, on a branch whose states are kept.
     init?(_ head: StateHead, in store: any KeyValueReader) throws(StorageError) {
-        // The steps of a state repair have hashes that are no block's.
+        // The steps of `applyRepairStep` have synthetic hashes, which aren't in `numbers`.
         guard try store.get(Schema.numberKey(head.block.number), in: .canonical) == nil,
             try store.get(head.block.hash.bytes, in: .numbers) != nil
         else { return nil }
@@ -39,7 +40,8 @@ package struct StateLead: Sendable {
         try self.init(head, in: chain.store)
     }
 
-    /// Returns how far the chain is executed: the state's head, or the chain's head if the tables are ahead of its state.
+    /// Returns the last executed block: the state head, or the chain's head if the tables are ahead of it and its state
+    /// is kept.
     package static func executedBlock(of chain: ChainStore) throws(StorageError) -> BlockID? {
         guard let state = try chain.stateHead() else { return nil }
         guard try StateLead(state, in: chain.store) != nil, let head = try chain.head(),

@@ -3,33 +3,34 @@ import KeyValue
 import Primitives
 import RLP
 
-/// The way from the state that the tables hold to the state after another block: the blocks whose changes lie between them.
+/// The path from the state head to a *target* block: the blocks whose history diffs lead to the target's state.
 struct StatePath: Sendable {
-    /// The blocks that the other one doesn't build on, from the state's head downwards.
+    /// The blocks to undo, from the state head down to the common ancestor, which is excluded.
     private(set) var undone: [BlockID] = []
-    /// The blocks on the other one's own branch, ascending.
+    /// The blocks to apply, from above the common ancestor up to the target.
     private(set) var redone: [BlockID] = []
-    /// The last block that both have.
+    /// The common ancestor of the state head and the target.
     let ancestor: BlockID
-    /// How near the blocks are to the other one: 0 for the nearest.
+    /// Each block's distance from the target along the path; 0 for the nearest.
     private(set) var ranks: [Hash32: Int] = [:]
-    /// Replaces the lists of blocks if the other block is a distant canonical ancestor. There may be millions between them.
+    /// Replaces the lists of blocks if the target is a distant canonical ancestor. There may be millions between them.
     private(set) var canonical: CanonicalHistory?
     /// Whether the path is too long for its blocks ever to be listed.
     private(set) var isArchived: Bool = false
 
-    /// The longest way whose blocks are named. A chain that keeps more states than the rules need has longer ones.
+    /// The longest path whose blocks are listed. Only a node that keeps more than the default state history has longer
+    /// ones.
     static let maxNamed = StateHead.rowsKept + Schema.historyWindow
     /// Up to this distance, a walk is too cheap to justify any lookup that might avoid it.
     private static let shortDistance: UInt64 = 16
 
-    /// The way to nowhere.
+    /// Creates an empty path.
     init(at block: BlockID) { ancestor = block }
 
-    /// Nil if the state isn't kept.
+    /// Returns nil if the target's state isn't kept.
     ///
     /// - Parameter isLazy: whether to list the blocks only if a read needs them. `store` must then be a snapshot.
-    /// - Complexity: a read for each block on the way, unless it is long.
+    /// - Complexity: one read for each block on the path, unless the path uses `canonical`.
     init?(
         from head: StateHead, to block: BlockID, in store: any KeyValueReader, naming maxNamed: UInt64, isLazy: Bool
     ) throws(StorageError) {
@@ -68,7 +69,7 @@ struct StatePath: Sendable {
         rank()
     }
 
-    /// The first part of the way.
+    /// The part of the path from the state head to the common ancestor.
     var toAncestor: StatePath {
         var path = StatePath(at: ancestor)
         path.undone = undone
@@ -79,16 +80,16 @@ struct StatePath: Sendable {
     var isEmpty: Bool { undone.isEmpty && redone.isEmpty && !isLong }
     var isLong: Bool { canonical != nil }
 
-    /// In the order of the way.
+    /// The blocks in order from the state head to the target.
     var blocks: [BlockID] { undone + redone }
 
-    /// The windows of the history in which the changes of these blocks lie, ascending.
+    /// The history windows that contain the diffs of the path's blocks.
     var windows: ClosedRange<UInt64> {
         let last = canonical?.blocks.last ?? max(undone.first?.number ?? 0, redone.last?.number ?? 0)
         return (ancestor.number + 1) / Schema.historyWindow...max(ancestor.number + 1, last) / Schema.historyWindow
     }
 
-    /// How near the blocks of a window are to the other one, as far as they are on the way.
+    /// Returns `ranks` for at least those blocks of the path that are in a window.
     func ranks(in window: UInt64, of store: any KeyValueReader) throws(StorageError) -> [Hash32: Int] {
         try canonical?.ranks(in: window, of: store) ?? ranks
     }

@@ -4,9 +4,9 @@ public import Primitives
 import RLP
 
 extension StateReader {
-    /// The hash of the block with a number on the branch that ends at a block; nil if the store doesn't have it.
+    /// Returns the hash of block `number` on the branch that ends at `last`; nil if the store doesn't have it.
     ///
-    /// - Complexity: a few look-ups if the branch is the canonical chain, else one header for each block that isn't.
+    /// - Complexity: a few lookups, plus one header for each non-canonical block of the branch.
     public func blockHash(_ number: UInt64, before last: Hash32) throws(StorageError) -> Hash32? {
         try blockHashes(number...number, before: last)[0]
     }

@@ -4,7 +4,7 @@ public import Primitives
 import Trie
 
 extension StateReader {
-    /// A bound for scans that end by themselves, so that the store caches what they read.
+    /// A scan limit that no read reaches, and that is low enough for the store to cache the entries.
     private static let maxVersions = 1 << 16
 
     /// Calls `body` with the history entries that start with `prefix`, from `start` on, until it returns false.
@@ -17,13 +17,13 @@ extension StateReader {
         }
     }
 
-    /// A record as it is after the block; nil if there is none.
+    /// Returns a record's value in this state; nil if it is absent.
     func value(_ key: StateKey) throws(StorageError) -> [UInt8]? {
         if !path.isEmpty, let version = try nearestVersion(key) { return version.isEmpty ? nil : version }
         return try store.get(key.key, in: key.table.column)
     }
 
-    /// What the nearest block that has changed the record says of it; nil if no block on the path has changed it.
+    /// Returns the record's value in the diff nearest to the target; nil if no block on the path changed it.
     private func nearestVersion(_ key: StateKey) throws(StorageError) -> [UInt8]? {
         if let history = path.canonical { return try history.firstVersion(of: key, in: store) }
         var best: (rank: Int, value: [UInt8])?
@@ -32,7 +32,8 @@ extension StateReader {
             let start = prefix + Schema.numberKey(path.ancestor.number + 1)
             try scanHistory(from: start, within: prefix, limit: Self.maxVersions) { _, version, value in
                 if let rank = path.ranks[version.hash], rank < best?.rank ?? .max { best = (rank, Array(value)) }
-                // Above this block only the head's branch has blocks on the path. They come nearest first.
+                // Above the target, the path has only blocks of the head's branch, and the first one found is the
+                // nearest.
                 return best == nil || version.number <= block.number
             }
             if best != nil, (window + 1) * Schema.historyWindow > block.number { break }
@@ -40,8 +41,8 @@ extension StateReader {
         return best?.value
     }
 
-    /// The records between two keys, inclusively, that blocks on the path have changed, as they are after this block. Empty
-    /// values stand for absent records.
+    /// Returns this state's values of the records from `first` through `last` that blocks on the path changed. An empty
+    /// value means absent.
     ///
     /// - Parameter last: nil for the end of the table.
     private func versions(
@@ -64,8 +65,7 @@ extension StateReader {
         return found.mapValues(\.value)
     }
 
-    /// The changes of accounts and slots by blocks on the path, each block's by ascending key: the values on the far side of the
-    /// block, seen from the head.
+    /// Returns the history diff of each block's accounts and slots, by ascending key.
     func changes(of blocks: [BlockID]) throws(StorageError) -> [Hash32: [(key: StateKey, value: [UInt8])]] {
         var changes: [Hash32: [(key: StateKey, value: [UInt8])]] = [:]
         let wanted = Set(blocks.map(\.hash))
@@ -85,7 +85,7 @@ extension StateReader {
 
     /// Calls `body` with the records of a table from a key on, as they are after this block, in ascending order.
     ///
-    /// - Parameter prefix: the beginning of all keys that are wanted.
+    /// - Parameter prefix: the common prefix of the keys to visit.
     func forEach(
         _ table: StateTable, from start: [UInt8], within prefix: [UInt8],
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
@@ -93,7 +93,7 @@ extension StateReader {
         guard !path.isEmpty else {
             return try store.scanInPlace(table.column, from: start, within: prefix, limit: .max, body)
         }
-        // Piece by piece: the records of the table, and what has changed between the first and the last of them. Pieces grow,
+        // Read the table in chunks, and overlay the history of each chunk's key range. Chunks start small and grow,
         // because many callers want a single record.
         var next = start
         var size = 8
@@ -111,9 +111,10 @@ extension StateReader {
         }
     }
 
-    /// Calls `body` with the records of both in ascending order. A changed one replaces that of `piece`; an empty one removes it.
+    /// Calls `body` with the records of `piece`, overlaid with `changed`, in ascending order. An empty value removes a
+    /// record.
     ///
-    /// - Returns: false if `body` has.
+    /// - Returns: false if `body` returned false.
     private static func merge(
         _ piece: PackedEntries, _ changed: [[UInt8]: [UInt8]],
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
@@ -137,14 +138,14 @@ extension StateReader {
     /// Calls `body` with each account from `start` on, in ascending order of the hashes of their addresses, until it returns
     /// false.
     ///
-    /// - Parameter body: gets the account in its short form (`Account(slim:)`), as the `snap` protocol sends it.
+    /// - Parameter body: gets the account in its slim encoding (`Account(slim:)`), as the `snap` protocol sends it.
     public func forEachAccount(
         from start: Hash32 = .zero, _ body: (_ hash: Hash32, _ slim: [UInt8]) -> Bool
     ) throws(StorageError) {
         try visitAccounts(from: start) { body($0, Array($1)) }
     }
 
-    /// As `forEachAccount`, with bytes that are valid during the call of `body` only.
+    /// Like `forEachAccount`, without copying: the bytes are valid only during the call of `body`.
     package func visitAccounts(
         from start: Hash32, _ body: (_ hash: Hash32, _ slim: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {
@@ -162,7 +163,7 @@ extension StateReader {
         try visitSlots(of: account, from: start) { body($0, Array($1)) }
     }
 
-    /// As `forEachSlot`, with bytes that are valid during the call of `body` only.
+    /// Like `forEachSlot`, without copying: the bytes are valid only during the call of `body`.
     package func visitSlots(
         of account: Hash32, from start: Hash32, _ body: (_ slot: Hash32, _ value: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {

@@ -9,19 +9,19 @@ import Trie
 /// The state of the head takes one look-up for each record. For another block, the history is searched first, with the
 /// help of its index. Nothing is kept in memory but the path to the block.
 ///
-/// While blocks are imported, read from a snapshot of the store (`ChainStore.state(after:)`), so that all records are of one
-/// moment.
+/// While blocks are imported, read from a snapshot of the store (`ChainStore.state(after:)`), so that all reads are
+/// consistent.
 public struct StateReader: Sendable {
     let store: any KeyValueReader
-    /// The block after which the tables are.
+    /// The block whose state the tables hold.
     let head: StateHead
     let path: StatePath
-    /// The block after which the state is.
+    /// The block whose state this reader reads.
     public let block: BlockID
 
     /// Nil if the state after this block isn't kept, or if the block is unknown.
     ///
-    /// - Parameter store: the store itself only if nobody writes to it meanwhile, or if the caller does.
+    /// - Parameter store: a snapshot, or the live store if no one but the caller writes to it meanwhile.
     public init?(after hash: Hash32, in store: any KeyValueReader) throws(StorageError) {
         try self.init(after: hash, in: store, naming: StatePath.maxNamed)
     }
@@ -30,7 +30,7 @@ public struct StateReader: Sendable {
         try self.init(after: hash, in: store.snapshot(), naming: StatePath.maxNamed, isLazy: true)
     }
 
-    /// - Parameter maxNamed: the longest way from the state's head whose blocks are named (`StatePath`).
+    /// - Parameter maxNamed: the longest path from the state head whose blocks are listed (`StatePath.maxNamed`).
     package init?(after hash: Hash32, in store: any KeyValueReader, naming maxNamed: UInt64, isLazy: Bool = false)
         throws(StorageError)
     {
@@ -93,10 +93,10 @@ public struct StateReader: Sendable {
     /// The state that the tables hold.
     var atHead: StateReader { StateReader(store, head, StatePath(at: head.block), head.block) }
 
-    /// The state after the last block that this one and the head have in common.
+    /// The state at the common ancestor of this block and the state head.
     var atAncestor: StateReader { StateReader(store, head, path.toAncestor, path.ancestor) }
 
-    /// The account with this hash of its address; nil if there is none.
+    /// The account with this address hash; nil if there is none.
     public func account(_ hash: Hash32) throws(StorageError) -> Account? {
         guard let bytes = try value(StateKey(table: .accounts, key: hash.bytes)) else { return nil }
         return try Self.account(bytes, hash)
@@ -119,7 +119,7 @@ public struct StateReader: Sendable {
         try value(StateKey(table: .slots, key: Schema.slotKey(account, slot)))
     }
 
-    /// A contract's code; nil if it is unknown. Codes are kept longer than the accounts that have them.
+    /// A contract's code; nil if it is unknown. Code isn't pruned with its accounts.
     public func code(_ hash: Hash32) throws(StorageError) -> [UInt8]? {
         hash == .emptyCodeHash ? [] : try store.get(hash.bytes, in: .code)
     }
@@ -129,7 +129,7 @@ public struct StateReader: Sendable {
 
     /// A code in decoded form, which the store caches; nil if the code is unknown.
     ///
-    /// - Parameter decode: makes the object, which may take an eighth more memory than the code.
+    /// - Parameter decode: creates the object. The cache counts it as an eighth larger than the code.
     package func code<Object: AnyObject & Sendable>(
         _ hash: Hash32, decode: ([UInt8]) -> Object
     ) throws(StorageError) -> Object? {
@@ -157,7 +157,7 @@ public struct StateReader: Sendable {
         }
     }
 
-    /// The root of the state; nil if its record isn't there.
+    /// The state root; nil if the block has no record in `states`.
     package func root() throws(StorageError) -> Hash32? {
         if block.hash.isZero { return .emptyTrieRoot }
         return try store.get(Schema.blockKey(block.number, block.hash), in: .states).flatMap { Hash32($0.suffix(32)) }

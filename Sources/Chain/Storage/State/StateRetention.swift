@@ -7,9 +7,10 @@ package struct StateRetention: Sendable {
 
     package init(_ chain: ChainStore) { self.chain = chain }
 
-    /// Returns the least `statesKept` that deletes no states which an earlier run was configured to keep.
+    /// Returns the smallest `statesKept` that preserves the states that an earlier run was configured to keep.
     ///
-    /// - Parameter requested: the length that this run was given. Releases that didn't record theirs are judged by it.
+    /// - Parameter requested: this run's configured length. A database without a stored length counts as an archive if
+    ///   it holds clearly more states than this.
     package func required(requested: UInt64) throws(StorageError) -> UInt64 {
         if let bytes = try chain.store.get(Schema.stateHistoryKey, in: .metadata) {
             guard let length = Schema.number(bytes) else {

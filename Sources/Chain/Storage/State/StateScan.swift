@@ -4,7 +4,7 @@ public import Primitives
 import RLP
 import Trie
 
-/// What is in a state.
+/// The numbers of accounts, slots and trie nodes in a state.
 public struct StateCounts: Hashable, Sendable {
     /// The number of accounts.
     public internal(set) var accounts = 0
@@ -29,11 +29,11 @@ public struct StateScan: Sendable {
     private var builder: StateTrieBuilder = StateTrieBuilder()
     /// The counts so far.
     public private(set) var counts: StateCounts = StateCounts()
-    /// The hash of the next account, or one below it.
+    /// The account hash at which the scan resumes.
     public private(set) var next: Hash32 = .zero
     /// The next slot of that account, if the scan has stopped inside its storage.
     private var nextSlot: Hash32 = .zero
-    /// No account below this one has slots; nil if none has any from here on.
+    /// The lowest hash at which an account may still have slots; nil if no slots remain.
     private var nextOwner: Hash32? = .zero
     /// The key ranges of slots that belong to no account.
     var orphans: [(from: [UInt8], to: [UInt8]?)] = []
@@ -84,7 +84,7 @@ public struct StateScan: Sendable {
     private mutating func add(
         _ value: [UInt8], at hash: Hash32, in store: any KeyValueReader, _ progress: Progress, _ receive: Receiver
     ) throws(StateError) -> Bool {
-        // Most accounts have no slots. A search for each would take longer than all else.
+        // Most accounts have no slots, and a seek for each would dominate the scan.
         if let nextOwner, nextOwner <= hash {
             if nextOwner < hash { orphans.append((nextOwner.bytes, hash.bytes)) }
             guard try addSlots(of: hash, in: store, progress, receive) else { return false }

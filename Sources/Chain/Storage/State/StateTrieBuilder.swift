@@ -9,10 +9,10 @@ public struct StateNode: Hashable, Sendable {
     public let owner: Hash32
     /// The nibbles above the node.
     public let path: [UInt8]
-    /// The node.
+    /// The node's RLP.
     public let encoding: [UInt8]
 
-    /// A node that a proof has given.
+    /// Creates a node, for example from a range proof.
     public init(owner: Hash32, path: [UInt8], encoding: [UInt8]) {
         (self.owner, self.path, self.encoding) = (owner, path, encoding)
     }
@@ -43,7 +43,7 @@ public struct StateTrieBuilder: Sendable {
 
     /// Adds an account.
     ///
-    /// - Returns: the account with the root of the slots that were added before it, whatever root it had.
+    /// - Returns: the account, with its storage root replaced by the root of the slots added for it.
     /// - Throws: `keysOutOfOrder`.
     public mutating func add(_ account: Account, at hash: Hash32) throws(TrieError) -> Account {
         var nodes: [StateNode] = []
@@ -63,7 +63,7 @@ public struct StateTrieBuilder: Sendable {
         finished += nodes
     }
 
-    /// The nodes that were finished since the last call, in any order.
+    /// The nodes that were finished since the last call, in no particular order.
     public mutating func takeNodes() -> [StateNode] {
         defer { finished = [] }
         return finished

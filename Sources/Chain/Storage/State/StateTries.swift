@@ -7,7 +7,7 @@ public import Trie
 
 /// The account trie and the storage tries of a state: proofs, nodes by their paths, and the root after changes.
 ///
-/// Only nodes on the way to what is asked for or changed are read. They stay in memory.
+/// Nodes are loaded on demand, along the paths that are read or changed, and then stay in memory.
 public struct StateTries: Sendable {
     /// The state whose nodes are read.
     private let base: StateReader
@@ -16,17 +16,18 @@ public struct StateTries: Sendable {
     private var storages: [Hash32: MerkleTrie] = [:]
     /// The storage tries that were changed since the last `commit`.
     private var changed: Set<Hash32> = []
-    /// The accounts and slots that were changed since the last `commit`, as they were before and are now.
+    /// The old and new values of the accounts and slots changed since the last `commit`.
     private var rows: [RowKey: (old: [UInt8]?, new: [UInt8]?)] = [:]
-    /// Whether the nodes are read from the state that the tables hold, so that their changes are those of the tables.
+    /// Whether these are the tries of the state head. Only then can their changed nodes be written to the tables.
     private let isOfHead: Bool
 
     /// The tries of a state.
     ///
-    /// The nodes of a side branch aren't kept: its changes are applied to the tries of the block where it begins.
+    /// Trie nodes aren't stored for side branches, so the branch's diffs are applied to the tries of the common
+    /// ancestor.
     ///
-    /// - Parameter rebuilding: whether to rebuild tries that aren't kept from those of the head. This takes time in proportion
-    ///   to all changes since, so don't do it for peers.
+    /// - Parameter rebuilding: whether to rebuild pruned tries by undoing diffs from the state head. That takes time in
+    ///   proportion to all changes since the block, so don't do it for peers' requests.
     /// - Throws: `notKept`.
     public init(_ reader: StateReader, rebuilding: Bool = false) throws(StateError) {
         let isKept = reader.path.ancestor.number >= reader.head.triesFrom
@@ -75,11 +76,11 @@ public struct StateTries: Sendable {
 
     // MARK: Changing
 
-    /// Replaces an account, and changes slots of its storage. An account that has no storage root begins with no storage,
-    /// whatever was there before.
+    /// Replaces an account, and changes slots of its storage. If `account` has a different storage root than `old`,
+    /// which is then the empty root, the old storage is deleted first.
     ///
     /// - Parameters:
-    ///   - account: the account with the storage root that it has now; nil to remove it with its storage.
+    ///   - account: the new account, with its storage root from before `slots`; nil to remove it with its storage.
     ///   - old: the present account, which the caller has read; nil if there is none.
     ///   - hash: the Keccak-256 hash of its address.
     ///   - slots: the changed slots.
@@ -97,8 +98,8 @@ public struct StateTries: Sendable {
         }
     }
 
-    /// What was changed since the last `commit`, for `ChainStore.put(_:after:parent:isHead:into:)`. The same changes in another
-    /// order give the same result.
+    /// Returns the changes since the last `commit`, for `ChainStore.put(_:after:parent:isHead:into:)`. The result
+    /// doesn't depend on the order of the changes.
     public mutating func commit() -> StateDiff {
         let root = accounts.rootHash()
         let changedRows: [RowKey: (old: [UInt8]?, new: [UInt8]?)] = self.rows
@@ -129,7 +130,7 @@ public struct StateTries: Sendable {
         return StateDiff(root: root, rows: rows[0], nodes: isOfHead ? nodes : nil)
     }
 
-    /// Applies changes of accounts and slots that a block has made, or undoes them.
+    /// Applies a block's history diff, which either redoes or undoes the block.
     ///
     /// - Parameter changes: empty values remove records.
     mutating func apply(_ changes: [(key: StateKey, value: [UInt8])]) throws(StateError) {
@@ -156,7 +157,7 @@ public struct StateTries: Sendable {
                 value.isEmpty ? nil : try StateReader.account(value, hash)
             }
             try inTrie { () throws(TrieError) in
-                // The root of the storage follows from the slots, so a wrong one would mean that the history is damaged.
+                // The slots determine the storage root, so a mismatch means that the history is corrupt.
                 if slots[hash] != nil, let found = storages[hash]?.rootHash(),
                     case let expected = account?.storageRoot ?? .emptyTrieRoot, found != expected
                 {
@@ -174,7 +175,7 @@ public struct StateTries: Sendable {
         try accounts.set(hash.bytes, to: account?.rlp ?? [], replacing: old?.rlp)
     }
 
-    /// - Parameter root: that of the storage if it isn't in `storages`.
+    /// - Parameter root: the current storage root, used if the trie isn't in `storages` yet.
     private mutating func set(
         _ slots: [SlotChange], of account: Hash32, root: Hash32
     ) throws(TrieError) -> Hash32 {
@@ -249,7 +250,7 @@ public struct SlotChange: Hashable, Sendable {
     }
 }
 
-/// Reads the nodes of a trie by their paths. Leaves follow from the accounts or slots.
+/// Reads the nodes of a trie by their paths. Leaves are derived from the flat accounts or slots.
 private struct NodeSource: TrieNodeSource {
     let reader: StateReader
     /// Zero for the account trie, else the account of a storage trie.
@@ -260,7 +261,7 @@ private struct NodeSource: TrieNodeSource {
             let key = StateKey(table: .nodes, key: Schema.nodeKey(owner, path.nibbles))
             var node = try reader.value(key)
             if node == nil { node = try leaf(at: path) }
-            // A node of another state would otherwise give a wrong root, and a peer would get the blame for it.
+            // Check the hash: a node of another state would give a wrong root, for which a peer would be penalized.
             return node.map { Keccak256.hash($0) } == hash ? node : nil
         } catch {
             throw .sourceFailed("\(error)")
@@ -272,7 +273,7 @@ private struct NodeSource: TrieNodeSource {
         let table: StateTable = owner.isZero ? .accounts : .slots
         let prefix = owner.isZero ? [] : owner.bytes
         var entry: (key: [UInt8], value: [UInt8])?
-        // Mostly the entry itself is wanted.
+        // Usually the leaf belongs to the key that is being looked up, which needs no scan.
         if path.key.count == 32, let value = try reader.value(StateKey(table: table, key: prefix + path.key)) {
             entry = (path.key, value)
         } else {

@@ -3,19 +3,18 @@ import EthCrypto
 public import KeyValue
 public import Primitives
 
-// A state that comes from outside: from a genesis file, from a dump, or from peers. It is written in pieces, in any number of
-// batches:
+// Loading a whole state from a genesis file, a state dump or peers. It is written in any number of batches:
 //
 //     batch.deleteState()
 //     batch.put(account: account, at: hash); batch.put(slot: value, at: slot, of: hash); batch.put(code: code, hash: hash)
-//     batch.put(stateProgress: how far it is)
-//     batch.put(nodes)             what `StateTrieBuilder` gives; or `ChainStore.buildTries` computes them all at the end
+//     batch.put(stateProgress: progress)
+//     batch.put(nodes)             from `StateTrieBuilder`; or call `ChainStore.buildTries` at the end
 //     batch.finishState(after: block, root: root)
 //
-// Until the last one there is no state: `ChainStore.stateHead()` is nil. So whatever interrupts the loading, nobody reads a
-// part of a state for a whole one. Snap sync can keep an old state meanwhile: see `IncomingState` and `applyRepairStep`.
+// Until `finishState`, `ChainStore.stateHead()` is nil, so an interrupted load is never mistaken for a complete state.
+// Snap sync can keep an old state meanwhile: see `IncomingState` and `applyRepairStep`.
 extension WriteBatch {
-    /// Removes the state, its history, and the progress of loading. Codes stay.
+    /// Removes the state, its history, and the progress of loading. Contract code is kept.
     public mutating func deleteState() {
         for column in ChainStore.stateColumns { delete(column, from: [], to: nil) }
         delete(.metadata, Schema.stateKey)
@@ -49,10 +48,10 @@ extension WriteBatch {
         for node in nodes { put(.trieNodes, Schema.nodeKey(node.owner, node.path), node.encoding) }
     }
 
-    /// Keeps how far a state from outside is loaded.
+    /// Stores the progress of loading a state, in an encoding that the caller defines.
     public mutating func put(stateProgress: [UInt8]) { put(.metadata, Schema.stateProgressKey, stateProgress) }
 
-    /// Declares that the tables hold the whole state after a block, and no state of another block is there.
+    /// Marks the tables as holding the complete state after a block, without any history.
     ///
     /// - Parameter root: the root of the state, which the caller has checked against the block's header.
     public mutating func finishState(after block: BlockID, root: Hash32) {
@@ -64,11 +63,11 @@ extension WriteBatch {
 }
 
 extension ChainStore {
-    /// Replaces the state by another one, of which it keeps no history.
+    /// Applies a diff to the state, and discards the state history.
     ///
     /// - Parameters:
-    ///   - diff: the difference, made by `StateTries` of the present state.
-    ///   - block: the block after which the new state is.
+    ///   - diff: the changes, committed by the `StateTries` of the state head.
+    ///   - block: the block whose state results.
     public func replaceState(by diff: StateDiff, after block: BlockID, in batch: inout WriteBatch) {
         for column in [Column.states, .stateHistory] { batch.delete(column, from: [], to: nil) }
         for (hash, code) in diff.codes { batch.put(code: code, hash: hash) }
@@ -76,12 +75,12 @@ extension ChainStore {
         batch.finishState(after: block, root: diff.root)
     }
 
-    /// Applies a step of a repair whose result is not yet the state of any block.
+    /// Applies a step of state healing (a *repair*) whose result is not yet the state of any block.
     ///
     /// If the repair began at a block's state, the step is stored as a descendant of that block. The old state then stays readable
     /// through the state history, until `replaceState` ends the repair.
     ///
-    /// - Parameter number: the block number under which a result without such an origin is stored.
+    /// - Parameter number: the block number to store the result under, if the repair didn't begin at a block's state.
     package func applyRepairStep(_ diff: StateDiff, number: UInt64, in batch: inout WriteBatch) throws(StateError) {
         let parent: BlockID? = try inStorage { () throws(StorageError) in
             guard let head = try stateHead()?.block else { return nil }
@@ -98,7 +97,7 @@ extension ChainStore {
         try put(diff, after: step, parent: parent.hash, isHead: true, into: &batch)
     }
 
-    /// How far a state from outside is loaded; nil if none is being loaded.
+    /// The value of `WriteBatch.put(stateProgress:)`; nil if no state is being loaded.
     public func stateProgress() throws(StorageError) -> [UInt8]? {
         try store.get(Schema.stateProgressKey, in: .metadata)
     }
