@@ -1,4 +1,4 @@
-/// Keys with values in one array, in the order in which they were added: thousands of small ones need no array each.
+/// Key-value pairs in insertion order, stored in one buffer to avoid an allocation for each key and value.
 package struct PackedEntries: Sendable {
     private var bytes: [UInt8] = []
     /// Where in `bytes` each key begins and ends, and where its value ends.
@@ -36,7 +36,7 @@ package struct PackedEntries: Sendable {
 
     package func value(at index: Int) -> ArraySlice<UInt8> { bytes[bounds[index].middle..<bounds[index].end] }
 
-    /// Returns what `body` says of an entry, whose bytes are valid during the call only.
+    /// Calls `body` with an entry, and returns its result. The bytes are valid only during the call.
     package func withEntry(
         at index: Int, _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
     ) -> Bool {

@@ -1,7 +1,7 @@
 public import Primitives
 public import RLP
 
-/// Why a trie could not be read, or why a proof proves nothing.
+/// Why a trie could not be read, or why a proof is invalid.
 public indirect enum TrieError: Error, Hashable, Sendable {
     /// The source does not hold the node of this hash: a gap in the database, or in a proof.
     case missingNode(Hash32)

@@ -5,14 +5,14 @@ public import Primitives
 public protocol TrieNodeSource: Sendable {
     /// The encoding of the node with this Keccak-256 hash; nil if the source doesn't have it.
     ///
-    /// - Parameter path: the node's position in the trie, for a source that keeps nodes by it.
+    /// - Parameter path: the node's position in the trie, for a source that stores nodes by path.
     /// - Throws: `sourceFailed` if reading failed.
     func node(_ hash: Hash32, at path: TriePath) throws(TrieError) -> [UInt8]?
 }
 
 /// The position of a node in a trie: the nibbles on the way from the root to it.
 public struct TriePath: Hashable, Sendable {
-    /// A key that leads to the node, two nibbles a byte. What follows the first `count` nibbles may be anything, or absent.
+    /// A key that leads to the node, two nibbles per byte. Only its first `count` nibbles determine the position.
     public let key: [UInt8]
     /// The number of nibbles above the node.
     public let count: Int

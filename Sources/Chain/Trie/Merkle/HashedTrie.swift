@@ -2,10 +2,9 @@ import Chain
 package import Primitives
 import RLP
 
-/// A trie that is only read, from a source that keeps nodes by their hashes, so that many tries share most of them. No node stays
-/// in memory.
+/// A read-only trie over a source that stores nodes by hash, so that many tries share most nodes. It caches no nodes.
 package struct HashedTrie: Sendable {
-    /// An entry that two tries don't have in common.
+    /// An entry that differs between two tries.
     package struct Change: Hashable, Sendable {
         package let key: [UInt8]
         /// Nil if the first trie doesn't have it.
@@ -17,7 +16,7 @@ package struct HashedTrie: Sendable {
     private let root: NodeView.Child
     private let source: any TrieNodeSource
 
-    /// No key of a state is longer, so a damaged trie can't lead deeper for ever.
+    /// The length of a state key. It bounds the recursion in a corrupt trie.
     private static let maxNibbles = 64
 
     package init(root: Hash32, source: any TrieNodeSource) {
@@ -32,7 +31,7 @@ package struct HashedTrie: Sendable {
         _ = try forEach(below: root, [], body)
     }
 
-    /// What differs in another trie, which has the same source, in ascending order of the keys.
+    /// Returns the entries that differ in another trie with the same source, by ascending key.
     ///
     /// - Complexity: O(nodes that aren't in both).
     package func changes(to other: HashedTrie) throws(TrieError) -> [Change] {
@@ -66,7 +65,7 @@ package struct HashedTrie: Sendable {
             for nibble in 0..<16 { try compare(before[nibble], after[nibble], path + [UInt8(nibble)], &changes) }
             return
         }
-        // Hashes are spread evenly, so there are few entries where one of the nodes isn't a branch.
+        // Keys are uniformly distributed hashes, so few entries lie below a path where either node isn't a branch.
         let (before, after) = (try entries(below: old, path), try entries(below: new, path))
         for key in Set(before.keys).union(after.keys).sorted(by: { $0.lexicographicallyPrecedes($1) })
         where before[key] != after[key] {

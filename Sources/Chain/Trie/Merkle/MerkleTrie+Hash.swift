@@ -30,21 +30,21 @@ extension MerkleTrie {
         return (arena.reference(to: root).hash, nodes)
     }
 
-    /// A change of a source that keeps nodes by their paths. Nil stands for no node.
+    /// A change to a source that stores nodes by path. Nil means no node.
     public struct NodeChange: Hashable, Sendable {
         /// The nibbles above the node.
         public let path: [UInt8]
-        /// The node that the source has there.
+        /// The encoding currently stored at the path.
         public let old: [UInt8]?
-        /// The node that it must have there.
+        /// The encoding to store there.
         public let new: [UInt8]?
     }
 
-    /// How the trie differs from its source, for a trie that was made by `init(root:paths:)`. The same entries give the same
-    /// changes in the same order.
+    /// Returns the node changes to write to the source of a trie created by `init(root:paths:)`. The result, including
+    /// its order, is deterministic.
     ///
-    /// Leaves aren't among them, because their source finds them with the entries; nor are nodes that are embedded in their
-    /// parents. The changes count as made from then on, so the caller must write them.
+    /// Leaves are omitted, because the source derives them from its entries, and so are embedded nodes. The trie then
+    /// treats the changes as stored, so the caller must write them.
     ///
     /// - Complexity: O(nodes changed since the last call).
     public mutating func changes() -> [NodeChange] {

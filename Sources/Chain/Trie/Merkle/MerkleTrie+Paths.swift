@@ -2,7 +2,7 @@ import Chain
 import EthCrypto
 import Primitives
 
-// For sources that keep nodes by their paths, and for peers that ask for nodes by them.
+// Access to nodes by path, for path-based storage and for peers' trie node requests.
 extension MerkleTrie {
     /// The encoding of the node at a position; nil if there is none, or if it is embedded in its parent.
     ///
@@ -16,8 +16,8 @@ extension MerkleTrie {
         return encoder.bytes
     }
 
-    /// The hash of the node at a position, as its parent has it: the node itself isn't read. Nil if there is none, or if it is
-    /// embedded.
+    /// The hash of the node at a position, taken from its parent without reading the node. Nil if there is no node, or
+    /// if it is embedded.
     mutating func reference(at path: [UInt8]) throws(TrieError) -> Hash32? {
         guard let (index, _) = try find(path) else { return nil }
         if index == root { return rootHash() }
@@ -74,8 +74,8 @@ extension MerkleTrie {
         return nil
     }
 
-    /// Whether a change of an entry may have to read the child of a node on its path. It needn't if that child is absent, or is the
-    /// entry's own leaf.
+    /// Whether updating an entry may need to read the child of a node on its path. It doesn't if that child is absent,
+    /// or is the entry's own leaf.
     ///
     /// - Parameters:
     ///   - node: the node's encoding.
@@ -85,7 +85,7 @@ extension MerkleTrie {
     package static func mayReadChild(of node: [UInt8], at path: [UInt8], key: [UInt8], value: [UInt8]?) -> Bool {
         guard let branch = PlainBranch(node[...]), let nibble = path.last else { return true }
         guard let child = branch.child(Int(nibble)) else { return false }
-        // The child of a full branch is too rarely a leaf to be worth a hash.
+        // The child of a full branch is too rarely a leaf to justify computing the leaf's hash.
         guard let value, !branch.isFull else { return true }
         return child != Keccak256.hash(leaf(key, value, depth: path.count))
     }

@@ -65,7 +65,7 @@ extension MerkleTrie {
         }
         vacate(path)
         guard let only else {
-            // A branch without children: it had a single one, which only a malformed source has.
+            // The removed leaf was the branch's only child, which only happens with a malformed source.
             arena.free(index)
             self[link] = 0
             return
@@ -107,6 +107,7 @@ extension MerkleTrie {
         self[link] = child
     }
 
+    /// Records that a node has left this path, so that `changes()` deletes it from the source.
     private mutating func vacate(_ path: TriePath) {
         if stored != nil { vacated.insert(PackedPath(path.nibbles)) }
     }

@@ -1,6 +1,6 @@
 extension MerkleTrie {
-    /// The paths and encodings of the branches and extensions in memory that aren't embedded in their parents: children before their
-    /// parents, and from left to right.
+    /// Returns the paths and encodings of the loaded branches and extensions, in post-order. Embedded nodes are
+    /// omitted.
     mutating func nodesInMemory() -> PackedEntries {
         _ = rootHash()
         var nodes = PackedEntries()

@@ -19,8 +19,8 @@ public struct MerkleTrie: Sendable {
     /// The index of the root node; 0 in an empty trie.
     var root: UInt32 = 0
     var source: any TrieNodeSource
-    /// The nodes of the source by path, as far as they were read or written, leaves excepted; nil if `changes` won't be
-    /// called.
+    /// The source's branches and extensions by path, as far as they were read or written; nil unless the trie was
+    /// created by `init(root:paths:)`.
     var stored: [PackedPath: [UInt8]]?
     /// The paths at which `stored` may have a node and the trie has none any more.
     var vacated: Set<PackedPath> = []
@@ -34,8 +34,8 @@ public struct MerkleTrie: Sendable {
         if hash != .emptyTrieRoot { root = arena.addUnresolved(hash) }
     }
 
-    /// The trie with this root hash, whose source keeps nodes by their paths, and no leaves. Such a trie lists by
-    /// `changes()` what its source has to change.
+    /// Creates a trie over a source that stores branches and extensions by path, and derives leaves from its entries.
+    /// `changes()` returns what to write to that source.
     public init(root hash: Hash32, paths source: any TrieNodeSource) {
         self.init(root: hash, source: source)
         stored = [:]
@@ -77,8 +77,8 @@ public struct MerkleTrie: Sendable {
 
     /// Sets the value of `key`; an empty value removes it.
     ///
-    /// - Parameter old: the present value, if the caller knows it. Then its leaf needn't be read from the source. A wrong one
-    ///   does no harm.
+    /// - Parameter old: the present value, if the caller knows it. It saves reading the leaf from the source. A wrong
+    ///   value is harmless.
     /// - Throws: `missingNode`, `malformedNode` or `sourceFailed` for a node on the path.
     /// - Complexity: O(length of the key).
     public mutating func set(
@@ -152,7 +152,7 @@ public struct MerkleTrie: Sendable {
 
 // Walking.
 extension MerkleTrie {
-    /// The variable that holds the index of a node.
+    /// The place where a node's index is stored: the root, or a field of its parent.
     enum Link {
         case root
         /// The child of an extension.
@@ -160,7 +160,7 @@ extension MerkleTrie {
         case child(slot: Int)
     }
 
-    /// A position on the path of a key: the node there, the variable that holds its index, and the nibbles above it.
+    /// A position on the path of a key: the node there, the link to it, and the nibbles above it.
     struct Position {
         var link: Link
         var index: UInt32
@@ -196,7 +196,7 @@ extension MerkleTrie {
         if case .below = link, arena[index].kind != .branch { throw .malformedNode(.invalidValue) }
     }
 
-    // Reads a node. It may be the leaf of the path's key with the expected value, which its hash tells.
+    // Loads a node. If its hash matches the leaf for `path.key` and the expected value, the source isn't read.
     private mutating func read(_ index: UInt32, at path: TriePath, expecting value: [UInt8]?) throws(TrieError) {
         let hash = arena.reference(to: index).bytes
         var encoding = value.map { Self.leaf(path.key, $0, depth: path.count) }

@@ -1,7 +1,7 @@
 import Primitives
 
 extension NodeArena {
-    /// The arrays as unsafe buffers for the time of a call, so that reading many nodes does no reference counting.
+    /// The arrays as unsafe buffers for the duration of a call, so that reading many nodes does no reference counting.
     struct View {
         let nodes: UnsafeBufferPointer<TrieNode>
         let references: UnsafeBufferPointer<Hash32>

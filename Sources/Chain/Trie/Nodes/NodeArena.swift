@@ -28,7 +28,8 @@ struct TrieNode: Sendable {
 }
 
 /// The nodes of one trie, in five arrays instead of one object per node: no reference counting, few allocations, and a
-/// copy of the trie copies the arrays when it is first changed. Indices of 32 bits: a trie in memory is below 4 GiB.
+/// copy of the trie copies the arrays when it is first changed. Indices have 32 bits, which limits a trie in memory to
+/// 4 GiB.
 ///
 /// Node 0 stands for "none". The last of a branch's 17 children is the entry whose key ends there, a leaf with an empty
 /// path. Paths are slices of keys: a leaf that a new branch pushes down keeps its bytes and moves its start.

@@ -38,7 +38,7 @@ struct NodeReference: Sendable {
     /// The number of bytes that the reference takes in the encoding of its parent.
     var encodedCount: Int { count == 32 ? 33 : max(1, Int(count)) }
 
-    /// The hash of the node, whatever its size: that of a root is always used.
+    /// The node's hash, even if it is small enough to embed. A root is always referred to by hash.
     var hash: Hash32 {
         isHash ? bytes : bytes.withUnsafeBytes { Keccak256.hash(UnsafeRawBufferPointer(rebasing: $0[..<Int(count)])) }
     }

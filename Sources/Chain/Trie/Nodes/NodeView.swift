@@ -3,8 +3,8 @@ import RLP
 
 /// The parts of an encoded node, not copied.
 ///
-/// Strict: what no valid trie contains (an extension with an empty path, an empty leaf value, an embedded child of 32
-/// bytes or more, a branch child that is neither hash nor embedded node) is an error before anything is built from it.
+/// Decoding is strict. It rejects an extension with an empty path, an empty leaf value, an embedded child of 32 bytes
+/// or more, and a child that is neither a hash nor an embedded node.
 enum NodeView {
     /// The hex-prefix path, flag included.
     case leaf(path: ArraySlice<UInt8>, value: ArraySlice<UInt8>)

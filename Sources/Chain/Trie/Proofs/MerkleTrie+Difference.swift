@@ -1,24 +1,26 @@
 public import Primitives
 import RLP
 
-/// What one node of another trie shows of the difference between that trie and one that is here.
+/// The differences between a remote trie and the local one that a single remote node reveals.
 public struct NodeDifference: Sendable {
-    /// The nodes below it that this trie doesn't have at their positions.
+    /// The node's children that the local trie doesn't have at their paths.
     public fileprivate(set) var nodes: [(path: [UInt8], hash: Hash32)] = []
-    /// The entries that the node itself holds, whether this trie has them or not.
+    /// The entries that the node itself holds, whether or not the local trie has them.
     public fileprivate(set) var entries: [(key: [UInt8], value: [UInt8])] = []
-    /// Positions below which the other trie has nothing and this one may have entries; except for what lies below another
-    /// position.
+    /// Paths below which the remote trie is empty, apart from the subtree at `except`, and the local trie may have
+    /// entries.
     public fileprivate(set) var empty: [(path: [UInt8], except: [UInt8]?)] = []
 }
 
 extension MerkleTrie {
-    /// Compares a node of another trie with what this trie has below the same position. Whoever begins with the root of the other
-    /// trie, and goes on with `nodes`, finds all that differs, and reads little else.
+    /// Compares a node of a remote trie with this trie's subtree at the same path.
+    ///
+    /// Starting at the remote root and recursing into `NodeDifference.nodes` finds all differences, and skips equal
+    /// subtrees.
     ///
     /// - Parameters:
     ///   - encoding: the node, whose hash the caller has checked.
-    ///   - path: its position, nibbles.
+    ///   - path: the nibbles above the node.
     /// - Throws: `malformedNode`; `missingNode` or `sourceFailed` for a node of this trie.
     public mutating func difference(to encoding: [UInt8], at path: [UInt8]) throws(TrieError) -> NodeDifference {
         var difference = NodeDifference()
@@ -59,7 +61,7 @@ extension MerkleTrie {
     private func compare(
         _ child: NodeView.Child, at path: [UInt8], _ difference: inout NodeDifference
     ) throws(RLPError) {
-        // No key is longer, so an embedded node can't lead deeper for ever.
+        // A state key has 64 nibbles. This bounds the recursion through embedded nodes.
         guard path.count <= 64 else { throw .invalidValue }
         switch child {
         case .none: difference.empty.append((path, except: nil))

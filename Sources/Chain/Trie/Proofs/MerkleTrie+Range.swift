@@ -4,8 +4,8 @@ import RLP
 // The parts of a range proof's verification that depend on the shape of the trie. Nodes on the paths of both bounds are
 // in memory (`get` reads them); all others are hashes and stay so.
 extension MerkleTrie {
-    /// The trie of a proof: unlike that of a database, it has a root node even if the root hash is that of the empty
-    /// trie.
+    /// Creates a trie over the nodes of a proof. Unlike `init(root:source:)`, it requires a root node even for the
+    /// empty root hash.
     init(proven hash: Hash32, nodes: NodeSet) {
         self.init()
         source = nodes
@@ -69,7 +69,8 @@ extension MerkleTrie {
         }
     }
 
-    // At a leaf or extension: true if its path lies along both keys; otherwise removes the part of it between them.
+    // Returns true for an extension that both keys pass through. Otherwise removes the part of the leaf or extension
+    // that lies between the keys.
     private mutating func fork(
         at index: UInt32, _ link: Link, _ left: ArraySlice<UInt8>, _ right: ArraySlice<UInt8>
     ) throws(TrieError) -> Bool {

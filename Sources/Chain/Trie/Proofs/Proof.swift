@@ -3,12 +3,12 @@ import EthCrypto
 public import Primitives
 import RLP
 
-/// Verification of the proof for one key under a root: the encoded nodes on its path.
-/// `MerkleTrie.proof(of:)` makes proofs.
+/// Verifies Merkle proofs: the encoded nodes on the path from the root to one key. `MerkleTrie.proof(of:)` creates
+/// them.
 public enum Proof {
     /// Returns the value that the proof shows for `key`, or nil if it proves that the key has none.
     ///
-    /// The nodes may come in any order, which is fastest from the root down; nodes off the path are ignored.
+    /// The nodes may come in any order, though root first is fastest. Nodes off the path are ignored.
     ///
     /// - Throws: `missingNode` if a node on the path is missing, `malformedNode`.
     /// - Complexity: O(bytes of the proof); if the nodes aren't in order, also O(nodes on the path * nodes).

@@ -1,17 +1,17 @@
 public import Primitives
 
-/// The proof that given entries are all that a trie has between two keys (devp2p's caps/snap.md).
+/// Range proofs, which show that given entries are all that a trie has between two keys (devp2p's caps/snap.md).
 public enum RangeProof {
     /// Checks that `keys` with `values` are all the entries from `first` to the last key. Returns whether the trie has
     /// more entries after the last key.
     ///
-    /// Without a proof (nil) the entries must be the whole trie. A proof has the nodes on the paths of `first` and of
-    /// the last key, whether these exist or not; all keys are as long as `first`. No keys mean that there is no entry
-    /// from `first` on.
+    /// If `nodes` is nil, the entries must be the whole trie. Otherwise `nodes` has the paths to `first` and to the
+    /// last key, whether or not those exist, and all keys must be as long as `first`. Empty `keys` claim that there is
+    /// no entry from `first` on.
     ///
-    /// - Parameter receive: called with the branches and extensions above the entries, each with the nibbles above it, unless they
-    ///   are embedded in their parents. Ranges that lie side by side give all nodes of the trie, some of them twice.
-    /// - Throws: what is wrong; then nothing is proved about any entry, and `receive` isn't called.
+    /// - Parameter receive: called with the path and encoding of each branch and extension above the entries, except
+    ///   embedded ones. Adjacent ranges together yield all such nodes of the trie, some of them twice.
+    /// - Throws: the reason why the proof is invalid. No entry is then proven, and `receive` isn't called.
     /// - Complexity: O(entries + bytes of the proof).
     public static func verify(
         root: Hash32, first: [UInt8], keys: [[UInt8]], values: [[UInt8]], nodes: [[UInt8]]?,

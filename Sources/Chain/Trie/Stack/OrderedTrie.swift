@@ -1,14 +1,14 @@
 public import Primitives
 import RLP
 
-/// The root of the trie of a list, whose keys are the RLP of the indices. Headers commit to the transactions, receipts
-/// and withdrawals of their blocks with such roots.
+/// Computes the root of a list's trie, whose keys are the RLP-encoded indices. Headers commit to their transactions,
+/// receipts and withdrawals with such roots.
 public enum OrderedTrie {
     /// The root of the trie of `elements`.
     ///
     /// - Parameter elements: the consensus encodings, typed ones with their type byte. Empty elements, which are no
     ///   valid encoding, count as absent.
-    /// - Complexity: O(bytes), with memory for one path.
+    /// - Complexity: O(bytes), with the bounded memory of a `StackTrie`.
     public static func root(of elements: [[UInt8]]) -> Hash32 {
         var trie = StackTrie()
         func append(_ indices: Range<Int>) {
@@ -20,7 +20,8 @@ public enum OrderedTrie {
                 }
             }
         }
-        // In ascending order of the keys: the RLP of 1 ... 127 is a byte below 0x80, which is the RLP of 0.
+        // Append in key order: the indices 1...127 encode as themselves, and so sort before index 0, which encodes as
+        // 0x80.
         append(1..<max(1, min(elements.count, 128)))
         append(0..<min(elements.count, 1))
         append(128..<max(128, elements.count))

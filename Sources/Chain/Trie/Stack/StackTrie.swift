@@ -6,9 +6,9 @@ package import RLP
 /// Computes the root of entries that are added in ascending order of their keys, with memory for a few thousand nodes,
 /// however many entries there are.
 ///
-/// All nodes before the newest key are final. They wait until there are enough to hash all nodes of a level at once
-/// (`Keccak256.hashes`), from the leaves upwards; then only their hashes are kept. Keys ascend strictly and none is a prefix
-/// of the next, as in the secure tries and the index tries.
+/// All nodes before the newest key are final. They are buffered until there are enough to hash all nodes of a level at
+/// once (`Keccak256.hashes`), from the leaves upwards; then only their hashes are kept. Keys ascend strictly and none
+/// is a prefix of the next, as in the secure tries and the index tries.
 public struct StackTrie: Sendable {
     /// A finished node that isn't embedded in its parent.
     public struct Node: Sendable {
@@ -16,7 +16,7 @@ public struct StackTrie: Sendable {
         public let path: [UInt8]
         /// The Keccak-256 hash of `encoding`.
         public let hash: Hash32
-        /// The node.
+        /// The node's RLP.
         public let encoding: [UInt8]
         /// Whether the node holds an entry.
         public let isLeaf: Bool
