@@ -1,16 +1,15 @@
 import StarlingLibC
 
-/// Small files that are written completely or not at all, whatever happens meanwhile: a full disk, a power failure, the
-/// end of the process.
+/// Writes small files atomically: completely or not at all, even after a full disk, a power failure or a crash.
 package enum AtomicFile {
-    /// Writes a temporary file in the same folder, syncs it to disk, and renames it. After an error nothing has
+    /// Writes a temporary file in the same directory, syncs it to disk, and renames it. After an error nothing has
     /// changed.
     ///
-    /// A symbolic link is followed. A path that is no regular file (a pipe, a device) is written to directly.
+    /// If `replacing` is true, a symbolic link is followed, and a pipe or device is written to directly.
     ///
     /// - Parameters:
     ///   - mode: the permissions of the file, before the process's umask.
-    ///   - replacing: whether an existing file is replaced; if false, it is the error `exists`.
+    ///   - replacing: whether an existing file is replaced; if false, that case throws `exists`.
     /// - Throws: `exists`, `diskFull` or `failed`.
     package static func write(
         _ bytes: some Collection<UInt8>, to path: String, mode: UInt32 = 0o644, replacing: Bool = true
@@ -38,7 +37,7 @@ package enum AtomicFile {
         try file.finish(at: target, replacing: replacing)
     }
 
-    /// Waits until what was appended to a file, and its name, are on the disk: from then on a power cut doesn't lose it.
+    /// Syncs a file's content and directory entry to disk, so that they survive a power failure.
     package static func sync(_ path: String) throws(FileError) {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw FileError(errno, path) }
@@ -48,7 +47,7 @@ package enum AtomicFile {
         syncFolder(split(resolved(path)).folder)
     }
 
-    /// Syncing the folder makes the name durable. Not every file system can do it; the file is complete in any case.
+    /// Syncs a directory, to make its entries durable. Errors are ignored, because not every file system supports it.
     static func syncFolder(_ folder: String) {
         let descriptor = open(folder.isEmpty ? "." : folder, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { return }
@@ -56,10 +55,10 @@ package enum AtomicFile {
         close(descriptor)
     }
 
-    /// The file that a symbolic link leads to; the path itself if it is none, or leads nowhere.
+    /// Returns a symbolic link's target; the path itself if it isn't a link, or if the link is dangling.
     private static func resolved(_ path: String) -> String {
         var status = stat()
-        // The folder keeps the name by which it was given: its real one may not be UTF-8.
+        // Resolve only if the file itself is a link, because the real path of its directory may not be UTF-8.
         guard lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFLNK, let real = realpath(path, nil) else {
             return path
         }
@@ -67,13 +66,14 @@ package enum AtomicFile {
         return String(validatingCString: real) ?? path
     }
 
-    /// Whether there is something else than a file at the path: a pipe, a device, a folder.
+    /// Whether the path exists and isn't a regular file, such as a pipe, a device or a directory.
     static func isSpecial(_ path: String) -> Bool {
         var status = stat()
         return stat(path, &status) == 0 && status.st_mode & S_IFMT != S_IFREG
     }
 
-    /// The folder with its slash (empty for the working folder), and the name in it.
+    /// Splits a path into its directory, with the trailing slash, and its file name. The directory is empty for a bare
+    /// name.
     static func split(_ path: String) -> (folder: String, name: String) {
         guard let slash = path.lastIndex(of: "/") else { return ("", path) }
         return (String(path[...slash]), String(path[path.index(after: slash)...]))

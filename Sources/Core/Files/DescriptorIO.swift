@@ -1,6 +1,6 @@
 import StarlingLibC
 
-/// Reads and writes on a blocking file descriptor, which continue after interruptions and partial transfers.
+/// Reads and writes on a blocking file descriptor, retrying after `EINTR` and partial transfers.
 ///
 /// Without an `offset`, a call uses and advances the descriptor's position. After a failure, `errno` has the reason.
 package enum DescriptorIO {

@@ -1,13 +1,13 @@
 import StarlingLibC
 
-/// The disk space that a folder's files use, and the free space of its file system.
+/// The disk space that a directory's files use, and the free space of its file system.
 package struct DiskUsage: Hashable, Sendable {
-    /// The bytes used by the folder's regular files, without subfolders: a database has none.
+    /// The bytes used by the directory's regular files. Subdirectories aren't counted, because a database has none.
     package let bytes: UInt64
-    /// The free bytes of the folder's file system that are available to this user.
+    /// The free bytes of the directory's file system that are available to this user.
     package let freeBytes: UInt64
 
-    /// Measures the folder; nil if it can't be read.
+    /// Measures the directory; nil if it can't be read.
     ///
     /// - Complexity: O(files).
     package init?(folder path: String) {

@@ -2,7 +2,7 @@ import StarlingLibC
 
 /// The limit on the files and sockets that this process may have open.
 package enum FileDescriptors {
-    /// The number of descriptors kept free of connections, for the database, which fails if it can't open a file.
+    /// The most descriptors that are reserved for the database, which fails if it can't open a file.
     private static let maxReserve = 64
 
     /// The maximum number of descriptors open at once: the soft limit (RLIMIT_NOFILE).

@@ -9,7 +9,7 @@ package enum FileError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Any other error of the system.
     case failed(path: String, reason: String)
 
-    /// - Parameter number: the system's error number.
+    /// - Parameter number: the `errno` value.
     package init(_ number: Int32, _ path: String) {
         switch number {
         case EEXIST: self = .exists(path: path)
@@ -18,7 +18,7 @@ package enum FileError: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// Refuses a name that the user gave and that isn't UTF-8: the file would get another one.
+    /// Rejects a command-line path that isn't UTF-8, because the file would be created under a different name.
     static func checkName(_ path: String) throws(FileError) {
         guard FileName.isExact(path) else {
             throw .failed(path: path, reason: "its name isn't UTF-8 (a link with another name works)")

@@ -1,10 +1,10 @@
 import StarlingLibC
 
-/// Names of files that aren't UTF-8, as old systems have them: `kühl` in Latin-1. Swift replaces such bytes in the program's
-/// arguments, so the name would be another.
+/// Recovers command-line paths that aren't UTF-8, such as `kühl` in Latin-1. Swift replaces their invalid bytes, so the
+/// resulting string names a different file.
 package enum FileName {
-    /// The arguments that aren't UTF-8, and the values of options among them (`--genesis=NAME`), by the text that Swift makes of
-    /// them. Empty where two have the same text.
+    /// The original bytes of each argument or option value (`--genesis=NAME`) that isn't UTF-8, keyed by Swift's
+    /// repaired string. If two different arguments have the same key, the value is an empty C string.
     private static let originals: [String: [CChar]] = {
         var names: [String: [CChar]] = [:]
         for index in 0..<Int(CommandLine.argc) {
@@ -20,8 +20,8 @@ package enum FileName {
         return names
     }()
 
-    /// Whether the path is the name that the user gave. If not, a file can be read, but no folder can be used: what is in it
-    /// would get another path.
+    /// Whether the string has exactly the bytes that the user passed. If not, it works for reading a file, but not as a
+    /// directory, because paths built from it lose the original bytes.
     package static func isExact(_ path: String) -> Bool { originals[path] == nil }
 
     /// Calls `body` with the path as the user gave it.

@@ -1,8 +1,8 @@
 import StarlingLibC
 
-// Reading at any position.
+// Random access.
 extension FileReader {
-    /// Reads bytes of a plain file from a position on; fewer at its end.
+    /// Reads `count` bytes of an uncompressed regular file at an offset, or fewer at its end.
     package func read(_ count: Int, at position: Int) throws(InputError) -> [UInt8] {
         let wanted = max(0, min(count, (plainSize ?? 0) - position))
         guard let bytes = DescriptorIO.readFully(file.number, count: wanted, at: position) else {
@@ -11,9 +11,10 @@ extension FileReader {
         return bytes
     }
 
-    /// Copies what is packed or comes by a pipe to a temporary file without a name, and returns a reader of that.
+    /// Copies compressed or piped input to an unlinked temporary file, and returns a reader of that file, for random
+    /// access.
     ///
-    /// - Parameter start: what was read already.
+    /// - Parameter start: the bytes already read. If it is empty, nothing is copied.
     package mutating func copied(after start: [UInt8]) throws(InputError) -> FileReader {
         let folder = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
         var name = Array("\(folder)/starling-XXXXXX".utf8CString)

@@ -1,16 +1,16 @@
 import StarlingLibC
 
-/// A file, a pipe, a device or the standard input (`-`), read once from its beginning to its end. What is packed is unpacked on
-/// the way, whatever its name is.
+/// Reads a file, a pipe, a device or standard input (`-`) sequentially. Compressed input is detected by its magic
+/// bytes, not its name, and is decompressed on the fly.
 package struct FileReader: Sendable {
-    /// How much is read at a time from a pipe or a packed file.
+    /// The chunk size for reading a pipe or a compressed file.
     static let pieceBytes = 64 << 10
 
     let kind: InputKind
     let path: String
     let file: OpenFile
     private let unpacker: Unpacker?
-    /// Bytes that were read from the file and not yet given, or not yet unpacked.
+    /// Bytes that were read from the file, but not yet returned or passed to the decompressor.
     private var waiting: ArraySlice<UInt8> = []
     private var isAtEnd = false
 
@@ -18,7 +18,7 @@ package struct FileReader: Sendable {
     package init(_ path: String, _ kind: InputKind) throws(InputError) {
         (self.path, self.kind) = (path, kind)
         file = try OpenFile(path, kind)
-        // The longest mark of a packing has six bytes, and a pipe may give them one by one.
+        // The longest magic number has six bytes, and a pipe may deliver them one at a time.
         while waiting.count < 6 {
             guard let more = DescriptorIO.readAvailable(file.number, upTo: Self.pieceBytes) else {
                 throw InputError(kind, path, number: errno)
@@ -46,7 +46,7 @@ package struct FileReader: Sendable {
 
     /// Checks that a file can be opened, without reading it.
     ///
-    /// Pipes and devices aren't touched: opening them may take what they have, or wait for it.
+    /// Pipes and devices aren't opened, because that could block or consume their data.
     package static func check(_ path: String, _ kind: InputKind) throws(InputError) {
         var status = stat()
         let isThere = path == "-" || FileName.withOriginal(path) { stat($0, &status) } == 0
@@ -59,15 +59,15 @@ package struct FileReader: Sendable {
         (self.path, self.kind, file, unpacker) = (path, kind, copy, nil)
     }
 
-    /// The size of a file that isn't packed, which can be read at any position; nil for everything else.
+    /// The size of an uncompressed regular file, which allows random access; nil for any other input.
     package var plainSize: Int? { unpacker == nil ? file.size : nil }
 
-    /// The share of the file that was read, from 0 to 1; nil for a pipe or a device.
+    /// The fraction of the file that was read, from 0 to 1; nil for a pipe or a device.
     package var progress: Double? {
         file.size.map { min(1, Double(file.position - waiting.count) / Double(max(1, $0))) }
     }
 
-    /// Reads the next bytes: at least one, and none at the end.
+    /// Reads between one and `count` bytes, or none at the end of the input.
     package mutating func read(upTo count: Int) throws(InputError) -> [UInt8] {
         guard !isAtEnd else { return [] }
         guard let unpacker else {
@@ -94,9 +94,10 @@ package struct FileReader: Sendable {
 
     /// Reads up to the end.
     ///
-    /// - Parameter isWanted: looks at the first piece, so that what can't be right isn't read whole. If it returns false, the first
-    ///   piece is all.
-    /// - Throws: also if there is more than the kind may have; for a large file at once.
+    /// - Parameter isWanted: inspects the first chunk, to avoid reading all of a wrong file. If it returns false, only
+    ///   that chunk is returned.
+    /// - Throws: also if the input exceeds `InputKind.maxBytes`. For an uncompressed regular file, that is checked
+    ///   before reading.
     package mutating func readAll(
         _ isWanted: (_ start: [UInt8]) throws(InputError) -> Bool = { _ in true }
     ) throws(InputError) -> [UInt8] {

@@ -1,10 +1,10 @@
 import StarlingLibC
 
-/// Folders that users name.
+/// Creates directories at user-supplied paths.
 package enum Folder {
-    /// Creates a folder and its parents where they are absent.
+    /// Creates a directory and any missing parents.
     ///
-    /// - Throws: `failed` also for a name that isn't UTF-8: the folder would get another one.
+    /// - Throws: also `failed` if the path isn't UTF-8, because the directory would get a different name.
     package static func make(_ path: String) throws(FileError) {
         try FileError.checkName(path)
         guard !isThere(path) else { return }

@@ -1,10 +1,10 @@
 import StarlingLibC
 
-/// Why a file that the user named can't be read. The description is one sentence for him.
+/// Why an input file can't be read. The description is one sentence for the user.
 package struct InputError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Kind and path of the file: `the key file nodekey`.
     package let file: String
-    /// What is wrong, after `file`: `can't be read: permission denied`.
+    /// The rest of the message after `file`: `can't be read: permission denied`.
     package let problem: String
     /// Whether there is no such file.
     package let isMissing: Bool
@@ -13,7 +13,7 @@ package struct InputError: Error, Hashable, Sendable, CustomStringConvertible {
         (file, self.problem, self.isMissing) = ("\(kind.name) \(path)", problem, isMissing)
     }
 
-    /// - Parameter number: the system's error number.
+    /// - Parameter number: the `errno` value.
     init(_ kind: InputKind, _ path: String, number: Int32) {
         self.init(kind, path, "can't be read: \(Self.words(number))", isMissing: number == ENOENT)
     }
@@ -29,7 +29,7 @@ package struct InputError: Error, Hashable, Sendable, CustomStringConvertible {
 
     package var description: String { "\(file) \(problem)" }
 
-    /// The system's error in words.
+    /// Describes an `errno` value.
     package static func words(_ number: Int32) -> String {
         switch number {
         case ENOENT: "no such file or directory"

@@ -1,7 +1,7 @@
-/// The one reader of small files that users bring, in every form in which people have them: packed, by a pipe, in UTF-8 or UTF-16
-/// with or without a byte-order mark, with any line ends.
+/// Reads small user-supplied files. It accepts compressed files, pipes, UTF-8 and UTF-16 with or without a byte-order
+/// mark, and any line endings.
 package enum InputFile {
-    /// The content of a file, unpacked.
+    /// The content of a file, decompressed.
     package static func bytes(_ path: String, _ kind: InputKind) throws(InputError) -> [UInt8] {
         var reader = try FileReader(path, kind)
         return try reader.readAll()
@@ -9,12 +9,12 @@ package enum InputFile {
 
     /// The content of a text file: its bytes in UTF-8, without a byte-order mark, and with LF at the end of each line.
     ///
-    /// Bytes that aren't UTF-8 stay as they are, because they may be in a comment only.
+    /// Invalid UTF-8 is kept unchanged, because it may occur only in a comment.
     package static func textBytes(_ path: String, _ kind: InputKind) throws(InputError) -> [UInt8] {
         var reader = try FileReader(path, kind)
         let bytes = try reader.readAll { start throws(InputError) in
             guard let encoding = TextEncoding(of: start) else { throw .notText(kind, path) }
-            // What is no JSON gets its error from the reader of JSON, with the place.
+            // Stop early if it can't be a JSON object. The JSON parser then reports the error with its position.
             return !kind.isJSON || encoding != .bytes || TextEncoding.mayBeObject(start)
         }
         guard let text = TextEncoding(of: bytes)?.decoded(bytes) else { throw .notText(kind, path) }
@@ -27,23 +27,24 @@ package enum InputFile {
     }
 }
 
-/// The encodings in which editors save text. Windows' own say "Unicode" for UTF-16, which is also what PowerShell 5 writes.
+/// The supported text encodings. Windows editors call UTF-16 "Unicode", and PowerShell 5 writes it by default.
 enum TextEncoding: Hashable, Sendable {
-    /// UTF-8, or an older one that shares ASCII with it.
+    /// UTF-8, or a legacy encoding that is compatible with ASCII.
     case bytes
     case utf16(isBigEndian: Bool)
 
-    /// How much of a file tells whether it is text.
+    /// The number of leading bytes that are examined to tell text from binary data.
     private static let sampleBytes = 4 << 10
 
-    /// Finds the encoding by the byte-order mark, or by the zeros of UTF-16; nil for what is no text.
+    /// Detects the encoding from the byte-order mark, or from the zero bytes of UTF-16; nil for binary data.
     init?(of content: [UInt8]) {
         let (first, second) = (content.first ?? 1, content.dropFirst().first ?? 1)
         switch (first, second) {
         case (0xff, 0xfe), (1..., 0): self = .utf16(isBigEndian: false)
         case (0xfe, 0xff), (0, 1...): self = .utf16(isBigEndian: true)
         default:
-            // Tab, line ends, form feed; and Ctrl-Z, with which DOS ends a text.
+            // Text may contain the control characters 9 to 13 (whitespace) and 26 to 31, which include DOS's
+            // end-of-file mark Ctrl-Z.
             let isBinary = content.prefix(Self.sampleBytes).contains { $0 < 9 || (14..<26).contains($0) }
             guard !isBinary else { return nil }
             self = .bytes

@@ -1,11 +1,11 @@
-/// A kind of file that users bring: what messages call it, and how large it may be, which is far above what anybody needs.
+/// A kind of input file: its name in error messages, and a size limit that is far above any legitimate use.
 package struct InputKind: Hashable, Sendable {
-    /// With its article: `the key file`.
+    /// The name in error messages, with its article: `the key file`.
     package let name: String
-    /// The maximum size in bytes, unpacked.
+    /// The maximum size in bytes, after decompression.
     package let maxBytes: Int
 
-    /// Whether it is an object of JSON, which begins with a brace.
+    /// Whether the file is a JSON object, and so must begin with a brace.
     let isJSON: Bool
 
     private init(_ name: String, maxBytes: Int, isJSON: Bool = false) {
@@ -21,12 +21,12 @@ package struct InputKind: Hashable, Sendable {
     package static let allowlist = InputKind("the allowlist", maxBytes: 32 << 20)
     /// A genesis.json. Mainnet's, with 8,893 accounts, has 0.7 MB.
     package static let genesis = InputKind("the genesis file", maxBytes: 256 << 20, isJSON: true)
-    /// An expected.json beside it.
+    /// The expected.json next to a genesis file.
     package static let expectation = InputKind("the file", maxBytes: 1 << 20, isJSON: true)
-    /// Enode URLs, records and node lists. The largest list in DNS has 50,000 records of at most 404 characters.
+    /// Enode URLs, node records and node lists. The largest list in DNS has 50,000 records of at most 404 characters.
     package static let nodes = InputKind("the node list", maxBytes: 64 << 20)
     package static let peerDatabase = InputKind("the peer database", maxBytes: 64 << 20)
-    /// Above the limit of `Metainfo`, which has a more precise message.
+    /// The limit is above that of `Metainfo`, whose error message is more precise.
     package static let torrent: InputKind = InputKind("the torrent file", maxBytes: 32 << 20)
     package static let zone = InputKind("the zone file", maxBytes: 128 << 20)
     package static let scenario = InputKind("the scenario", maxBytes: 1 << 20)
@@ -36,8 +36,8 @@ package struct InputKind: Hashable, Sendable {
     package static let report = InputKind("the report", maxBytes: 256 << 20, isJSON: true)
     /// All accounts of a state as JSON.
     package static let state = InputKind("the state file", maxBytes: 16 << 30, isJSON: true)
-    /// Blocks are read one by one, so only each of them has a limit.
+    /// Blocks are read one at a time, so the size limit applies to each block instead.
     package static let blocks = InputKind("the block file", maxBytes: .max)
-    /// The record of a node, which is read entry by entry.
+    /// A recording of a node's run, which is read one entry at a time.
     package static let record = InputKind("the recording", maxBytes: .max)
 }

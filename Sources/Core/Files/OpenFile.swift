@@ -3,7 +3,7 @@ import StarlingLibC
 /// The descriptor of an open file, closed with this object.
 final class OpenFile: Sendable {
     let number: Int32
-    /// The size of a regular file; nil for anything else, and for a file of `/proc`, which doesn't say its size.
+    /// The size of a regular file; nil for anything else, and if the reported size is zero, as in `/proc`.
     let size: Int?
 
     /// Opens a file for reading.

@@ -17,8 +17,8 @@ package struct OutputDescriptor: Sendable {
     /// The descriptor with this number, which must be open while it is used.
     package init(_ number: Int32) { self.number = number }
 
-    /// Whether lines that were written can be drawn again: whether this is a terminal that obeys control sequences.
-    /// Anything else gets plain lines.
+    /// Whether this is a terminal that supports control sequences, so that lines can be redrawn. Any other output gets
+    /// plain lines.
     package var isScreen: Bool {
         isatty(number) == 1 && Self.obeysSequences(getenv("TERM").map { String(cString: $0) })
     }
@@ -29,10 +29,10 @@ package struct OutputDescriptor: Sendable {
 
     /// Writes all bytes, unless there is an error.
     ///
-    /// - Parameter timeout: how long to wait for a reader that doesn't read, in milliseconds for each 4096 bytes; nil
-    ///   for no limit.
-    /// - Returns: the number of bytes written, and the system's error number: 0 if all were written, `ETIMEDOUT` after
-    ///   the timeout.
+    /// - Parameter timeout: how long to wait for a stalled reader, in milliseconds for each 4096 bytes; nil for no
+    ///   limit.
+    /// - Returns: the number of bytes written, and the `errno` value: 0 if all were written, `ETIMEDOUT` after the
+    ///   timeout.
     @discardableResult
     package func write(_ bytes: [UInt8], timeout: Int32? = nil) -> (count: Int, error: Int32) {
         var written = 0
@@ -67,7 +67,7 @@ package struct OutputDescriptor: Sendable {
         }
     }
 
-    /// Writes a line of text, or several; errors are ignored. Hidden characters are written as numbers, because a part of the text
-    /// may be a stranger's.
+    /// Writes text and a newline, ignoring errors. Invisible characters are escaped, because parts of the text may be
+    /// untrusted.
     package func writeLine(_ text: String) { write(Array((text.visibleLines + "\n").utf8)) }
 }

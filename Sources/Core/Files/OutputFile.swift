@@ -1,10 +1,10 @@
 import StarlingLibC
 
-/// A large file that is written piece by piece, and gets its name when it is complete. Until then it has another one, which ends in
-/// `.part`; if it isn't finished, it is removed with this object.
+/// A large file that is written incrementally under a temporary name ending in `.part`, and renamed when it is
+/// complete. An unfinished file is removed when this object is released.
 package final class OutputFile {
     private let path: String
-    /// Where the bytes go; nil for a pipe or a device, which is written to directly.
+    /// The temporary path; nil for a pipe or a device, which is written to directly.
     private let partialPath: String?
     private let descriptor: Int32
     private var isFinished = false
@@ -12,7 +12,7 @@ package final class OutputFile {
     /// Whether a path stands for the standard output.
     package static func isStandardOutput(_ path: String) -> Bool { ["-", "/dev/stdout"].contains(path) }
 
-    /// - Parameter path: `-` for the standard output. A file must not exist.
+    /// - Parameter path: `-` for the standard output. It must not be an existing regular file.
     /// - Throws: `exists`, `diskFull` or `failed`.
     package convenience init(_ path: String) throws(FileError) {
         try FileError.checkName(path)
@@ -56,10 +56,10 @@ package final class OutputFile {
         guard failure == 0 else { throw FileError(failure, path) }
     }
 
-    /// Waits for the disk, and gives the file its name.
+    /// Syncs the file to disk, and gives it its final name.
     ///
-    /// - Parameter name: a name in the same folder that is known only now; nil for the one of the path.
-    /// - Throws: `exists` if there is such a file by now; and as `write`.
+    /// - Parameter name: a different final name in the same directory; nil to use the original path.
+    /// - Throws: `exists` if a file with that name exists by now, and the errors of `write`.
     package func finish(as name: String? = nil) throws(FileError) {
         try finish(at: name.map { AtomicFile.split(path).folder + $0 } ?? path, replacing: false)
     }

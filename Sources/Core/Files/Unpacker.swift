@@ -1,6 +1,6 @@
 import StarlingLibC
 
-/// A form in which people pack files, known by its first bytes, and the system's program that unpacks it.
+/// A compression format, with its magic bytes and the system program that decompresses it.
 struct Packing: Sendable {
     let magic: [UInt8]
     let program: String
@@ -16,16 +16,17 @@ struct Packing: Sendable {
     ]
 }
 
-/// A running program that unpacks what is written to it. It ends with this object.
+/// A decompressor running as a child process. It is stopped and reaped when this object is released.
 ///
 /// Only one thread uses it at a time.
 final class Unpacker: Sendable {
-    /// This end of the program's standard input: a socket, so that writing to a program that has ended is no signal.
+    /// The parent's end of the child's standard input. It is a socket, so that `MSG_NOSIGNAL` can suppress SIGPIPE if
+    /// the child has exited.
     private let input: Int32
     private let output: Int32
     private let process: ChildProcess
 
-    /// Starts the program of a packing; nil with `errno` if that fails: `ENOENT` if it isn't installed.
+    /// Starts the format's decompressor. On failure, returns nil and sets `errno`: `ENOENT` if it isn't installed.
     init?(_ packing: Packing) {
         var (toProgram, fromProgram): ([Int32], [Int32]) = ([-1, -1], [-1, -1])
         guard socketpair(AF_UNIX, Self.stream, 0, &toProgram) == 0, pipe(&fromProgram) == 0 else {
@@ -62,11 +63,11 @@ final class Unpacker: Sendable {
     #endif
     private static let flags = Int32(MSG_DONTWAIT) | Int32(MSG_NOSIGNAL)
 
-    /// What the program has unpacked next; empty at the end, nil with `errno` if the packed bytes can't be read.
+    /// Returns the next decompressed bytes; empty at the end, and nil, with `errno` set, after a read error.
     ///
     /// - Parameters:
-    ///   - packed: packed bytes that wait to be written.
-    ///   - more: reads further packed bytes; returns none at their end, nil after an error.
+    ///   - packed: compressed bytes that aren't yet written to the child.
+    ///   - more: reads more compressed bytes; returns an empty array at the end, and nil after an error.
     func read(upTo count: Int, _ packed: inout ArraySlice<UInt8>, more: () -> [UInt8]?) -> [UInt8]? {
         while true {
             var states = [
@@ -83,7 +84,7 @@ final class Unpacker: Sendable {
                 packed = piece[...]
             }
             guard !packed.isEmpty else {
-                // The program gets the end, and the rest of its output is read without looking at its input.
+                // Signal the end of the input, then wait only for the remaining output.
                 shutdown(input, Int32(SHUT_WR))
                 return DescriptorIO.readAvailable(output, upTo: count)
             }
@@ -91,12 +92,12 @@ final class Unpacker: Sendable {
             if written > 0 {
                 packed = packed.dropFirst(written)
             } else if errno != EAGAIN, errno != EINTR {
-                // The program has ended early; its output and status tell why.
+                // The child has exited early. Its output and exit status tell why.
                 return DescriptorIO.readAvailable(output, upTo: count)
             }
         }
     }
 
-    /// Waits for the end of the program. Returns whether the file was packed as a whole and without damage.
+    /// Waits for the child to exit. Returns whether the compressed input was complete and intact.
     func hasSucceeded() -> Bool { process.wait() == .exit(0) }
 }

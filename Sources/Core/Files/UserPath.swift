@@ -9,7 +9,7 @@ package struct UserPath: Hashable, Sendable {
     /// A symbolic link keeps its name unless `..` follows it. The file needn't exist.
     package init(_ path: String) {
         let path = Self.expandingTilde(path)
-        // If the working directory has been deleted, or its name isn't UTF-8, only the kernel can name it.
+        // If the working directory has been deleted, or its name isn't UTF-8, fall back to `/proc/self/cwd`.
         if path.utf8.first != Self.slash { components = Self.split(Self.real(".") ?? "/proc/self/cwd") }
         for component in Self.split(path) where component != "." {
             components.append(component)
