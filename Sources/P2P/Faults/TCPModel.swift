@@ -11,8 +11,8 @@ package enum TCPModel {
     package static func withHeaders(_ bytes: Int) -> Int { bytes + 52 * ((bytes + segmentBytes - 1) / segmentBytes) }
 
     /// Returns the delay that retransmissions add to a transfer. If enough segments follow a lost one, duplicate
-    /// acknowledgements report the loss after one round trip; the last segments wait for the retransmission timer (RFC
-    /// 5681, RFC 6298).
+    /// acknowledgements report the loss after one round trip; the last segments wait for the retransmission timer
+    /// (RFC 5681, RFC 6298).
     package static func retransmission(
         of bytes: Int, loss: Double, roundTrip: Duration, using random: inout NodeRandom
     ) -> Duration {

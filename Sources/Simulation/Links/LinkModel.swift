@@ -32,7 +32,8 @@ public struct LinkModel: Sendable {
     public var lines: [AccessLine] = []
     /// The capacity of an access link's queue, in bytes. While it is full, datagrams are dropped and TCP senders wait.
     public var queueBytes = 4 << 20
-    /// The share of nodes behind a NAT. Such a node is reachable only after it has sent a packet out.
+    /// The share of nodes behind a NAT. By default, such a node is reachable only by peers to which it has recently
+    /// sent a packet.
     public var natShare: Double = 0
     /// The kinds of these NATs, assigned to the nodes round-robin.
     package var natKinds: [NATKind] = [.lenient]

@@ -159,8 +159,8 @@ public struct NodeListWalk: Sendable {
             }
         }
         guard let text = texts?.first(where: item.name.matches), let entry = NodeListEntry(text) else {
-            // The list has changed since its root was read, or the name server is faulty. The next root lookup restarts
-            // the walk.
+            // The list has changed since its root was read, or the name server is faulty. The next root lookup shows
+            // which.
             lists[request.list].miss(item)
             giveUp(request, isOutage: texts == nil, now: now)
             return .nothing

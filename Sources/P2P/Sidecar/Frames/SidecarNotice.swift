@@ -9,7 +9,8 @@ enum SidecarNotice: Sendable {
     case joined(Peer)
     case received(RawMessage, from: ConnectionID)
     case left(ConnectionID)
-    /// The number of messages that were dropped because the plugin is too slow, or that one of its topics has missed.
+    /// The number of lost messages. Either the plugin is too slow, or the node has missed messages on one of its
+    /// topics.
     case lost(UInt64)
     case topicMessage(TopicMessage)
 

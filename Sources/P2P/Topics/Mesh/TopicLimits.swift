@@ -24,8 +24,8 @@ public struct TopicLimits: Hashable, Sendable {
     /// are small, and let messages bypass a mesh that attackers have taken over.
     public var lazyDegree = 6
     /// The minimum fraction of the peers outside the mesh that get announcements at each heartbeat (the gossip factor).
-    /// If three quarters of the nodes don't relay, a block reaches 97 % of the others within 4 s with 0.6, but only 73
-    /// % with v1.1's 0.25 (`starling compare attacks`).
+    /// If three quarters of the nodes don't relay, a block reaches 97 % of the others within 4 s with 0.6, but only
+    /// 73 % with v1.1's 0.25 (`starling compare attacks`).
     public var lazyShare = 0.6
 
     // MARK: Pulling peers (see `PullingPeers`)

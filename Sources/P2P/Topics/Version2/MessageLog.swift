@@ -16,8 +16,8 @@ struct MessageLog: Sendable {
         var cost: Int { FlowLimits.cost(bytes.count) }
     }
 
-    /// The limits on the messages from before its Subscribe that a new neighbour is offered, so that replacing a
-    /// connection loses no messages.
+    /// A new neighbour is offered the messages since it subscribed to the topic, so that replacing a connection loses
+    /// none. These limits bound the part that precedes its Subscribe message.
     private static let replay: (age: Duration, count: Int) = (.seconds(10), 4_096)
 
     private var entries: Deque<Entry> = []

@@ -17,7 +17,7 @@ package struct CallLimits: Sendable {
     private let isAbandoned: @Sendable () -> Bool
     private let start = ContinuousClock.now
 
-    /// A block's traces may have `maxResponseBytes` for each multiple of this amount of gas, rounded up.
+    /// The amount of a block's gas for which its traces may take `maxResponseBytes`; see `maxTraceBytes`.
     private static let gasPerResponse: UInt64 = 25_000_000
 
     init(_ options: RPCOptions, isAbandoned: @escaping @Sendable () -> Bool) {

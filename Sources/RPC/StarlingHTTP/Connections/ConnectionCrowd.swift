@@ -34,10 +34,10 @@ extension RequestProgress {
 
 /// The server's open connections, and the policy for evicting one when a limit is exceeded.
 ///
-/// If there are too many connections, it evicts one of the address that has the most, so that no client can use up the
-/// others' share. Among those, it picks the one on which the server has waited longest. If the connections hold too
-/// many bytes, it evicts the one that holds the most. It never evicts a connection while an HTTP response is being
-/// computed for it.
+/// If there are too many connections, it picks the address with the most, so that no client can use up the others'
+/// share. Of that address's connections, it evicts the one on which the server has waited longest. If the connections
+/// hold too many bytes, it evicts the one that holds the most. It never evicts a connection while an HTTP response is
+/// being computed for it.
 struct ConnectionCrowd {
     typealias ID = UInt64
 

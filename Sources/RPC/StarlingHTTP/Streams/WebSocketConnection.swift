@@ -1,8 +1,7 @@
 import NIOCore
 import NIOWebSocket
 
-/// Converts between WebSocket frames and messages, sends keepalive pings, and performs the closing handshake (RFC
-/// 6455).
+/// Converts between WebSocket frames and messages, and handles keepalive pings and the closing handshake (RFC 6455).
 ///
 /// It comes after the frame decoder in the pipeline, and before `CallStream`.
 final class WebSocketConnection: ChannelDuplexHandler {

@@ -25,8 +25,8 @@ public struct RPCOptions: Sendable {
     /// Maximum size of the responses to a batch in bytes. The last response may exceed it; the calls after that one get
     /// an error.
     ///
-    /// It also limits the size of a trace. For the traces of a whole block, the limit is multiplied by the block's gas
-    /// in units of 25 million, up to a factor of eight.
+    /// It also limits the size of a trace. The traces of a whole block may have this size for every 25 million gas that
+    /// the block uses, rounded up, and at most eight times this size.
     public var maxResponseBytes = 25_000_000
     /// Maximum number of open connections. To admit another client, the server picks the IP address with the most
     /// connections, and closes the one on which it has waited longest for a complete request.

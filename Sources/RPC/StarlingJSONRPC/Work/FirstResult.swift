@@ -1,6 +1,8 @@
 import Synchronization
 
-/// A one-shot promise for a call's result. The first of the worker thread, the timeout and a disconnect completes it.
+/// A one-shot promise for a call's result.
+///
+/// The worker thread, the timeout or the client's disconnect completes it, whichever comes first.
 final class FirstResult<Value: Sendable>: Sendable {
     private struct State {
         var result: Result<Value, RPCError>?

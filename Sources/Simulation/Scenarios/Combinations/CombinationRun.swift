@@ -74,7 +74,7 @@ package struct CombinationRun {
     private var backlogMinedAt: UInt64?
     /// The voters that have voted since their last start. Votes don't survive a restart.
     private var voted: Set<Int> = []
-    /// The nodes that have had each block as their head, or as its parent, during the convergence phase.
+    /// For each block, the nodes that have had it as their head or their head's parent during the convergence phase.
     private var holders: [Hash32: Set<Int>] = [:]
     /// The last known height of each node.
     private var heights: [Int: UInt64] = [:]

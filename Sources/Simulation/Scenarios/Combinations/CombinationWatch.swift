@@ -140,7 +140,8 @@ struct CombinationWatch {
         }
     }
 
-    /// Checks that, without faults, at most one or a tenth of the backlog's blocks needed a round change.
+    /// Once the backlog is mined without faults, checks that few of its blocks needed a round change: at most a tenth
+    /// of them, or one if that is more.
     private mutating func checkRounds(_ sample: CombinationSample, _ state: Circumstances) {
         guard !state.hadFault else { return }
         guard !state.hasBacklog else {

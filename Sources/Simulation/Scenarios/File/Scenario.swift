@@ -288,8 +288,8 @@ public struct Scenario: Sendable {
         public var bans: Int? = 0
         /// The number of blocks that a node may be behind the highest one at the end.
         public var lag: Int? = 2
-        /// The longest continuous time for which a node may be more than `lag` blocks behind, in seconds. Its first 20
-        /// s after a start don't count.
+        /// The longest continuous time for which a node may be more than `lag` blocks behind, in seconds. The first 20
+        /// seconds after a node's start don't count.
         public var offlineSeconds: Double?
         /// The share of the possible blocks that must be produced between `livesFrom` and the end.
         public var progress: Double? = 0.5

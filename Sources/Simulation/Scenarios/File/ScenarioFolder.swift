@@ -4,8 +4,8 @@ import StarlingAssets
 
 /// Finds scenarios by name, in the scenario directory or among those embedded in the binary.
 ///
-/// The directory is the value of the environment variable `STARLING_SCENARIOS`. Without it, `Testnet/scenarios` is
-/// searched for at and above the current directory, and then the binary's directory.
+/// The directory is the value of the environment variable `STARLING_SCENARIOS`. Without it, the directory is the first
+/// `Testnet/scenarios` at or above the current directory, or else at or above the binary's directory.
 public enum ScenarioFolder {
     /// Reads the scenario with a name or a path.
     public static func scenario(_ nameOrPath: String) throws(ScenarioError) -> Scenario {

@@ -8,7 +8,7 @@ package struct Director {
     package enum Cue {
         case begin(Int)
         case end(Int)
-        /// A node that churn has stopped restarts.
+        /// Restarts a node that churn has stopped.
         case comeBack(Int, node: Int)
         case heal
     }

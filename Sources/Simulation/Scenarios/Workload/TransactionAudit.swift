@@ -20,7 +20,7 @@ package struct TransactionAudit: Sendable {
     var falseReasons: [String] = []
     /// The transactions that are neither mined, replaced nor dropped, ordered by account and nonce.
     package internal(set) var unmined: [Unmined] = []
-    /// The unmined transactions that their node is running but doesn't know.
+    /// The unmined transactions that are unknown to their node, although it is running.
     package var vanished: [Hash32] = []
     /// The status of the first unmined transaction at its node.
     package var firstStatus: String?

@@ -6,7 +6,7 @@ public import SansIO
 /// Delays blocks by being the first to push each compact block, in a form that can't be reconstructed.
 ///
 /// The header is genuine, but all transactions have the same short id, so the receiver's pool is of no use. When peers
-/// request the transactions, it sends the genuine ones shortly before the request would time out.
+/// request the transactions, it sends the genuine ones after `delay`, which keeps them waiting without a timeout.
 public struct AmbiguousForms: Behaviour {
     /// It checks for due responses every 50 ms.
     public var period: Duration? { .milliseconds(50) }

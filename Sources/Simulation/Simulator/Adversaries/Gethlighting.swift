@@ -9,14 +9,14 @@ import Topics
 /// Delays a victim's chain by occupying half of its peer slots, with few messages and no offence that leads to a ban
 /// (Heo et al., NDSS 2023: 25 of a node's 50 peers).
 ///
-/// It announces blocks and transactions instead of sending them, and delays every response. Requests for blocks and
-/// bodies get the genuine content. Requests for headers and transactions get an empty response, which is at most a
-/// minor offence.
+/// It announces blocks and transactions instead of sending them, and delays its responses until just before their
+/// timeouts. Requests for blocks and bodies get the genuine content. Requests for headers and transactions get an empty
+/// response, which is at most a minor offence.
 ///
-/// Half of the attackers respond just before the victim would also try another peer, so that they alone get the next
-/// request too. The other half respond just before the timeout becomes an offence, which blocks the victim for longest.
-/// Both times come from the node's default limits. The attackers also claim the longest chain, so that the victim tries
-/// to download from them first.
+/// For headers and bodies, half of the attackers respond earlier: just before the victim would also try another peer,
+/// so that they are asked again. The other half wait until just before the timeout becomes an offence, which blocks the
+/// victim for longest. Both times come from the node's default limits. The attackers also claim the longest chain, so
+/// that the victim tries to download from them first.
 public struct Gethlighting: Behaviour {
     /// It checks for due responses every 100 ms.
     public var period: Duration? { .milliseconds(100) }
@@ -84,7 +84,8 @@ public struct Gethlighting: Behaviour {
     /// A round trip between the most distant nodes.
     private static let way = Duration.milliseconds(500)
 
-    /// How long to delay a response: the requester's timeout minus a round trip. Nil for a message that isn't delayed.
+    /// How long to delay a response: the time that the requester waits for it, minus a round trip. Nil for a message
+    /// that isn't delayed.
     private func patience(_ outgoing: OutgoingMessage) -> Duration? {
         let (sync, blocks) = (DownloadLimits.standard, BlockGossipLimits())
         let limit: Duration? =

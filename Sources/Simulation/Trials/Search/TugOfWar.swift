@@ -22,8 +22,7 @@ struct TugOfWar: Sendable {
     private var activeSide: Int
     private var lastHeard: (side: Int, time: Int)
     private var restartTime = 0
-    /// The state of the four directed links: from each side to the swing (0, 1), and from the swing to each side (2,
-    /// 3).
+    /// The state of the four directed links. Links 0 and 1 lead from the sides to the swing, and 2 and 3 lead back.
     ///
     /// `until` is the end of the link's current step, whose messages are all delivered or all dropped. `fault` is the
     /// index of the fault that dropped that step, so that it can be extended; nil if the step was delivered.
