@@ -23,8 +23,8 @@ extension BN254 {
 
         /// The GLV decomposition: returns short (a, b) with a + bλ = number (Gallant, Lambert and Vanstone, 2001).
         ///
-        /// It subtracts from (number, 0) the nearest point of the lattice a + bλ = 0, whose short basis is (6x²+4x+1,
-        /// 2x+1) and (2x+1, -6x²-2x).
+        /// It subtracts from (number, 0) the nearest point of the lattice a + bλ = 0, whose short basis is
+        /// (6x²+4x+1, 2x+1) and (2x+1, -6x²-2x).
         package static func split(_ number: [UInt64]) -> [SignedPart] {
             let x = UInt128(BN254.x), short = 2 * x + 1, long = 6 * x * x + 2 * x
             let low = UInt128(number[1]) << 64 | UInt128(number[0]),

@@ -16,7 +16,7 @@ struct Packing: Sendable {
     ]
 }
 
-/// A decompressor running as a child process. It is stopped and reaped when this object is released.
+/// A decompressor running as a child process. Releasing this object closes its pipes, and waits for it to exit.
 ///
 /// Only one thread uses it at a time.
 final class Unpacker: Sendable {

@@ -5,8 +5,8 @@ struct IsogenousCurve<C: Curve> where C.Coordinate: SignedField {
     var a, b, z: Element
     /// The square root of -z, in a field where -1 is not a square; otherwise nil.
     var rootOfMinusZ: Element?
-    /// The isogeny's polynomials, lowest degree first. It maps (x, y) to (xNumerator(x) / xDenominator(x), y ·
-    /// yNumerator(x) / yDenominator(x)).
+    /// The isogeny's polynomials, lowest degree first. It maps (x, y) to
+    /// (xNumerator(x) / xDenominator(x), y · yNumerator(x) / yDenominator(x)).
     var xNumerator, xDenominator, yNumerator, yDenominator: [Element]
 
     /// Maps a field element to a point of `C`. The caller must clear the cofactor.

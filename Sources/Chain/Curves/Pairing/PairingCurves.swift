@@ -10,8 +10,8 @@ protocol PairingCurves {
     /// The running point expected after the loop and `lastPoints`. Only inputs in G2 reach it, so it serves as the
     /// subgroup check.
     static func end(of point: AffinePoint<G2Curve>) -> AffinePoint<G2Curve>
-    /// The hard part of the final exponentiation: raises an element of the cyclotomic subgroup to (p⁴ - p² + 1) /
-    /// order, times a factor coprime to the order.
+    /// The hard part of the final exponentiation, for an element of the cyclotomic subgroup. The exponent is
+    /// (p⁴ - p² + 1) / order, times a factor coprime to the order.
     static func lastPower(_ f: Fp12<Base>) -> Fp12<Base>
 }
 

@@ -70,7 +70,7 @@ package struct Point<C: Curve>: Sendable {
     package static func - (a: Self, b: Self) -> Self { a + -b }
     package static func += (a: inout Self, b: Self) { a = a + b }
 
-    /// Multiplies by double-and-add, for 64-bit constants such as the curve parameter.
+    /// Multiplies by double-and-add, for 64-bit constants with few set bits.
     @inline(never)
     func times(_ number: UInt64) -> Self {
         var result = Self.zero

@@ -126,7 +126,7 @@ private struct AccountRecord: Sendable {
         codeHashes.change(from: original.codeHash, to: current.codeHash, position)
         if let code = record.code { codes[current.codeHash] = code.bytes }
         for (slot, values) in record.slots {
-            // The slots of a contract that self-destructed in this transaction count as read only.
+            // The slots of a contract that self-destructed in this transaction count as reads, not writes.
             let value = record.isStorageCleared ? values.original : values.current
             slots[slot, default: Changes()].change(from: values.original, to: value, position)
         }

@@ -186,7 +186,7 @@ extension AccountChange {
     /// Returns nil if the account was deleted or is unchanged.
     fileprivate init?(_ record: Journal.Record) {
         guard let current = record.current else { return nil }
-        // An account that was deleted and recreated has none of its former values.
+        // A self-destructed account that keeps its balance (EIP-8246) is written as a new account.
         let original = record.isStorageCleared ? nil : record.original
         self.init(record.address)
         if current.balance != original?.balance { balance = current.balance }

@@ -5,8 +5,8 @@ import RLP
 
 /// The progress of downloading headers backwards, from trusted blocks down to the local chain.
 ///
-/// A trusted block is one whose hash comes from outside the network, such as a checkpoint or a consensus client's head.
-/// Its ancestors form the *trusted chain*.
+/// A trusted block is one that the node accepts without verifying its seal: a checkpoint, a consensus client's head, or
+/// the head of most peers. With its ancestors, it forms the *trusted chain*.
 public struct TrustedChain: Hashable, Sendable {
     /// A run of consecutive headers, linked by their parent hashes.
     public struct Segment: Hashable, Sendable {

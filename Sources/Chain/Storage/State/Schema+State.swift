@@ -10,7 +10,7 @@ import Primitives
 /// | `accounts` | account hash | the slim account (`Account.slim`), as `snap` sends it |
 /// | `slots` | account hash ‖ slot hash | the slot's value as in the storage trie: the RLP of a nonzero integer |
 /// | `trie_nodes` | owner ‖ path | a branch or extension; the owner is the account hash, or 0 in the account trie |
-/// | `states` | number ‖ block hash | parent hash ‖ state root; the hash is 0 if the parent's state was never stored |
+/// | `states` | number ‖ block hash | parent hash ‖ state root; parent hash 0 if the parent's state was never stored |
 /// | `state_history` | table ‖ window ‖ key ‖ number ‖ block hash | the value in the block's diff; empty if absent |
 /// | `missing_state` | kind ‖ hash ‖ first, or kind ‖ number ‖ block hash | a part to download (`MissingPart`) |
 /// | `staged_state` | see `StagedState.swift` | downloaded data that isn't in its table yet |

@@ -76,8 +76,8 @@ public struct StateTries: Sendable {
 
     // MARK: Changing
 
-    /// Replaces an account, and changes slots of its storage. If `account` has a different storage root than `old`,
-    /// which is then the empty root, the old storage is deleted first.
+    /// Replaces an account, and changes slots of its storage. The storage root of `account` must be either that of
+    /// `old`, or the empty root, which deletes the old storage first.
     ///
     /// - Parameters:
     ///   - account: the new account, with its storage root from before `slots`; nil to remove it with its storage.

@@ -13,7 +13,8 @@ public import Topics
 /// 1. On the event `assemble`, the owner passes in its pool. The event `block` follows, once for each block.
 /// 2. If header and body are valid, the owner calls `verified`, which relays the block. Otherwise it calls
 ///    `bodyMismatched`, `blockRejected` or `forget`.
-/// 3. After the import it calls `accepted`, which announces the block to the remaining peers.
+/// 3. After the import it calls `accepted`, which announces the block to the remaining peers, or `blockRejected` if
+///    execution has failed.
 ///
 /// `publish` sends blocks that didn't arrive over this capability.
 public struct BlockGossip: Capability {

@@ -307,7 +307,7 @@ package struct LocalTransactions: Sendable {
         }
     }
 
-    /// Returns as many parked transactions to the pool as it accepts, round-robin by sender and lowest nonce first.
+    /// Moves as many parked transactions into the pool as it accepts, round-robin by sender and lowest nonce first.
     ///
     /// - Returns: those that have entered the pool, those that have become ready, and the evicted ones that aren't local.
     package mutating func readmit(

@@ -3,9 +3,9 @@ import SansIO
 /// Limits the pushes that a peer could mistake for spam. Transactions beyond the limit are announced instead.
 ///
 /// Nethermind throttles a peer that sends it more than 600 known or refused transactions in a minute, so every push to
-/// it counts. For other clients only rebroadcasts count. go-ethereum and Starling have no such rule, so for them only
-/// rebroadcasts below the going tip (`Rebroadcast`) count. On a private network the others were really lost, and
-/// go-ethereum may ignore their announcements.
+/// it counts. For other clients only rebroadcasts count. go-ethereum and Starling have no such rule, so rebroadcasts
+/// that pay the going tip (`Rebroadcast`) are pushed to them without a limit: on a private network such transactions
+/// were really lost, and go-ethereum may ignore their announcements.
 struct PushAllowance: Sendable {
     private enum Scope {
         case all, rebroadcasts, cheapRebroadcasts

@@ -8,8 +8,8 @@ public import Storage
 /// The rules of a chain whose seals this node can't check: proof of stake, where the beacon chain decides, and proof of
 /// work.
 ///
-/// Anybody can forge such headers. So a block is only accepted if it is on the store's trusted chain: a block that the
-/// operator or a consensus client trusts, and its ancestors.
+/// Anybody can forge such headers. So a block is only accepted if it is on the store's `TrustedChain`: a block from a
+/// trusted source, such as the operator or a consensus client, and its ancestors.
 public struct FollowRules: ConsensusRules {
     /// The chain's config.
     public let config: ChainConfig

@@ -3,8 +3,9 @@ import SansIO
 
 /// Limits the message rate of each validator.
 ///
-/// Anybody can replay a signed message, so replays must not use up the budget for new ones. There are three budgets:
-/// `fresh` for messages with the newest stamp so far, `late` for those within `maxReordering` of it, and `old`.
+/// Anybody can replay a signed message, so replays must not use up the budget of new messages, nor old replays that of
+/// reordered ones. There are three budgets: `fresh` for a stamp above all earlier ones, `late` for any other stamp
+/// within `maxReordering` of the newest, and `old` for the rest.
 struct MessageRates: Sendable {
     private struct Author: Sendable {
         var newest: UInt64 = 0

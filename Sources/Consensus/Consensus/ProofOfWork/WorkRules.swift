@@ -5,8 +5,8 @@ public import Primitives
 public import SansIO
 public import Storage
 
-/// Keccak-256 proof of work, for testing fork choice: the hash of a header and its nonce must be below 2^256 /
-/// difficulty.
+/// Keccak-256 proof of work, for testing fork choice. The hash of a header and its nonce must be below
+/// 2^256 / difficulty.
 ///
 /// This isn't Ethash, and it isn't secure. The difficulty adapts to `ProofOfWork`, which mines for a few milliseconds
 /// per second, so anyone with a whole CPU can rewrite such a chain.

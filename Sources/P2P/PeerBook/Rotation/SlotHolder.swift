@@ -15,7 +15,8 @@ struct SlotHolder: Sendable {
     let kind: SlotKind
     /// When its session opened.
     let since: Instant
-    /// Whether it is exempt from rotation: it is trusted or static, or `PeerLimits.rotatesPeers` is false.
+    /// Whether it is exempt from rotation. Trusted and static peers always are. If `PeerLimits.rotatesPeers` is false,
+    /// so are all others except browser tabs.
     let isExempt: Bool
     /// Whether its gossip is dropped for its score.
     let isIgnored: Bool
