@@ -12,9 +12,9 @@ package indirect enum ChainCommand: Sendable {
     case call(ConsensusCall)
     case follow(Hash32, [HandedBlock], ReplyTo<Void>)
     case development(DevelopmentCommand)
-    /// Bodies and receipts were verified and stored by an import. Backfill finds them, indexes them and closes the gap.
+    /// An import has verified and stored bodies and receipts. Backfill then indexes them and closes the history gap.
     case historyStored
-    /// From now on, the pool holds only the transactions of these senders.
+    /// Restricts the pool to the transactions of these senders.
     case allowSenders([Address])
 }
 
@@ -28,13 +28,14 @@ package enum ChainEvent: Sendable {
     case engine(any Sendable)
     /// A command was ignored, because neither the chain nor its engine accepts its type.
     case unknownCommand(type: String)
-    /// A transaction exceeded the time limit for building a block, and is left out of this node's blocks for a while.
+    /// A transaction exceeded the time limit for building a block, and is excluded from this node's blocks until
+    /// `retryAfter` has passed.
     case transactionTimedOut(Hash32, sender: Address, retryAfter: Duration)
     /// Logs and state history are being indexed in the background. The last event has no blocks left.
     case indexing(blocksLeft: Int)
     case conflictingFinality(FinalityConflict)
-    /// The consensus client has chosen a branch without a block that it had finalized.
+    /// The consensus client has chosen a branch that doesn't contain a block that it had finalized.
     case finalizedBlockAbandoned(number: UInt64)
-    /// A restored validator has the evidence that it is current.
+    /// A validator with a restored database has caught up, and may sign again (see `SigningGate`).
     case signingResumed(head: UInt64)
 }

@@ -7,7 +7,7 @@ public import NodeCore
 public import Primitives
 public import SansIO
 
-/// A node and the chain that it follows.
+/// The configuration of a node and of the chain that it follows.
 public struct ChainNodeConfiguration: Sendable {
     /// The configuration of the node.
     public var node: NodeConfiguration

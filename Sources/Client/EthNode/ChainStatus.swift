@@ -12,9 +12,9 @@ public import Sync
 public struct ChainStatus: Sendable {
     /// The newest block of the canonical chain.
     public let head: ChainHead
-    /// The number of transactions in the pool that can be executed now.
+    /// The number of pooled transactions that are executable now.
     public let pendingCount: Int
-    /// The number of transactions in the pool that can't be executed yet, or whose senders' accounts aren't known.
+    /// The number of pooled transactions that aren't executable yet, or whose senders' accounts aren't known.
     public let queuedCount: Int
     /// The progress of the download; nil while the node follows the head of the chain.
     public let sync: DownloadProgress?
@@ -31,7 +31,7 @@ public struct ChainStatus: Sendable {
 public struct ChainPeerStatus: Sendable {
     /// The newest block that the peer has announced.
     public let head: PeerHead?
-    /// Statistics of its responses to requests for headers and bodies; nil before the first one.
+    /// Statistics of the peer's responses to header and body requests; nil before its first response.
     public let responses: ResponseRecord?
 
     package init(head: PeerHead?, responses: ResponseRecord?) {
@@ -42,7 +42,7 @@ public struct ChainPeerStatus: Sendable {
 
 /// The state of a node's chain: the part that `EthNode` adds to a `NodeSnapshot`.
 public struct ChainSnapshot: Sendable {
-    /// The head, the size of the pool, and the download.
+    /// The head, the pool size and the sync progress.
     public package(set) var status: ChainStatus
     /// The newest block that the consensus has declared final; nil if there is none.
     package var finalized: ChainHead?
@@ -50,15 +50,15 @@ public struct ChainSnapshot: Sendable {
     public package(set) var activity = ChainActivity()
     /// The arrivals of the latest blocks, the newest last. A block without a source was produced by this node.
     public package(set) var arrivals: [BlockArrival] = []
-    /// A fork of this chain that other nodes know and this node's configuration doesn't; nil if there is none.
+    /// A hard fork that other nodes advertise and this node's configuration lacks; nil if there is none.
     public package(set) var unknownFork: UnknownFork?
-    /// The warning about a consensus client that is on another fork. The RPC server adds it.
+    /// The warning that the consensus client expects a different hard fork. The RPC server sets it.
     package var forkMismatch: String?
     /// The error about conflicting final blocks; nil if the node has seen none.
     var conflict: String?
     /// The peers with an open session of one of the chain's capabilities.
     public package(set) var peers: [ConnectionID: ChainPeerStatus] = [:]
-    /// The progress of history backfill; nil if it is complete, as far as peers offer the blocks.
+    /// The progress of history backfill; nil once all blocks that peers offer have been downloaded.
     public package(set) var bodies: DownloadProgress?
     /// The current stage of the sync, and what it waits for.
     package var sync = SyncStatus()
@@ -70,7 +70,7 @@ public struct ChainSnapshot: Sendable {
     package var stateBlock: UInt64?
     /// The running downloads, one for each kind of data.
     public package(set) var phases: [SyncPhase] = []
-    /// The parked, deferred, stalled and dropped transactions.
+    /// Statistics of parked, deferred, stalled and dropped transactions (see `Transactions`).
     package var transactions = TransactionActivity()
     /// The chain's inputs to stall diagnosis. `StandstillWatch` adds those of the rest of the node.
     package var stallFacts = Standstill.Facts()
@@ -97,7 +97,7 @@ extension EthNode: EventSource {
 
 // Read access to a running chain, for other modules.
 extension EthNode {
-    /// The head, the size of the pool, and the download.
+    /// The head, the pool size and the sync progress.
     ///
     /// - Complexity: O(1)
     public var status: ChainStatus {
@@ -107,7 +107,7 @@ extension EthNode {
             sync: sync.plan.status.progress)
     }
 
-    /// The state of the chain.
+    /// The current state of the chain.
     ///
     /// - Complexity: O(peers + arrivals). There are at most 1,024 arrivals.
     public var snapshot: ChainSnapshot {
@@ -142,7 +142,7 @@ extension EthNode {
     /// The most recent invalid blocks, the newest last.
     package var badBlocks: [Block] { chain.badBlocks.blocks }
 
-    /// The newest trusted chains with an invalid block.
+    /// The most recent trusted chains that turned out to contain an invalid block.
     package var invalidChains: [InvalidChain] { chain.badBlocks.chains }
 
     /// The transaction pool.
@@ -150,7 +150,7 @@ extension EthNode {
     /// Don't keep this value: as long as a copy exists, the next change copies the whole pool.
     public var transactionPool: TransactionPool { transactions.pool }
 
-    /// The pool's candidates for the next block. They exceed its gas limit, because some may fail.
+    /// The pool's candidates for the next block. Together they exceed the block gas limit, because some may fail.
     package var candidates: [PoolEntry] {
         transactions.pool.candidates(baseFee: transactions.pool.head.baseFee, gasLimit: chain.head.header.gasLimit)
     }

@@ -24,23 +24,25 @@ public struct EthConfiguration: HostConfiguration {
     public var executor: (any BlockExecutor)?
     /// The source of senders' accounts. Without a state, transactions are relayed without a nonce or balance check.
     public var accounts: AccountSource = WorldState.accounts
-    /// The blob verifier, by default the built-in one; nil to reject blob transactions. With a verifier, the node
-    /// offers the versions of `eth` that have cells.
+    /// The blob verifier, by default the built-in one; nil to reject blob transactions. With a verifier, the node also
+    /// offers the `eth` versions that exchange blob cells (EIP-7594).
     public var blobVerifier: (any BlobVerifier)? = KZGVerifier()
-    /// How to find the latest block of a chain whose seals this node can't check (`FollowRules`); nil for other chains.
+    /// The fork choice source of a chain whose seals this node can't verify (`FollowRules`); nil for other chains.
     public var trust: TrustSource?
     /// The sync mode, which also determines the data that is kept for unexecuted blocks.
     public var sync = SyncMode.full
     /// The number of recent blocks that keep their bodies, receipts and access lists. A deeper reorganization returns
-    /// no transactions to the pool. With nil nothing is pruned, but the pre-merge history of mainnet and Sepolia isn't
-    /// downloaded; `.max` includes it.
+    /// no transactions to the pool.
+    ///
+    /// With nil nothing is pruned, but the pre-merge history of mainnet and Sepolia isn't downloaded. With `.max` that
+    /// history is downloaded too.
     public var history: UInt64?
-    /// The number of the newest blocks whose states stay readable; `.max` for all. At least `StateHead.rowsKept`.
+    /// The number of recent blocks whose states stay readable; `.max` for all. The minimum is `StateHead.rowsKept`.
     package var stateHistory = StateHead.rowsKept
     /// The highest version of `eth` to offer to peers, such as 69; nil for the highest supported version.
     public var newestEth: UInt64?
-    /// The gas limit that this node's blocks approach, as far as the rules allow. Until it is set, it reads as 30 million,
-    /// and a higher limit of the network is kept.
+    /// The gas limit toward which this node's blocks move, as fast as the rules allow. If it isn't set, it reads as 30
+    /// million, and the node doesn't lower a gas limit that is already higher.
     public var targetGasLimit: UInt64 {
         get { chosenGasLimit ?? BlockBuilder.defaultGasLimit }
         set { chosenGasLimit = newValue }
@@ -49,16 +51,17 @@ public struct EthConfiguration: HostConfiguration {
     package var chosenGasLimit: UInt64?
     /// The limits of the transaction pool.
     public var pool = PoolLimits()
-    /// The only senders whose transactions the pool admits, until `ChainCommand.allowSenders`; nil for all.
+    /// The pool's initial allowlist of senders; nil to admit all. `ChainCommand.allowSenders` replaces it.
     package var allowedSenders: Set<Address>?
     /// Whether local transactions are first sent to a single outbound peer, to hide their origin.
     package var hasPrivateTransactions = false
     /// Whether blocks built for the consensus engine may include blob transactions. Their blobs aren't stored, so this
     /// is for development chains and test networks. All nodes of a network must agree on it.
     package var buildsWithBlobs: Bool = false
-    /// As `ChainUpdater.buildTime`.
+    /// The time limit for building a block; nil for the default of `ChainUpdater.buildTime`.
     package var buildTime: Duration?
-    /// Where a validator keeps its signed height. Call `SigningRecord.reconcile` before each start.
+    /// The store for the highest block that this validator may have signed. Call `SigningRecord.reconcile` before each
+    /// start.
     package var signedHeight: (any SignedHeightStore)?
 
     public init(
@@ -85,11 +88,12 @@ public struct EthConfiguration: HostConfiguration {
             + (exchangesBranches ? [BranchExchange.name] : [])
     }
 
+    /// Whether the node fetches and announces side branches over `st.tips` (`BranchExchange`).
     var exchangesBranches: Bool { trust == nil && consensus.needsSideBranches }
 
     public var columns: [Column] { Self.columns }
 
-    /// The columns of a chain in the store.
+    /// The database columns that a chain uses.
     public static let columns: [Column] = ChainStore.columns + [.consensus]
 
     public func open(

@@ -4,7 +4,7 @@ import KeyValue
 import Storage
 import Sync
 
-/// The results of the jobs of a chain.
+/// The result of one of the chain's jobs, which run on worker threads.
 indirect enum EthJobResult: Sendable {
     case chain(ChainJobResult)
     case admission(AdmissionResult, part: Int)
@@ -14,9 +14,9 @@ indirect enum EthJobResult: Sendable {
     case blockCheck(BlockCheckResult)
     case headerCheck(HeaderCheckResult)
     case download(DownloadJob.Result)
-    /// Nil if the block isn't in the chain any more.
+    /// The pivot block of a state download; nil if that block is no longer canonical.
     case pivot(StatePivot?)
-    /// The number of the first block that keeps its history.
+    /// The result of history pruning: the number of the first block that hasn't been pruned.
     case history(Result<UInt64, StorageError>)
     case indexed(Result<IndexProgress, StorageError>)
     /// A consensus client's payloads have been stored.

@@ -12,12 +12,13 @@ import Sync
 extension EthNode {
     /// Whether blocks are being downloaded, or their execution is behind. The node neither produces nor announces blocks meanwhile.
     ///
-    /// It doesn't come from the plan, which is updated only after the current input has been handled.
+    /// It isn't read from `SyncPlan`, which is updated only after the current input has been handled.
     var isSyncing: Bool {
         downloads.target(above: chain.head.number) != nil
             || configuration.executor != nil && chain.state.isBehind(chain.head)
     }
 
+    /// Starts the next job of `ChainQueue`, unless one is running or the queue is empty.
     mutating func beginChainWork() {
         let postponed = postponedExecution()
         guard let work = chain.begin(isPostponed: postponed.execution) else { return }
@@ -39,7 +40,10 @@ extension EthNode {
         node.run(work.name) { .chain(job.run(work)) }
     }
 
-    /// Whether the execution of downloaded blocks is postponed, because peers may serve a recent state.
+    /// Decides whether to postpone execution, because downloading a recent state from peers may be faster.
+    ///
+    /// - Returns: whether to import downloaded blocks without executing them (`downloads`), and whether to pause the
+    ///   execution of stored blocks (`execution`).
     mutating func postponedExecution() -> (downloads: Bool, execution: Bool) {
         let head = chain.head.number
         let mayPostpone =
@@ -115,7 +119,7 @@ extension EthNode {
         node.emit(.newHead(head, dropped: result.outcome.droppedBlocks))
         let undone = min(former, UInt64(result.outcome.droppedBlocks))
         if undone > 0 { downloads.states.chainReturned(to: former - undone) }
-        // The records of the trusted chain were looked up when it was found.
+        // For a trusted chain, `recordsChanged` has already been called, when its headers were downloaded.
         let isTrusted = if case .trusted = work { true } else { false }
         recordsChanged(from: undone > 0 && !isTrusted ? min(head.number, former - undone) : nil)
         relay.headMoved(&node)
@@ -143,16 +147,17 @@ extension EthNode {
 
     /// Propagates an imported block to peers.
     mutating func publish(_ block: Block, _ head: ChainHead, from peer: Peer? = nil, isOwn: Bool = false) {
-        // The stored header is the verified one. This copy may have other seals, or padding.
+        // Publish the stored header, which was verified. This copy may have different seals, or padding.
         let block = block.header == head.header ? block : Block(header: head.header, body: block.body)
         if isOwn { pieces?.publish(block, totalDifficulty: head.totalDifficulty, &node) }
         relay.publish(
             block, totalDifficulty: head.totalDifficulty, from: peer, isOwn: isOwn, downloads.blocks, &node)
     }
 
-    /// Relays a new head that the downloader has fetched. Usually the peers already have it. But if an `eth` peer
-    /// without `blocks/1` has only announced it, peers without other connections wait for it. While the node syncs,
-    /// its new heads are old blocks, so they aren't relayed.
+    /// Relays a new head that the downloader has fetched.
+    ///
+    /// Most peers already have it. But if an `eth` peer without `blocks/1` has only announced its hash, peers with no
+    /// other connection depend on this node for the block. During a sync, new heads are old blocks and aren't relayed.
     private mutating func relayDownloaded(_ blocks: [Block], head: ChainHead?) {
         guard let head, !isSyncing, let block = blocks.last(where: { $0.hash == head.hash }) else { return }
         publish(block, head)

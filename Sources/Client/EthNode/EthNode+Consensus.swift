@@ -28,7 +28,7 @@ extension EthNode {
             if case .external(let receiver) = requester { node.reply(nil, to: receiver) }
             return node.emit(.sealingFailed(why))
         }
-        // This also stops an engine that disregards `maySign`.
+        // This also stops an engine that ignores `maySign`.
         if let why = signing.warning(head: chain.head.number), let refusal = request.refusalToSign(.refused(why)) {
             return respond(refusal, to: requester)
         }
@@ -67,8 +67,8 @@ extension EthNode {
         sync.trustedImport.stop(hasCancelled: chain.cancelTrusted())
     }
 
-    /// Relays a block that was committed by a request. When validators agree on a block, all of them have it, and its
-    /// author relays it first.
+    /// Reports and relays a block that the consensus engine has committed. After a BFT round every validator has the
+    /// block, so only its proposer publishes it as its own.
     private mutating func committed(_ block: Block, _ head: ChainHead) {
         let isOwn = (try? node.rules.author(of: block.header)) == configuration.consensus.producer
         node.emit(.blockArrived(hash: head.hash, number: head.number, at: node.now, sealedHere: isOwn))
@@ -89,7 +89,7 @@ extension EthNode {
 }
 
 extension ChainRequest {
-    /// The response that keeps an engine from signing the block; nil for a request that doesn't lead to a signature.
+    /// Returns the error response that keeps the engine from signing; nil if the request doesn't lead to a signature.
     func refusalToSign(_ error: ExecutionError) -> ChainResponse? {
         switch self {
         case .build(let draft): .notBuilt(.execution(error), draft)
@@ -99,7 +99,7 @@ extension ChainRequest {
         }
     }
 
-    /// The response if too many requests are pending; nil for a request without a response.
+    /// The error response for a full queue; nil for a request that has no response.
     fileprivate var refusal: ChainResponse? {
         func error(_ hash: Hash32, _ number: UInt64 = 0) -> ImportError {
             ImportError(number: number, hash: hash, reason: .queueFull)

@@ -7,21 +7,22 @@ import SansIO
 import Storage
 import Sync
 
-// Downloads of the chain and its state: the plan of `sync` selects the data, and `downloads` fetch it.
+// Block and state downloads: `sync` decides which data is needed, and `downloads` fetches it.
 extension EthNode {
     /// Starts the downloads, and the search for the trusted checkpoint if there is one.
     mutating func startSync() {
         recordsChanged()
         guard let trust = configuration.trust else { return }
-        // `downloads.headers` and `downloads.bodies` fetch the blocks instead.
+        // Disable the block downloader: `downloads.headers` and `downloads.bodies` fetch a trusted chain.
         downloads.blocks.setLastBlock(0, now: node.now)
         if trust != .nobody { sync.trustedImport.start() }
         if case .block(let hash) = trust { downloads.headers.trust(hash, now: node.now) }
     }
 
-    /// Decides which records to keep and to download, after a change of the local or the trusted chain.
+    /// Decides which block records (bodies, receipts and access lists) to keep and to download, after a change of the
+    /// local or the trusted chain.
     ///
-    /// - Parameter changed: the number of the first block replaced by a reorganization; nil if there was none.
+    /// - Parameter changed: the number from which a reorganization may have replaced blocks; nil if there was none.
     mutating func recordsChanged(from changed: UInt64? = nil) {
         sync.recordsChanged(from: changed, &downloads, chain, &node)
     }
@@ -82,13 +83,13 @@ extension EthNode {
     mutating func downloadJobCompleted(_ result: DownloadJob.Result) {
         downloads.jobCompleted(result, now: node.now)
         switch result {
-        // The state may have waited for them.
+        // State catch-up may be waiting for these records.
         case .records(.bodies, _), .records(.accessLists, _), .backfill(.bodies, _): recordsStored()
         case .records(.receipts, _), .backfill, .accessListsBackfilled, .headers, .blocks, .state, .inquiry: break
         }
     }
 
-    /// Resumes a state that may be waiting for newly stored bodies or access lists.
+    /// Resumes state catch-up, which may have been waiting for the bodies or access lists that were just stored.
     mutating func recordsStored() {
         chain.state.recordsStored()
         beginChainWork()
@@ -96,7 +97,7 @@ extension EthNode {
 
     // MARK: The trusted chain
 
-    /// Queues the import of the trusted blocks that are complete.
+    /// Queues the import of the next range of trusted blocks that is ready.
     private mutating func importTrustedBlocks() {
         guard let stretch = sync.nextStretch(downloads, now: node.now) else { return }
         chain.enqueue(trusted: stretch, top: downloads.headers.chain.head)
@@ -117,7 +118,7 @@ extension EthNode {
                 batch.put(body: block.body, number: block.number, hash: block.hash)
                 if let list = item.accessList { batch.put(accessList: list, number: block.number, hash: block.hash) }
             }
-            // If this fails, they are downloaded.
+            // If the write fails, the bodies and access lists are downloaded instead.
             try? store.store.write(batch, durable: false)
             return .payloadsStored
         }
@@ -126,13 +127,15 @@ extension EthNode {
 
     // MARK: The state
 
-    /// Announces that this node serves state, if it has the head state. No peer requests the genesis state.
+    /// Announces that this node serves state, if it has the head state. A non-executing node at genesis doesn't
+    /// announce it, because no peer requests the genesis state.
     mutating func announceState() {
         guard !chain.state.isBehind(chain.head), configuration.executor != nil || chain.head.number > 0 else { return }
         node.withSnap { $0.announce(&$1) }
     }
 
-    /// Adopts a state that no chain job has written, such as a downloaded one. It advances to the head between imports.
+    /// Adopts a state that no chain job has written, such as a downloaded one. `StateCatchUp` then advances it to the
+    /// head.
     mutating func adoptState(after block: BlockID) {
         downloads.oldAccessLists.restart()
         chain.state.replaced(block, isBusy: chain.running != nil)

@@ -39,7 +39,7 @@ extension EthNode {
             if node.configuration.trust == nil, !hasBlockGossip { downloads.blocks.poll(peer) }
             let head = downloads.blocks.head(of: peer).map(ChainPosition.init)
             transactions.gossip.peerJoined(peer, head: head, pool: transactions.pool, now: node.now)
-            // The peer assumes that the head is still the block in our Status, and hasn't been sent any newer one.
+            // The head has changed since our Status was sent, and the peer has missed the announcement.
             if sentHead != chain.head.hash { relay.announceHead(to: [peer], &node) }
         case .left(let peer):
             downloads.peerLeft(peer, now: node.now)
@@ -74,7 +74,7 @@ extension EthNode {
 
     private mutating func handle(_ event: BlockGossip.Event) {
         switch event {
-        // If it shares `eth` as well, the head is announced later, when that session opens.
+        // If the peer also shares `eth`, the head is announced later, when that session opens.
         case .blocksWanted(let peer):
             if node.hosts.eth.peer(peer.connection) == nil { relay.announceHead(to: [peer], &node) }
         case .contacts(let contacts, let peer): node.emit(.heard(contacts.map(NodeContact.init), from: peer.connection))
@@ -112,7 +112,7 @@ extension EthNode {
         intake.received(block, chain, &node)
     }
 
-    /// Compares the clock with the timestamp of a new block.
+    /// Estimates the local clock's offset from a new block's timestamp, and reports it to the kernel.
     private mutating func reportClockDifference(of header: Header, from peer: Peer) {
         guard header.number > chain.head.number, header.number <= chain.head.number &+ 64 else { return }
         let isVotedOn = node.rules.isFinalAtOnce || chain.tip.finality.finalized != nil

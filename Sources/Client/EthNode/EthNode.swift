@@ -18,8 +18,8 @@ import Sync
 ///                         -> downloads      fetches missing blocks and state
 ///              all blocks -> chain          imports, one job at a time -> new head -> relay, which announces it
 ///
-/// Each part has its own type and rules, and this type routes inputs between them. The kernel calls it like any other host, and it
-/// returns effects.
+/// Each component has its own type and rules, and this type routes inputs between them. The kernel (`NodeCore`) calls
+/// it like any other host of capabilities, and it returns effects. Slow work runs in *jobs* on worker threads.
 public struct EthNode: CapabilityHosting {
     /// The context that all components share.
     var node: ChainContext

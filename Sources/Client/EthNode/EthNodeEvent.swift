@@ -7,8 +7,10 @@ public import Sync
 public enum EthNodeEvent: Sendable {
     /// The head of the chain has changed. `dropped` blocks have left the canonical chain.
     case newHead(ChainHead, dropped: Int)
+    /// This node has produced a block.
     case sealed(ChainHead, transactions: Int, inTurn: Bool)
-    /// This node has failed to produce a block, and will retry.
+    /// This node has failed to produce a block and will retry, or has had to leave out transactions because the
+    /// executor failed.
     case sealingFailed(String)
     /// A block has arrived over `blocks/1` or `st.piece/1`, or was committed by this node's consensus engine.
     case blockArrived(hash: Hash32, number: UInt64, at: Instant, sealedHere: Bool)
@@ -23,8 +25,8 @@ public enum EthNodeEvent: Sendable {
     case syncFinished(number: UInt64)
     /// The state of this block has been downloaded.
     case stateFetched(number: UInt64)
-    /// The state can't follow the chain to its head, with the reason.
+    /// The state can't advance to the head, or its download or execution has restarted. The string gives the reason.
     case stateStopped(String)
-    /// A block can't be stored, because the disk failed.
+    /// A local failure, usually of the disk, while storing, indexing or pruning chain data.
     case failed(String)
 }

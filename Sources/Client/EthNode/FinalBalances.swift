@@ -4,7 +4,7 @@ public import KeyValue
 public import Primitives
 import Storage
 
-/// Account balances as stakes for admission.
+/// Reads the account balances that peer admission uses as stakes.
 public enum FinalBalances {
     /// On a chain that has declared no block final, the block this far below the head counts as final.
     private static let confirmations: UInt64 = 16

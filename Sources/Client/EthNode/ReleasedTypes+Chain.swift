@@ -5,7 +5,8 @@ public import Gossip
 public import NodeCore
 public import Primitives
 
-// The chain's part of the adapter in NodeCore/ReleasedTypes.swift, which can't name the chain's types.
+// The chain's part of the adapter between public and internal commands and events. The rest is in
+// NodeCore/ReleasedTypes.swift, which can't name the chain's types.
 
 extension ChainCommand {
     /// Returns nil for a payload that isn't a command of the chain itself.
@@ -56,7 +57,7 @@ extension ChainEvent {
         }
     }
 
-    /// The value that programs find in `NodeEvent.capability`.
+    /// The payload that applications receive in `NodeEvent.capability`.
     var payload: any Sendable {
         switch self {
         case .chain(let event): event
@@ -71,7 +72,7 @@ extension ChainEvent {
 }
 
 extension NodeEvent {
-    /// The event of the chain; nil if this is another event.
+    /// The chain event that this event carries; nil for any other event.
     public var ofChain: EthNodeEvent? {
         if case .capability(_, let payload) = self { Payload.open(payload) } else { nil }
     }

@@ -1,6 +1,6 @@
 /// How a node syncs, and which data it keeps for blocks that it doesn't execute.
 public enum SyncMode: String, Hashable, CaseIterable, Sendable {
-    /// Only headers, on a chain that isn't executed.
+    /// Downloads only headers, and executes no blocks.
     case headers
     /// Whole blocks with receipts and access lists. An executing node executes every block from genesis.
     case full

@@ -2,11 +2,11 @@ public import Primitives
 
 /// The fork choice source of a node that can't verify seals.
 public enum TrustSource: Hashable, Sendable {
-    /// The chain stays at its current head.
+    /// The node picks no sync target itself. The head moves only on request, for example from a consensus client.
     case nobody
-    /// The chain that leads to this block is downloaded.
+    /// The node syncs to this checkpoint block.
     case block(Hash32)
-    /// The latest block that more than half of the peers have is trusted. Not safe against an attacker who controls most of
-    /// them.
+    /// The node syncs to the latest block that more than half of its peers have. This isn't safe against an attacker
+    /// who controls most of them.
     case peers
 }

@@ -15,7 +15,7 @@ import Sync
 
 /// The state that the parts of `EthNode` share during a call: the capabilities, the jobs, the time, and the effects for the kernel.
 ///
-/// It owns the capabilities. The other parts use them through its methods.
+/// It owns the capabilities, which the other parts use through its methods.
 struct ChainContext: Sendable {
     @Indirect private(set) var configuration: EthConfiguration
     /// Read only by jobs.
@@ -37,7 +37,7 @@ struct ChainContext: Sendable {
 
     var now: Instant { kernel.now }
     var wall: WallClock { kernel.wall }
-    /// The time of day, for the timestamps of headers.
+    /// The wall-clock time, for comparison with header timestamps.
     var unixTime: Instant { wall.unixTime(at: now) }
 
     var rules: any ConsensusRules { configuration.rules }
@@ -50,8 +50,7 @@ struct ChainContext: Sendable {
         return importer
     }
 
-    /// The peers with an open session of `eth` or, if they don't share `eth`, of `blocks`, in the order of their
-    /// connections.
+    /// The peers with an open `eth` session, and those that share `blocks` but not `eth`, ordered by connection ID.
     var members: [Peer] {
         (hosts.eth.peers.filter(hosts.eth.capability.isMember)
             + hosts.blocks.peers.filter { hosts.eth.peer($0.connection) == nil })
@@ -89,11 +88,11 @@ struct ChainContext: Sendable {
         hosts.call(host, call, &kernel)
     }
 
-    /// Forwards the capabilities' effects to the kernel, up to the next event. When no effect is left, it continues with the next
-    /// pending message, so that a tick's transaction gossip takes one call.
+    /// Forwards the capabilities' effects to the kernel, up to the next event. When no effect is left, it continues
+    /// with the next pending message, so that a batch of transaction gossip takes only one call.
     ///
     /// - Parameter budget: the number of effects that may still be handled in this call.
-    /// - Returns: that event; nil if no effect or no budget is left.
+    /// - Returns: the next event; nil if no effect or no budget is left.
     mutating func nextEvent(budget: inout Int) -> ChainHosts.Event? {
         while budget > 0, let (host, effect) = nextEffect() {
             budget -= 1
@@ -182,7 +181,8 @@ struct ChainContext: Sendable {
     /// The arrivals of the latest blocks, the newest last.
     var blockArrivals: [BlockArrival] { hosts.blocks.capability.arrivals }
 
-    /// Passes the kernel's upload capacity to `blocks/1`, which only announces blocks that exceed it.
+    /// Passes the available upload capacity to `blocks/1`, which announces a block that exceeds it instead of pushing
+    /// it.
     mutating func updateUploadCapacity() { hosts.blocks.capability.availableUploadBytes = kernel.availableUploadBytes }
 
     /// Records transactions that have just entered the pool, and that peers may therefore lack.
@@ -208,7 +208,7 @@ struct ChainContext: Sendable {
 
     // MARK: The consensus engine
 
-    /// Notifies the engine. Updates its view of the pool first, because the pool may be the cause.
+    /// Notifies the engine. Its view of the pool is updated first, because the notification may be about the pool.
     mutating func notifyConsensus(_ notification: ConsensusNotification, _ pool: TransactionPool) {
         updateConsensusView(of: pool)
         polling.recordEngineCall()
@@ -219,7 +219,7 @@ struct ChainContext: Sendable {
 
     /// Updates the engine's view of the chain and the pool, and notifies the engine if the chain has changed.
     ///
-    /// - Returns: whether the chain has changed, or the engine had messages for validators.
+    /// - Returns: whether the chain has changed, or the engine had requests for `ValidatorRelay`.
     mutating func updateConsensusView(to tip: ChainTip, isSyncing: Bool, maySign: Bool, _ pool: TransactionPool) -> Bool
     {
         updateConsensusView(of: pool)
@@ -259,6 +259,7 @@ struct ChainContext: Sendable {
 
     // MARK: Jobs
 
+    /// One owner for each capability, and owner 0 for the chain's own jobs.
     private static let jobOwnerCount = UInt64(ChainHosts.ID.allCases.count + 1)
 
     /// Passes an effect to the kernel. The kernel sees the chain as one host, so a job's ticket also encodes its owner.

@@ -60,7 +60,8 @@ struct ChainHosts: Sendable {
                 newest: configuration.newestEth))
         blocks = CapabilityHost(BlockGossip(mesh: TopicLimits().scaled(by: timeoutScale)))
         blocks.capability.headNumber = head.number
-        // Each chain has the state of its genesis block. One that isn't executed may have that of its head from a file.
+        // The genesis state doesn't count, because every node has it. A non-executing node may have imported its head
+        // state from a file.
         let hasState = head.number > 0 ? try StateLead.executedBlock(of: store)?.hash == head.hash : false
         let isServing = configuration.executor != nil || configuration.sync == .snap || hasState
         snap = CapabilityHost(
@@ -93,7 +94,7 @@ struct ChainHosts: Sendable {
         }
     }
 
-    /// A copy of a host, for infrequent queries.
+    /// Returns a copy of a host, so use it only for infrequent queries.
     subscript(host: ID) -> any CapabilityHosting {
         switch host {
         case .eth: eth

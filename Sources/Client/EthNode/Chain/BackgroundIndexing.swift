@@ -6,9 +6,10 @@ import Storage
 
 /// Runs the steps of `ChainIndexer` as jobs, one at a time, and reports the progress of a large backlog.
 struct BackgroundIndexing: Sendable {
-    /// Bloom filters serve a search of this many new blocks well, unless they are saturated.
+    /// The number of new blocks that triggers indexing. Until then, log searches use their bloom filters, unless those
+    /// are saturated.
     private static let interval: UInt64 = 32
-    /// A filter with a quarter of its bits set matches 1 in 64 values by chance.
+    /// The number of set bits at which a 2,048-bit bloom filter is saturated: it then matches 1 in 64 values by chance.
     private static let saturatedBits: Int = 512
     private static let minReportedBlocks: Int = 1_024
     private static let reportInterval: Duration = .seconds(8)
@@ -17,10 +18,10 @@ struct BackgroundIndexing: Sendable {
     private(set) var isDue: Bool = false
     /// The head's number when the last step began.
     private var height: UInt64 = 0
-    /// Nil unless a backlog has been reported.
+    /// When the next progress report is due; nil unless a backlog has been reported.
     private var nextReport: Instant?
 
-    /// Records the head at the start, and after each change of the chain.
+    /// Decides whether indexing is due. Call it at startup and after each change of the chain.
     ///
     /// - Parameter affectsOldBlocks: whether blocks below the previous head were replaced, executed or backfilled.
     mutating func chainChanged(head: ChainHead, affectsOldBlocks: Bool) {

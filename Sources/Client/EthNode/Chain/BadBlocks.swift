@@ -7,7 +7,7 @@ struct BadBlocks: Sendable {
     private static let maxCount = 10
     private static let maxBytes = 8 << 20
 
-    /// The newest is last.
+    /// The invalid blocks, the newest last.
     private(set) var blocks: [Block] = []
     private var bytes = 0
     /// The trusted chains that have turned out to be invalid; the newest is last.
@@ -27,7 +27,7 @@ struct BadBlocks: Sendable {
 }
 
 extension ChainQueue.Work {
-    /// The block with a hash among those that a peer or a consensus client has sent.
+    /// Returns the block with this hash, if the work carries it from a peer or a consensus client.
     fileprivate func block(_ hash: Hash32) -> Block? {
         switch self {
         case .download(_, let blocks): blocks.first { $0.hash == hash }

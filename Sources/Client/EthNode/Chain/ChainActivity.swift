@@ -19,7 +19,7 @@ public struct ChainActivity: Hashable, Sendable {
     public var outOfTurnBlocks: UInt64 = 0
     /// The delay from the header's timestamp to the end of the import, for blocks that peers have pushed.
     public var delaySinceTimestamp = DelayHistogram()
-    /// The delay from the first announcement or copy to the end of the import, for the same blocks.
+    /// The delay from the first announcement or arrival to the end of the import, for blocks that peers have pushed.
     public var delaySinceHeard = DelayHistogram()
 
     public init() {}

@@ -21,7 +21,7 @@ struct ChainJob: Sendable {
     let unreadSenders: [Address]
     /// Whether to read the validators after a new head, for `PieceRelay`.
     var readsValidators: Bool = false
-    /// As `SigningGate.activeRecord`.
+    /// The validator's signed height, if this job must record it (`SigningGate.activeRecord`).
     var signing: SigningRecord?
     var signedHeight: (any SignedHeightStore)?
 
@@ -74,7 +74,7 @@ struct ChainJob: Sendable {
         return result
     }
 
-    /// Records the height of a block before the engine sees it: one that was built or judged, or the new head.
+    /// Records the height of a built block, a validated proposal or a new head, before the engine sees it and can sign.
     private func recordSignedHeight(after work: ChainQueue.Work, _ result: inout ChainJobResult) {
         let height: UInt64? =
             switch result.update.response {
@@ -87,7 +87,7 @@ struct ChainJob: Sendable {
             try SigningRecord(height: height).write(to: store.store, and: signedHeight)
             result.signedHeight = height
         } catch {
-            // A new head stays. The next request repeats the write, and reports the error.
+            // A new head isn't undone. The next request to build or validate retries the write, and reports the error.
             guard case .request(let request, _) = work, let refusal = request.refusalToSign(.storage(error)) else {
                 return
             }
@@ -114,7 +114,8 @@ struct ChainJob: Sendable {
         result.badBlock = Block(header: header, body: body)
     }
 
-    /// The first blocks above a number whose bodies aren't stored. Most nodes download the oldest first.
+    /// Returns the blocks without a stored body among the 128 canonical blocks after `number`. Most nodes download the
+    /// oldest bodies first.
     private func blocksWithoutBodies(after number: UInt64) throws(StorageError) -> [BlockID] {
         var blocks: [BlockID] = []
         for offset in 1...128 as ClosedRange<UInt64> {
@@ -127,14 +128,15 @@ struct ChainJob: Sendable {
         return blocks
     }
 
-    /// The accounts of up to this many senders are read after each block, whatever it has changed.
+    /// With up to this many senders, all their accounts are read after each block. With more, only changed ones are
+    /// updated.
     private static let maxSendersReadAlways = 1_024
 
-    /// If an account can't be read, the pool keeps its old values.
+    /// Collects the senders' accounts at a new head. If an account can't be read, the pool keeps its old values.
     private func readAccounts(at head: ChainHead, _ result: inout ChainJobResult) {
         var senders = senders
         if let changed = result.outcome.changedAccounts {
-            // Also for senders that have entered the pool while this job ran.
+            // Take all changed accounts, to cover senders that have entered the pool while this job ran.
             for (address, account) in changed where !account.hasCode {
                 result.accounts[address] = PoolAccount(nonce: account.nonce, balance: account.balance)
             }
@@ -157,7 +159,7 @@ struct ChainJobResult: Sendable {
     var validators: [Address]?
     /// The height that the job has added to the `SigningRecord`.
     var signedHeight: UInt64?
-    /// The block of the current state; nil if there is no state.
+    /// The block that the state has reached; nil if there is no state.
     var state: BlockID?
     /// The result of `ChainQueue.Work.change`.
     var change: Result<DevelopmentResult, ExecutionError>?
@@ -165,13 +167,13 @@ struct ChainJobResult: Sendable {
     var opened: StateTask.Result?
     /// Why the state stopped advancing; nil for other work.
     var stateEnd: StateAdvance.End?
-    /// As `StateAdvance.hasRestarted`.
+    /// Whether a reorganization lost the state, so that execution has restarted at genesis.
     var hasRestartedState: Bool = false
     /// The blocks whose bodies the state waits for.
     var missingBodies: [BlockID] = []
-    /// Nil if they can't have changed.
+    /// The history gaps after the job; nil if they can't have changed.
     var gaps: HistoryGaps?
-    /// The result of `ChainQueue.Work.closeGap`: whether the blocks had their records.
+    /// The result of `ChainQueue.Work.closeGap`: whether the blocks' bodies and receipts were all stored.
     var isGapClosed: Bool = false
     /// A stored block that has turned out to be invalid, and the chain that builds on it.
     var badBlock: Block?

@@ -8,9 +8,10 @@ import Storage
 
 /// Opens the chain in a store.
 enum ChainOpening {
-    /// The genesis and the head of the store's chain. Writes the genesis block into an empty store.
+    /// Returns the genesis and the head of the store's chain. Writes the genesis block into an empty store.
     ///
-    /// - Throws: also if the forks or settings below the head differ from those that the chain was built with.
+    /// - Throws: if the store can't be read or has another genesis, if its blocks can't be executed, or if the forks or
+    ///   settings up to the head differ from those that the chain was built with.
     static func open(
         _ configuration: EthConfiguration, _ store: ChainStore
     ) throws(NodeError) -> (genesis: Header, head: ChainHead) {
@@ -49,7 +50,8 @@ enum ChainOpening {
         return nil
     }
 
-    /// Whether the state is that of the head, or the next block is there to be executed. Without a state one must come from peers.
+    /// Returns false if the state is behind the head and the next block's body is missing. A store without a state
+    /// passes, because its state must come from peers anyway.
     private static func canExecute(_ store: ChainStore, to head: ChainHead) throws(NodeError) -> Bool {
         do throws(StorageError) {
             guard let state = try store.stateHead()?.block, state.number < head.number,

@@ -15,13 +15,13 @@ import Sync
 /// the head, every second job advances it.
 struct ChainQueue: Sendable {
     indirect enum Work: Sendable {
-        /// Blocks that the downloader has completed, with its id for them.
+        /// Downloaded blocks, with the downloader's ID for the batch.
         case download(id: UInt64, [Block])
-        /// The same for blocks whose bodies all peers have pruned.
+        /// Downloaded headers of blocks whose bodies all peers have pruned.
         case headers(id: UInt64, [Header])
-        /// Blocks of the trusted chain, which are in the store, and the trusted block itself.
+        /// A stored range of the trusted chain, and the trusted block at the top of that chain.
         case trusted(TrustedStretch, top: BlockID?)
-        /// Backfilled blocks, whose transactions are indexed.
+        /// Indexes the transactions of backfilled blocks, and removes the blocks from `HistoryGaps`.
         case closeGap(Range<UInt64>)
         /// A block that a peer has pushed, or that was fetched after an announcement. Its body was checked.
         case pushed(CheckedBlock)
@@ -33,10 +33,11 @@ struct ChainQueue: Sendable {
         /// A change that the user of a development chain has requested.
         case change(DevelopmentChange, ChangeReceiver)
 
-        /// Whether it may replace the indexes, or change a block without changing its hash.
+        /// Whether the work must not overlap with indexing: it may replace the indexes, or change a block's data
+        /// without changing its hash.
         fileprivate var excludesIndexing: Bool { if case .change = self { true } else { false } }
 
-        /// Whether it may add receipts or state history below the head.
+        /// Whether the work may add receipts or state history below the head.
         fileprivate var completesOldBlocks: Bool {
             switch self {
             case .closeGap, .state: true
@@ -68,12 +69,12 @@ struct ChainQueue: Sendable {
     var indexing: BackgroundIndexing = .init()
     var badBlocks = BadBlocks()
     var slowTransactions = SlowTransactions()
-    /// The first conflict since the node started.
+    /// The first pair of conflicting final blocks that the node has seen since it started.
     private(set) var conflict: FinalityConflict?
     /// Whether the node is stopping, and therefore rejects external requests.
     private(set) var isClosed = false
     private(set) var running: Work?
-    /// Local work: at most one download, and chain requests.
+    /// All queued work except peers' pushed blocks. It includes at most one download.
     private var local = Deque<Work>()
     private var pushed = TurnQueue<ConnectionID, CheckedBlock>(limits: Self.limits)
     private var delayed = DelayedBlocks()
@@ -187,7 +188,7 @@ struct ChainQueue: Sendable {
         indexing.chainChanged(head: head, affectsOldBlocks: work.completesOldBlocks || result.outcome.droppedBlocks > 0)
     }
 
-    /// Whether a step of indexing is due, and no change of the chain waits for it to pause.
+    /// Whether an indexing step is due, and no work that excludes indexing is running or next in the queue.
     var mayIndex: Bool {
         indexing.isDue && !isClosed && running?.excludesIndexing != true && local.first?.excludesIndexing != true
     }
@@ -199,7 +200,8 @@ struct ChainQueue: Sendable {
         return running
     }
 
-    /// Keeps a block until it is due. Returns false if it is due too late, or if the buffer is full.
+    /// Buffers a block with a future timestamp until it is due. Returns false if that is too far ahead, or the buffer
+    /// is full.
     mutating func delay(_ checked: CheckedBlock, until moment: Instant, now: Instant) -> Bool {
         guard delayed.insert(checked, until: moment, now: now) else { return false }
         pending.insert(checked.block.hash)

@@ -1,14 +1,14 @@
 /// A histogram of delays.
 public struct DelayHistogram: Hashable, Sendable {
-    /// The upper bounds of the intervals of `init()`.
+    /// The default upper bounds of the buckets.
     public static let bounds: [Duration] = [
         .milliseconds(50), .milliseconds(100), .milliseconds(250), .milliseconds(500), .seconds(1), .milliseconds(2500),
         .seconds(5), .seconds(10), .seconds(30),
     ]
 
-    /// The upper bounds of the intervals, in ascending order.
+    /// The upper bounds of the buckets, in ascending order.
     package let bounds: [Duration]
-    /// For each bound, the number of delays that are at most as long, and longer than the previous bound.
+    /// The number of delays in each bucket: above the previous bound, and up to its own. The counts aren't cumulative.
     public private(set) var counts: [UInt64]
     /// The number of all delays, including those above the last bound.
     public private(set) var count: UInt64 = 0
@@ -22,7 +22,7 @@ public struct DelayHistogram: Hashable, Sendable {
         counts = [UInt64](repeating: 0, count: bounds.count)
     }
 
-    /// Adds a delay. Negative ones, caused by clocks that differ, count as zero.
+    /// Adds a delay. A negative one, caused by clock skew, counts as zero.
     public mutating func note(_ delay: Duration) {
         let delay = max(.zero, delay)
         count += 1

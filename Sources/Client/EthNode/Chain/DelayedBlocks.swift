@@ -28,7 +28,7 @@ package struct DelayedBlocks: Sendable {
     /// When the first block is due.
     var deadline: Instant? { entries.map(\.until).min() }
 
-    /// Adds a block. Returns false if it is due too late, or if the buffer or the peer's share is full.
+    /// Adds a block. Returns false if it is due after `maxDelay`, or if the buffer or the peer's share is full.
     mutating func insert(_ checked: CheckedBlock, until moment: Instant, now: Instant) -> Bool {
         let size = checked.block.heldBytes
         let share = entries.filter { $0.checked.source.peer == checked.source.peer }

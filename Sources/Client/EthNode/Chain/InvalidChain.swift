@@ -6,13 +6,14 @@ import Storage
 
 /// A trusted chain with an invalid block that came from a peer. The Engine API reports it to the consensus client.
 package struct InvalidChain: Sendable {
-    /// The maximum distance between the invalid block and the tip, whose link is checked in one job.
+    /// The limit on the distance from the invalid block to the tip, because one job walks all headers between them.
     private static let maxLength: UInt64 = 65_536
 
     /// The newest known descendant of the invalid block.
     package let tip: Hash32
     package let error: ImportError
-    /// As `latestValidHash` of the Engine API: the parent if it was executed, or zero if that is a proof-of-work block.
+    /// The Engine API's `latestValidHash`: the invalid block's parent, or zero if that is a proof-of-work block; nil if
+    /// the parent wasn't executed.
     package let latestValid: Hash32?
 
     /// Returns nil unless the error proves a block invalid, and `tip` descends from it.

@@ -7,7 +7,7 @@ import Storage
 
 /// Finds edits of the genesis file under which the stored blocks may be invalid.
 struct SettingsCheck {
-    /// Changes to these values only lift a rule.
+    /// A setting may change to its value here, because that only relaxes a rule.
     private static let relaxations: [String: String] = [
         "zeroBaseFee": "true", "fixedBaseFee": "true", "clique.createemptyblocks": "true",
     ]
@@ -47,6 +47,8 @@ struct SettingsCheck {
         return nil
     }
 
+    /// Returns an error message if a block came sooner after its parent than the period allows.
+    ///
     /// - Parameter numbers: blocks with the same period.
     private func earlyBlock(in numbers: Range<UInt64>) throws(StorageError) -> String? {
         let period = settings.period(at: numbers.lowerBound)
@@ -64,6 +66,7 @@ struct SettingsCheck {
         return nil
     }
 
+    /// Returns an error message if a stored block is invalid under the validator transition scheduled for it.
     private func missedTransition() throws(StorageError) -> String? {
         for key in settings.values.keys.sorted() where key.name == "validators" && key.block <= head {
             guard let header = try store.header(number: key.block), let parent = try store.head(header.parentHash)

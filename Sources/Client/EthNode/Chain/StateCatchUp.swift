@@ -3,29 +3,29 @@ import Primitives
 import Storage
 import Sync
 
-/// How far the state is, which may lie behind the head of the chain, and whether there is work to move it on.
+/// Tracks the block that the state has reached, and schedules the jobs that advance it when it lags behind the head.
 ///
-///     behind -> due -> a job of `ChainQueue` moves it on by some blocks -> due again, or at the head, or waiting for a record
+///     behind -> due -> a `ChainQueue` job advances it -> due again, at the head, or waiting for a body or access list
 ///
-/// On a chain that is executed block by block it is always at the head, and there is no work.
+/// If every block is executed on import, the state is always at the head, and no job is needed.
 struct StateCatchUp: Sendable {
     /// The log message for `StateAdvance.hasRestarted`.
     static let restartNotice: String =
         "a reorg was deeper than the state history; executing the chain again from genesis to rebuild the state"
 
-    /// The block after which the state is; nil if there is none, for example while peers send one.
+    /// The block that the state has reached; nil if there is no state, for example during a state download.
     private(set) var block: BlockID?
-    /// Whether peers are sending a state. What the tables hold meanwhile is no block's, and nothing is executed.
+    /// Whether a state download is running. Meanwhile the state tables match no block, and nothing is executed.
     private(set) var isFetched = false
-    /// Whether the store has part of a state from peers, whose download hasn't resumed yet.
+    /// Whether the store has a partly downloaded state, whose download hasn't resumed yet.
     var isUnfinished: Bool = false
-    /// Whether what the next job says of the state is older than the state.
+    /// Whether to ignore the state block that the running job reports, because the state was replaced after it began.
     private var isIgnoringNext = false
-    /// Whether the state may be moved on now.
+    /// Whether a job should advance the state now.
     private(set) var isDue: Bool
-    /// Why the last work ended; nil if more is possible, as far as is known.
+    /// Why the last state job ended; nil if nothing is known to prevent progress.
     private var end: StateAdvance.End?
-    /// The reason why the state stands still that was told last.
+    /// The most recently reported reason why the state has stalled.
     private var told: String?
 
     init(_ block: BlockID?, head: ChainHead) {
@@ -33,19 +33,19 @@ struct StateCatchUp: Sendable {
         isDue = block?.hash != head.hash
     }
 
-    /// Whether it isn't the state of the head.
+    /// Whether the state differs from that of the head.
     func isBehind(_ head: ChainHead) -> Bool { block?.hash != head.hash }
 
-    /// Whether an archive node has states that a state download would delete.
+    /// Whether this is an archive node with historical states, which a state download would delete.
     func isArchive(in store: ChainStore) -> Bool { store.statesKept == .max && block?.number ?? 0 > 0 }
 
-    /// How the state follows a reorg below the state history.
+    /// Returns how to recover the state after a reorg that is deeper than the state history.
     func recovery(_ configuration: EthConfiguration, _ store: ChainStore) -> StateRecovery {
         let downloads = isUnfinished || configuration.sync == .snap && !isArchive(in: store)
         return downloads || configuration.trust == nil ? .download : .reexecution(configuration.genesis)
     }
 
-    /// The number of its block and that of the head; nil if it stands still.
+    /// Returns the numbers of the state's block and of the head; nil unless the state is catching up.
     func progress(to head: ChainHead) -> (done: UInt64, total: UInt64)? {
         guard isBehind(head), let block, block.number < head.number else { return nil }
         return switch end {
@@ -54,10 +54,10 @@ struct StateCatchUp: Sendable {
         }
     }
 
-    /// The state as the planner sees it, unless a download is running.
+    /// Returns the state's status for the sync planner. During a state download, the downloader supplies it instead.
     func planned(head: ChainHead) -> SyncFacts.State {
         if isUnfinished { return .unfinished }
-        // The download has just ended, and its state is still to be taken.
+        // The download has just ended, and its state hasn't been adopted yet.
         if isFetched { return .downloading(progress: 0) }
         guard let block else { return .absent }
         guard isBehind(head) else { return .atHead }
@@ -68,17 +68,17 @@ struct StateCatchUp: Sendable {
         }
     }
 
-    /// A state is fetched from peers from now on, until `replaced`.
+    /// Records the start of a state download, which lasts until `replaced` is called.
     mutating func fetched() { (isFetched, isUnfinished, isDue, block) = (true, false, false, nil) }
 
-    /// There is another state, after this block: what was known of the former one says nothing about it.
+    /// Adopts a new state at this block, and discards the status of the previous one.
     ///
-    /// - Parameter isBusy: whether a job of the chain is running, which began without it.
+    /// - Parameter isBusy: whether a chain job is running, which began with the previous state.
     mutating func replaced(_ block: BlockID, isBusy: Bool) {
         (self.block, isFetched, isDue, end, isIgnoringNext) = (block, false, true, nil, isBusy)
     }
 
-    /// Bodies or access lists were stored. If the work is running, it may have missed them.
+    /// Schedules a state job because bodies or access lists were stored. A job that is running may have missed them.
     mutating func recordsStored() {
         guard !isFetched else { return }
         switch end {
@@ -87,13 +87,13 @@ struct StateCatchUp: Sendable {
         }
     }
 
-    /// The work begins.
+    /// Records the start of a state job.
     mutating func begin() { isDue = false }
 
-    /// A job of the chain is done, whatever it was. If it was work on the state, call `ended` first.
+    /// Updates the status after any chain job. After a state job, call `ended` first.
     ///
     /// - Parameters:
-    ///   - block: the block after which the state is now.
+    ///   - block: the block that the state has reached.
     ///   - isNew: whether the head has changed.
     ///   - isReorganized: whether blocks have left the chain.
     mutating func chainChanged(_ block: BlockID?, head: ChainHead, isNew: Bool, isReorganized: Bool) {
@@ -110,15 +110,15 @@ struct StateCatchUp: Sendable {
         }
     }
 
-    /// The work has ended.
+    /// Records the end of a state job.
     ///
-    /// - Returns: why the state stands still, if the operator doesn't know yet.
+    /// - Returns: why the state has stalled, unless that reason has already been reported.
     mutating func ended(_ end: StateAdvance.End) -> String? {
         self.end = end
         let reason: String?
         switch end {
         case .atHead: reason = nil
-        // A chain before Amsterdam has only the state of its genesis block, as always.
+        // Before Amsterdam, a non-executing node has only the genesis state, which needs no warning.
         case .limit, .waiting, .lost(.absent), .lost(.beforeAccessLists): return nil
         case .lost(let loss): reason = "\(loss)"
         case .failed(let error): reason = "\(error)"

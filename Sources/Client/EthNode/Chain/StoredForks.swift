@@ -4,8 +4,8 @@ import Primitives
 import RLP
 import Storage
 
-/// The fork schedule that a store's chain was built with, stored next to it. If the genesis gets a fork below the
-/// head, the node's own chain becomes invalid (go-ethereum's `CheckCompatible`).
+/// The fork schedule that a store's chain was built with, kept in the same store. Scheduling a fork below the head
+/// would invalidate the node's own chain (go-ethereum's `CheckCompatible`).
 package struct StoredForks {
     private static let key = Array("forks".utf8)
 
@@ -48,7 +48,8 @@ package struct StoredForks {
         (ChainConfig.blockForks + ChainConfig.timeForks).allSatisfy { forks[$0.key] == config[keyPath: $0.path] }
     }
 
-    /// Returns the config without its new BPO forks if they change no stored block, and otherwise the config itself.
+    /// Returns the config without its newly added blob-parameter-only (BPO) forks if they change no stored block, and
+    /// otherwise the config itself.
     ///
     /// A node that has missed such a fork follows the chain until the blob parameters first make a difference.
     func omittingHarmlessForks(

@@ -28,7 +28,7 @@ struct StoredSettings: Equatable {
         set("fixeddifficulty", config.fixedDifficulty)
         if config.zeroBaseFee { set("zeroBaseFee", true) }
         if config.fixedBaseFee { set("fixedBaseFee", true) }
-        // A development chain takes both size limits from a flag, and nobody syncs it.
+        // A development chain sets both size limits from a flag, and no other node syncs it, so its limit isn't stored.
         if config.initCodeSizeLimit == nil { set("contractSizeLimit", config.contractSizeLimit) }
         if let qbft = (rules as? QBFTRules)?.config {
             set(Self.periodName, qbft.period)
@@ -38,7 +38,8 @@ struct StoredSettings: Equatable {
             set("clique.epoch", clique.epoch)
             set("clique.createemptyblocks", clique.createsEmptyBlocks)
         } else {
-            // What `GenesisValidators` and proof of work read. Only an engine knows what its other settings mean.
+            // Store the settings that `GenesisValidators` and proof of work read. Only an engine can interpret its
+            // others.
             for (name, section) in config.initialSections {
                 for (key, value) in section.numbers where key == "period" || key.lowercased().hasPrefix("weight.") {
                     set("\(name).\(key.lowercased())", value)
@@ -57,7 +58,7 @@ struct StoredSettings: Equatable {
         values[Key(name: name)] = value?.description
     }
 
-    /// Returns nil if no node of a version that stores the settings has opened the store.
+    /// Reads the stored settings; nil if only earlier versions, which didn't store them, have opened the store.
     init?(_ store: any KeyValueStore) throws(StorageError) {
         guard let bytes = try store.get(Self.recordKey, in: .metadata) else { return nil }
         do throws(RLPError) {

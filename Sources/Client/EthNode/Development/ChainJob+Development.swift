@@ -39,7 +39,7 @@ extension ChainJob {
             outcome.droppedBlocks = Int(clamping: self.head.number - min(head.number, self.head.number))
             result.update = ChainUpdate(outcome, in: store)
         }
-        // Whatever has changed, the state is that of the head.
+        // After any development change, the state is at the head.
         result.stateEnd = .atHead
         return head
     }

@@ -54,11 +54,12 @@ extension ChainJob {
         var builder = BlockBuilder(
             chain: store, config: importer.config, executor: executor, targetGasLimit: gasLimit)
         builder.takesBlobs = updater.includesBlobs
-        // No block is due at a certain time, so a slow transaction is no reason to leave out others.
+        // A development block has no deadline, so a slow transaction is no reason to leave out others.
         builder.transactionTime = .seconds(3600)
         var draft = BlockDraft(parent: head.hash, timestamp: plan.timestamp, author: plan.coinbase)
         (draft.difficulty, draft.mixHash) = (.zero, plan.randomness)
-        // The builder derives both limits from the parent. A parent that is exactly at its gas target passes them on unchanged.
+        // The builder derives the gas limit and base fee from the parent. A parent that is exactly at its gas target
+        // passes both on unchanged, so give the builder such a parent with the chosen values.
         var parent = head
         if plan.limits.baseFee != nil || gasLimit != head.header.gasLimit {
             parent.header.baseFeePerGas = plan.limits.baseFee(after: head.header, config: importer.config)
@@ -100,7 +101,8 @@ extension ChainJob {
             if let evm = executor as? EVMExecutor {
                 result = try evm.perform(transaction, on: &state, in: context, config: config, options: console.options)
             } else {
-                // An executor with applications takes no tracer. On the EVM, their transactions reach no code.
+                // An executor with applications accepts no tracer, so trace on the plain EVM, where application
+                // transactions run no code.
                 _ = try? EVMExecutor().execute(
                     transaction, on: &state, in: context, config: config, options: console.options)
                 let gasUsed = index == 0 ? 0 : receipts[index - 1].cumulativeGasUsed

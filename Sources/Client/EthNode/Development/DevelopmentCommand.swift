@@ -23,7 +23,7 @@ package enum DevelopmentChange: Sendable {
     case preview(MiningPlan)
     /// Mines a run of empty blocks, `interval` seconds apart. The head must be an empty block, whose fields they inherit.
     case mineEmpty(count: UInt64, interval: UInt64)
-    /// Replaces the accounts of a dump in the state after the head.
+    /// Overwrites accounts in the head state with those of a dump.
     case load(StateDump)
     /// Modifies accounts in the head state. The next block builds on the result.
     case amend([AccountChange])

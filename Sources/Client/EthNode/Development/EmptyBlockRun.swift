@@ -47,7 +47,7 @@ struct EmptyBlockRun {
                 (outcome, isIdle) = try execute(header, on: &state)
                 header.requestsHash = outcome.requests.map(ExecutionRequests.hash)
                 header.blockAccessListHash = outcome.accessList.map { Keccak256.hash($0) }
-                // False before Prague, and if the user has replaced the contract.
+                // False before Prague, or if the user has replaced the EIP-2935 contract.
                 keepsHashes = try state.slot(slot, of: SystemContracts.blockHashes).bigEndian == parent.hash
             } else if keepsHashes {
                 hashes[slot] = UInt256(bigEndian: parent.hash)
@@ -60,7 +60,8 @@ struct EmptyBlockRun {
         }
     }
 
-    /// Makes a block's system calls. `isIdle` is whether those at its end had no effect, so that later blocks needn't repeat them.
+    /// Runs a block's system calls. `isIdle` is true if the end-of-block calls had no effect, so that later blocks can
+    /// skip them.
     private func execute(
         _ header: Header, on state: inout WorldState
     ) throws(ExecutionError) -> (outcome: ExecutionOutcome, isIdle: Bool) {

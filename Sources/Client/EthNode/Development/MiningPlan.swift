@@ -2,7 +2,7 @@ package import Chain
 package import Execution
 package import Primitives
 
-/// The gas limit and base fee that the user of a development chain has chosen. Nil stands for the value that follows from the head.
+/// The gas limit and base fee that the user of a development chain has chosen. A nil value is derived from the head.
 package struct ChosenLimits: Hashable, Sendable {
     package var gasLimit: UInt64?
     /// In wei.

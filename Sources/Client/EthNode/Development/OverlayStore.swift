@@ -3,7 +3,7 @@ import Synchronization
 
 /// A writable view of a database snapshot. Its writes stay in memory, and never reach the database.
 ///
-/// It suits the writes of one block: each scan sorts the keys that were written to its table.
+/// It is meant for the writes of a single block, because each scan sorts all keys that were written to its column.
 final class OverlayStore: KeyValueStore {
     private struct Table {
         /// Nil marks a deleted key.

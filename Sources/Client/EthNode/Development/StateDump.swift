@@ -16,12 +16,12 @@ package struct StateDump: Sendable {
         let nonce: UInt64
         let balance: UInt256
         let code: [UInt8]
-        /// The values as in the storage trie.
+        /// The RLP-encoded values, by slot hash.
         var slots: [Hash32: [UInt8]] = [:]
     }
 
     private static let format: [UInt8] = Array("starling-state/1".utf8)
-    /// These contracts record the blocks of one chain, which a dump doesn't contain.
+    /// The system contracts that record block history. They are left out because a dump doesn't contain the blocks.
     private static let excluded: [Hash32] = [SystemContracts.beaconRoots, SystemContracts.blockHashes].map {
         Keccak256.hash($0)
     }

@@ -5,19 +5,19 @@ package import Gossip
 package import Primitives
 package import Storage
 
-/// A block that the consensus client may ask for, with the blobs of its transactions.
+/// A block built for `engine_getPayload`, with the blobs of its transactions.
 package struct BuiltPayload: Sendable {
     package let built: BuiltBlock
     package let sidecars: [BlobSidecar]
-    /// What the fee recipient gets, in wei.
+    /// The priority fees that the fee recipient earns, in wei.
     package let tips: UInt256
 
-    /// Transactions may be free on a private chain.
+    /// The rank among competing payloads. The transaction count breaks ties, because a private chain may have no fees.
     package var worth: (UInt256, Int) { (tips, built.block.transactions.count) }
 
-    /// Builds a payload. This takes up to a second, and changes nothing.
+    /// Builds a payload. This takes up to a second, and doesn't change the chain.
     ///
-    /// - Parameter pool: the transactions that it may have, the best first.
+    /// - Parameter pool: the candidate transactions, the best first.
     package init(
         _ draft: BlockDraft, of pool: [PoolEntry], _ chain: ChainStore, _ configuration: EthConfiguration
     ) throws(BuildError) {
@@ -29,7 +29,7 @@ package struct BuiltPayload: Sendable {
         let parent: ChainHead?
         do throws(StorageError) { parent = try chain.head(draft.parent) } catch { throw .execution(.storage(error)) }
         guard let parent else { throw .unknownParent }
-        // The consensus client wants the proofs of the block's fork (EIP-7594).
+        // The sidecar version must match the block's fork: from Osaka on, blobs have cell proofs (EIP-7594).
         let fork = config.fork(number: parent.number &+ 1, time: draft.timestamp)
         let candidates = pool.filter { $0.hasBlobs(ofVersion: fork >= .osaka ? 1 : 0) }
         let built = try builder.build(
@@ -48,7 +48,7 @@ package struct BuiltPayload: Sendable {
 }
 
 extension PoolEntry {
-    /// Whether all blobs are here, with the proofs of a version of sidecars. A transaction without blobs has them.
+    /// Whether the entry has all its blobs, in a sidecar of this version. Always true for other transaction types.
     fileprivate func hasBlobs(ofVersion version: UInt8) -> Bool {
         guard transaction.type == .blob else { return true }
         guard let sidecar = pooled.sidecar, sidecar.version == version else { return false }

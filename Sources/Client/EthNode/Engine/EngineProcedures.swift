@@ -45,7 +45,7 @@ package struct EngineProcedures: Sendable {
                 return .respond(invalidAncestor(of: hash, chains, &memory) ?? .syncing)
             }
         }
-        // The latest valid ancestor of a block after the merge isn't one of proof of work.
+        // If the parent is a proof-of-work block, `latestValidHash` is zero.
         let latestValid: Hash32? =
             try hasExecuted(parentHash, store) ? parent.difficulty.isZero ? parentHash : .zero : nil
         return .request(.insert(handed)) { response in
@@ -53,7 +53,7 @@ package struct EngineProcedures: Sendable {
             guard let error else { return .respond(isVerified ? .valid(hash) : unverified) }
             return .useMemory { memory in
                 guard isInvalid(error) else {
-                    // The consensus client won't send it again, and peers may not have it.
+                    // Keep the payload: the consensus client won't send it again, and peers may not have it.
                     memory.waiting.add(handed)
                     return .respond(unverified)
                 }
@@ -82,10 +82,10 @@ package struct EngineProcedures: Sendable {
         return memory.invalid.status(of: hash)
     }
 
-    /// Whether an error shows that the block is invalid, and isn't this node's own.
+    /// Whether an error proves the block invalid, rather than being a local failure.
     private func isInvalid(_ error: ImportError) -> Bool {
         switch (error.reason, error.cause) {
-        // An external plugin may be wrong about contracts.
+        // A failed system call proves it only with the built-in EVM, because an external plugin may be at fault.
         case (.execution(.systemContract), _): hasBuiltInEVM
         case (_, .sender): true
         case (_, .clock), (_, .local): false
@@ -104,7 +104,7 @@ package struct EngineProcedures: Sendable {
                     return .follow(state.head, memory.waiting.path(to: state.head))
                 }
             }
-            // Before anything changes, because a rejected call must have no effect.
+            // Check this first, because a rejected call must have no effect.
             if let misplaced = try state.misplaced(below: head, in: store, knowsAllAncestors: isExecuting) {
                 return .invalidForkchoice("the \(misplaced.rawValue) block isn't an ancestor of the head")
             }
@@ -121,7 +121,8 @@ package struct EngineProcedures: Sendable {
 
     private func headRefused(_ hash: Hash32, _ error: ImportError) -> EngineStep {
         switch error.reason {
-        // The specification allows ignoring an ancestor of the head: here one that is finalized, or whose state or body is pruned.
+        // The specification allows ignoring a request to rewind to an ancestor of the head. This node does so if the
+        // rewind would undo a finalized block, or if the ancestor's state or body is pruned.
         case .finalized, .execution(.stateNotKept):
             .read { (store) throws(StorageError) in
                 guard try store.isCanonical(hash) else { return .invalidForkchoice(error.reorgRefusal ?? "\(error)") }

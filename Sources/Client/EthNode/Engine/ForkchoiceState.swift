@@ -4,7 +4,7 @@ import KeyValue
 package import Primitives
 import Storage
 
-/// The blocks that a consensus client has chosen (Engine API, `ForkchoiceStateV1`). Zero stands for none.
+/// The head, safe and finalized blocks of a consensus client (Engine API, `ForkchoiceStateV1`). A zero hash means none.
 package struct ForkchoiceState: Hashable, Sendable {
     package let head: Hash32
     package let safe: Hash32
@@ -22,7 +22,7 @@ package struct ForkchoiceState: Hashable, Sendable {
     func misplaced(below header: Header, in store: ChainStore, knowsAllAncestors: Bool) throws(StorageError)
         -> Finality?
     {
-        // Such a call is ignored.
+        // The new head is a canonical block below the finalized one. Such a call is ignored, so it needs no check.
         if try header.number < store.newest(.finalized)?.number ?? 0, try store.isCanonical(head) { return nil }
         for (finality, hash) in [(Finality.finalized, finalized), (.safe, safe)] where !hash.isZero {
             guard try isAncestor(hash, in: store) ?? !knowsAllAncestors else { return finality }
@@ -30,7 +30,7 @@ package struct ForkchoiceState: Hashable, Sendable {
         return nil
     }
 
-    /// Returns nil for an unknown block.
+    /// Returns whether a block is the head or one of its ancestors; nil if the block is unknown.
     private func isAncestor(_ hash: Hash32, in store: ChainStore) throws(StorageError) -> Bool? {
         guard let number = try store.number(of: hash) else { return nil }
         var cursor: Hash32 = head
@@ -61,7 +61,7 @@ package struct PayloadAttributes: Sendable {
 }
 
 extension BlockDraft {
-    /// The draft of the block that a consensus client wants.
+    /// Creates the draft of the block that a consensus client has requested.
     package init(_ attributes: PayloadAttributes, on parent: Hash32) {
         self.init(parent: parent, timestamp: attributes.timestamp, author: attributes.feeRecipient)
         difficulty = .zero

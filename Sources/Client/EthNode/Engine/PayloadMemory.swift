@@ -10,9 +10,9 @@ package struct PayloadMemory: Sendable {
     package init() {}
 }
 
-/// The payloads that can't be stored yet, because their parents are unknown or the disk fails: the latest ones, up to a number and a size.
+/// The most recent payloads that can't be stored yet, because their parents are unknown or the disk has failed.
 struct WaitingPayloads: Sendable {
-    /// As many as a node takes at once (`NodeService.follow`).
+    /// The maximum that `NodeService.follow` accepts in one call.
     static let maxCount = 32
     private static let maxBytes = 64 << 20
 
@@ -25,7 +25,7 @@ struct WaitingPayloads: Sendable {
         while blocks.count > Self.maxCount || bytes > Self.maxBytes { bytes -= blocks.removeFirst().heldBytes }
     }
 
-    /// A block and its ancestors among the payloads, ascending; empty if the block isn't there.
+    /// Returns a payload and its waiting ancestors in ascending order; empty if that payload isn't waiting.
     func path(to hash: Hash32) -> [HandedBlock] {
         var path: [HandedBlock] = []
         var next = hash
@@ -41,7 +41,7 @@ extension HandedBlock {
     fileprivate var heldBytes: Int { block.approximateBytes + (accessList?.count ?? 0) }
 }
 
-/// The latest invalid payloads, and those on top of them, so that they aren't executed again.
+/// The most recent invalid payloads and their descendants, remembered so that they aren't executed again.
 struct InvalidPayloads: Sendable {
     private struct Entry {
         let status: PayloadStatus
@@ -50,7 +50,8 @@ struct InvalidPayloads: Sendable {
 
     /// As in go-ethereum (`invalidTipsetsCap`).
     private static let maxCount = 512
-    /// After so many questions a payload is tried again, in case that it was this node's fault (`invalidBlockHitEviction`).
+    /// After this many lookups a payload is retried, in case a local fault caused its rejection (go-ethereum's
+    /// `invalidBlockHitEviction`).
     private static let maxHits = 128
 
     private var entries: [Hash32: Entry] = [:]

@@ -1,6 +1,6 @@
 package import Primitives
 
-/// What a node says about a payload (Engine API, `PayloadStatusV1`).
+/// The result of validating a payload (Engine API, `PayloadStatusV1`).
 package struct PayloadStatus: Hashable, Sendable {
     package enum Status: String, Sendable {
         /// The block and all of its ancestors were executed here.
@@ -13,7 +13,7 @@ package struct PayloadStatus: Hashable, Sendable {
     }
 
     package let status: Status
-    /// The latest ancestor that was executed here; nil if that isn't known.
+    /// The `latestValidHash`: the payload itself if it is valid, otherwise its latest valid ancestor; nil if unknown.
     package var latestValid: Hash32?
     /// Why the payload is invalid.
     package var error: String?

@@ -9,8 +9,8 @@ import Storage
 
 /// Checks the header and the body of a pushed block on a worker thread, without executing it.
 ///
-/// The order is: the header, the root of the body, the transactions. So nothing is decoded before a signer's seal was
-/// verified.
+/// It checks the header, then the body's roots, and only then decodes the transactions. So no transaction is decoded
+/// before the seal has been verified.
 struct BlockCheck: Sendable {
     let importer: ChainImporter
     let head: ChainHead
@@ -42,7 +42,7 @@ struct BlockCheck: Sendable {
         }
     }
 
-    /// The header is known to be valid. The body of this copy may still be wrong.
+    /// Checks a copy of a block whose header is already known to be valid. The copy's body may still be wrong.
     private func known() throws(BlockCheckResult.Fault) -> BlockCheckResult.Verdict {
         try checkBody()
         return .known

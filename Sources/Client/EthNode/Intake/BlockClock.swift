@@ -1,10 +1,10 @@
 import Chain
 import SansIO
 
-/// Derives samples of the difference between other nodes' clocks and this one from the timestamps of new blocks.
+/// Estimates the offset between other nodes' clocks and the local one from the timestamps of new blocks.
 ///
-/// A block that arrives before its timestamp proves a difference. One that arrives late may instead have spent the time in
-/// voting rounds, in execution or on a slow link.
+/// A block that arrives before its timestamp proves an offset. One that arrives late may instead have been delayed by
+/// voting rounds, execution or a slow link.
 struct BlockClock: Sendable {
     private struct Arrival: Sendable {
         let number: UInt64
@@ -12,9 +12,9 @@ struct BlockClock: Sendable {
         let isHeavy: Bool
     }
 
-    /// A delay that needs no explanation.
+    /// The normal propagation delay. A block that arrives within it always yields a sample.
     private static let usualDelay: Duration = .seconds(2)
-    /// The gas above which transfer and execution may take seconds.
+    /// The gas used above which a block may take seconds to transfer and execute.
     private static let heavyGas: UInt64 = 1_000_000
 
     /// The gas of half a megabyte of call data. The traffic around such a block can delay later ones on a slow link.
@@ -30,7 +30,7 @@ struct BlockClock: Sendable {
         if gasUsed > Self.congestingGas { congested = unixTime..<unixTime + Self.congestionTime }
     }
 
-    /// Returns by how much the proposer's clock is ahead; nil if the block doesn't show that.
+    /// Returns how far the proposer's clock is ahead, negative if it is behind; nil if the block allows no estimate.
     ///
     /// - Parameter isPrompt: whether the consensus publishes this block at its timestamp.
     mutating func sample(_ header: Header, isPrompt: Bool, unixTime: Instant) -> Duration? {

@@ -28,7 +28,7 @@ extension BlockIntake {
         }
     }
 
-    /// Checks the headers of large compact blocks before these are assembled, which takes longer.
+    /// Checks the headers of a large compact block before its assembly, which is more expensive.
     func checkHeaders(of hash: Hash32, _ node: inout ChainContext) {
         for (header, sender) in node.headersToCheck(of: hash) {
             let check = HeaderCheck(header, hash: hash, head: node.head, importer: node.importer(), now: node.unixTime)
@@ -54,7 +54,7 @@ extension BlockIntake {
         switch result.verdict {
         case .success(.right), .success(.orphan): break
         case .success(.stored): result.source.report(.ignored, of: hash, &node)
-        // The local chain may be too short to know the validator.
+        // The signer is unknown, perhaps because the local chain is behind. Leave the block to the downloader.
         case .success(.stray):
             downloader.headChanged(of: peer, to: PeerHead(hash: hash, number: result.header.number), now: node.now)
         case .failure(let error): reject(result.source, result.header, error, &node)
@@ -80,7 +80,7 @@ extension BlockIntake {
         case .early(let checked, let until) where admits(checked, now: node.now):
             delay(checked, until: until, &chain, &node)
         case .known: block.report(.ignored, &node)
-        // The sender may only have used up its own quota.
+        // No penalty: the block may be valid, and only have exceeded a rate limit.
         case .valid, .orphan, .early, .unknownAuthor: block.report(.dropped, &node)
         case .fault(.bodyMismatch): block.report(.bodyMismatch, &node)
         case .fault(.undecodable(let error)):
@@ -112,7 +112,7 @@ extension BlockIntake {
                 checked.report(.ignored, &node)
                 return nil
             }
-            // Only a block that becomes the head earns credit. Others are easy to make if the key of a signer is
+            // Only a block that becomes the head earns credit. Side blocks are cheap to produce if a signer's key is
             // public.
             if result.outcome.newHead?.hash == block.hash { node.credit(.firstBlock, to: peer) }
             return head
@@ -137,7 +137,7 @@ extension BlockIntake {
     ) {
         node.emit(.blockRejected(number: error.number, hash: error.hash, why: "\(error)"))
         guard case .sender = error.cause else { return source.report(.dropped, of: error.hash, &node) }
-        // Honest peers forward a block once its header is valid, so only its author answers for later failures.
+        // Honest peers forward a block once its header is valid, so later failures are the fault of its proposer only.
         let isHeader = if case .header = error.reason { !isHeaderValid } else { false }
         if header.hashOmitsSeals, isHeader { return source.report(.invalidCopy, of: error.hash, &node) }
         if !header.hashOmitsSeals { recordRejected(error.hash, now: node.now) }

@@ -6,24 +6,26 @@ import SansIO
 
 /// The queue of pushed blocks that wait for a `BlockCheck`, with limits for each peer.
 struct BlockIntake: Sendable {
-    /// The maximum distance of a pushed block from the head. go-ethereum's block fetcher allowed 7 blocks below it
-    /// (`maxUncleDist`). A longer reorganization begins with the last block of the other branch, which is near the
-    /// head, and the downloader fetches its ancestors. go-ethereum allowed 32 blocks above the head; here signers
-    /// that seal every second may be further ahead while a large block is imported.
+    /// The maximum distances of a pushed block from the head.
+    ///
+    /// go-ethereum's block fetcher allowed 7 blocks below the head (`maxUncleDist`). A deeper reorganization still
+    /// works: the other branch's tip is near the head, and the downloader fetches its ancestors. go-ethereum allowed 32
+    /// blocks above the head, but signers that seal every second can get further ahead while a large block is imported.
     static let maxBelowHead: UInt64 = 7
     static let maxAboveHead: UInt64 = 64
 
-    /// The number of blocks that a peer may push at once and per second, as in `blocks/1`. More is spam.
+    /// The burst and the rate of blocks that a peer may push, as in `blocks/1`. More counts as spam.
     private static let pushBurst = 64.0
     private static let pushesPerSecond = 8.0
-    /// The same for blocks that don't become the head. Each stays in the store forever. In a network of many signers,
-    /// each height has one or two such blocks. The downloader fetches the rest if they belong to a better chain.
+    /// The burst and the rate of a peer's side blocks, which don't become the head but stay in the store forever. A
+    /// network of many signers has one or two per height. The downloader fetches any excess that belongs to a better
+    /// chain.
     private static let sideBlockBurst = 64.0
     private static let sideBlocksPerSecond = 1.0
 
     /// The maximum number of concurrent checks, enough for the worker threads of a machine.
     private static let maxChecks = 4
-    /// 20 MiB are two messages of the maximum size.
+    /// A peer's share of 20 MiB holds two messages of the maximum size.
     private static let limits = TurnQueue<ConnectionID, PushedBlock>.Limits(
         maxCount: 128, maxBytes: 64 << 20, shareCount: 32, shareBytes: 20 << 20)
 
@@ -66,8 +68,8 @@ struct BlockIntake: Sendable {
         waiting.append(block, bytes: block.byteCount, of: block.source.peer.connection)
     }
 
-    /// The next block to check; nil if there is none, or if enough checks are running. Copies of a block are checked
-    /// one after the other, because the result of the first decides about the next.
+    /// Starts and returns the next block to check; nil if there is none, or if `maxChecks` are running. Copies of a
+    /// block are checked one at a time, because each result affects the check of the next copy.
     mutating func begin() -> PushedBlock? {
         guard checking.count < Self.maxChecks else { return nil }
         let running = checking
@@ -94,8 +96,8 @@ struct BlockIntake: Sendable {
 
 /// Limits the blocks of a signer at one height.
 ///
-/// An honest signer makes one, or a second one after a reorganization. Without a limit, the owner of a leaked key
-/// could fill the store. A node that lacks one of the refused blocks gets it with its child.
+/// An honest signer produces one, or a second after a reorganization. Without a limit, anybody with a leaked key could
+/// fill the store. A refused block is still downloaded if a child of it arrives.
 private struct Siblings: Sendable {
     private struct Key: Hashable {
         let number: UInt64
@@ -106,7 +108,7 @@ private struct Siblings: Sendable {
     private static let maxKeys = 4_096
 
     private var hashes: [Key: [Hash32]] = [:]
-    /// In the order of their first blocks.
+    /// The keys in insertion order, for eviction.
     private var order = Deque<Key>()
 
     mutating func admit(_ hash: Hash32, _ number: UInt64, by author: Address) -> Bool {

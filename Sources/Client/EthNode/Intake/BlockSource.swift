@@ -11,8 +11,9 @@ struct BlockSource: Sendable {
         case eth
         /// A block of `blocks/1`: `BlockGossip` knows which peer sent which part.
         case gossip
-        /// A payload of `st.piece/1`, with the transactions that the pool lacked. The peer forwarded the last piece
-        /// without seeing the block, so it is never at fault, and may not have the block.
+        /// A block reconstructed from `st.piece/1` pieces. `lack` is the size of its transactions that the pool lacked.
+        /// The peer forwarded the last piece without seeing the block, so it is never at fault, and may not have the
+        /// block.
         case pieces(lack: RepairSize?)
     }
 
@@ -22,7 +23,7 @@ struct BlockSource: Sendable {
         case verified(CheckedBlock)
         /// This copy is discarded without a verdict. Another may be accepted.
         case dropped
-        /// No copy is needed.
+        /// The block is already known, so no further copy is needed.
         case ignored
         /// The body doesn't belong to the header.
         case bodyMismatch

@@ -6,8 +6,9 @@ import Storage
 
 /// Checked blocks that wait for their parents, with a share for each peer.
 ///
-/// A compact block that needs no request can overtake a parent that does. Keeping it saves the round trips of a
-/// download. The downloader is also notified of each orphan, so it fetches those that don't fit here.
+/// A compact block that is assembled from the pool can overtake a parent whose transactions must be requested. Keeping
+/// it saves the round trips of a download. The downloader is also notified of each orphan, so it fetches those that
+/// don't fit here.
 struct OrphanBlocks: Sendable {
     private static let limits = TurnQueue<ConnectionID, CheckedBlock>.Limits(
         maxCount: 32, maxBytes: 16 << 20, shareCount: 4, shareBytes: 4 << 20)
@@ -19,7 +20,7 @@ struct OrphanBlocks: Sendable {
     }
 
     /// Removes and returns the children of imported blocks. Discards the orphans that were imported themselves, or that
-    /// the head has left behind.
+    /// are now too far from the head.
     mutating func takeChildren(of imported: [ChainHead], head: UInt64) -> [CheckedBlock] {
         guard !queue.isEmpty else { return [] }
         let hashes = Set(imported.map(\.hash))

@@ -3,7 +3,7 @@ import Consensus
 import EthWire
 import Primitives
 
-/// A block as a peer has pushed it. Nothing has been checked.
+/// An unchecked block that a peer has pushed.
 struct PushedBlock: Sendable {
     enum Content: Sendable {
         case encoded(EncodedBlock)
@@ -45,13 +45,14 @@ struct CheckedBlock: Sendable {
     let author: Address
     /// The result of verifying the header; nil if the parent was unknown, or the timestamp was in the future.
     let verified: VerifiedHeader?
-    /// Whether the block would become the head. Then the limit for other blocks doesn't apply.
+    /// Whether the block would become the head, in which case the rate limit for side blocks doesn't apply.
     let isBetter: Bool
     /// Nil if the parent was unknown.
     var totalDifficulty: UInt256?
     let source: BlockSource
 
-    /// False if another copy may have better seals: those of an orphan can't be verified yet.
+    /// Whether other copies of this block can be ignored. False for an orphan whose hash doesn't cover its seals: they
+    /// can't be verified yet, so another copy may have better ones.
     var standsForAllCopies: Bool { totalDifficulty != nil || !block.header.hashOmitsSeals }
 
     func report(_ outcome: BlockSource.Outcome, _ node: inout ChainContext) {

@@ -25,7 +25,7 @@ struct BlockRelay: Sendable {
     /// The time since the head last changed.
     func age(now: Instant) -> Duration { announcements.age(now: now) }
 
-    /// Whether the head has stayed the same for two periods.
+    /// Whether the head has been unchanged for two block periods (at least 4 seconds, at most 5 minutes).
     func isStale(now: Instant) -> Bool { announcements.isStale(now: now) }
 
     /// Relays a block that was imported.
@@ -44,7 +44,7 @@ struct BlockRelay: Sendable {
         // Browser tabs follow only headers, and forward nothing.
         let tabs = lacking.filter(\.connection.isBrowser)
         let others = lacking.filter { !$0.connection.isBrowser }
-        // Nobody else has this node's own block.
+        // No peer has this node's own block yet, so all get it in full. Otherwise only √n of the n peers do.
         let fanout = isOwn ? others.count : Int(Double(others.count).squareRoot().rounded(.up))
         let fitsMessage =
             block.approximateBytes <= BlockLimits.maxItemBytes && block.header.rlp.count <= EthLimits.maxHeaderBytes
@@ -64,8 +64,8 @@ struct BlockRelay: Sendable {
         announcements.reset(now: node.now)
     }
 
-    /// Announces the head to peers that may not know it, by the shortest message that each understands. It does no harm if they
-    /// already have the block.
+    /// Announces the head to peers that may not know it, with the smallest message that each supports. It does no harm
+    /// if they already have the block.
     func announceHead(to receivers: [Peer], _ node: inout ChainContext) {
         let head = node.head
         let ranged = receivers.filter {
@@ -73,7 +73,7 @@ struct BlockRelay: Sendable {
         }
         node.send(.blockRangeUpdate(node.advertised.range), to: ranged)
         let others = receivers.filter { !ranged.contains($0) }
-        // `publish` sends these peers no announcements of `eth`.
+        // As in `publish`, peers with `blocks/1` get no `eth` block announcements.
         let gossiping = others.filter { node.hosts.blocks.peer($0.connection) != nil }
         if !gossiping.isEmpty { node.withBlocks { $0.announce(head.id, to: gossiping, &$1) } }
         let old = others.filter { node.hosts.blocks.peer($0.connection) == nil && $0.acceptsPushedBlocks }

@@ -16,7 +16,7 @@ struct HeadAnnouncements: Sendable {
     private var since: Instant
     /// When the next reannouncement is due.
     private(set) var deadline: Instant
-    /// The latest block of the last BlockRangeUpdate.
+    /// The latest block number in the last BlockRangeUpdate that was sent.
     private var latest: UInt64
 
     /// - Parameter period: seconds between blocks; nil or 0 if the chain has no period.
@@ -38,7 +38,7 @@ struct HeadAnnouncements: Sendable {
     /// The time since the head last changed.
     func age(now: Instant) -> Duration { now - since }
 
-    /// Whether the head has stayed the same for two periods.
+    /// Whether the head has been unchanged for two block periods (at least 4 seconds, at most 5 minutes).
     func isStale(now: Instant) -> Bool { age(now: now) >= initialInterval }
 
     /// Returns whether a reannouncement is due. If so, doubles the interval, up to five minutes.

@@ -29,7 +29,7 @@ extension Peer {
         switch parts[0].lowercased() {
         case "besu", "starling": return true
         case "geth":
-            // Before the version there may be a name that the operator has chosen.
+            // The operator's node name may precede the version.
             let version = parts.dropFirst().lazy.compactMap(Self.version).first
             return version.map { $0 < (1, 14) } ?? false && !EthVersion(of: self).hasBlockRange
         default: return shared.contains(EarlierGossip.name) || !EthVersion(of: self).hasBlockRange

@@ -23,7 +23,7 @@ struct PieceRelay: Sendable {
         validators = Set(Self.readValidators(after: head, configuration.rules, store) ?? [])
     }
 
-    /// Reads the validators from the store. After an error, the previous set stays trusted.
+    /// Reads the validators from the store. Returns nil on an error, so that the previous set stays trusted.
     static func readValidators(after head: ChainHead, _ rules: any ConsensusRules, _ store: ChainStore) -> [Address]? {
         (try? rules.producers(after: head, chain: store))?.all
     }
@@ -38,7 +38,7 @@ struct PieceRelay: Sendable {
         subscribe(&node)
     }
 
-    /// Publishes an own block in pieces, if it is large. Call this before it is published over `blocks/1`.
+    /// Publishes this node's own block in pieces, if it is large. Call this before it is published over `blocks/1`.
     func publish(_ block: Block, totalDifficulty: UInt256, _ node: inout ChainContext) {
         guard let key, validators.contains(key.publicKey.address),
             block.transactions.reduce(0, { $0 + $1.size }) >= BlockPayload.minTransactionBytes

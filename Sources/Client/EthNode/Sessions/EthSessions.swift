@@ -6,7 +6,7 @@ import SansIO
 import Storage
 import Sync
 
-/// The sessions of `eth`, in all versions. It exchanges Status, and responds to requests from the store. All other
+/// The `eth` capability in all its versions. It exchanges Status, and serves requests from the store. All other
 /// messages are passed to `EthNode` as events.
 struct EthSessions: Capability {
     typealias Message = EthMessage
@@ -36,9 +36,9 @@ struct EthSessions: Capability {
     private struct Serving: Sendable {
         var isRunning = false
         var waiting = BoundedQueue<Request>(maxCount: EthSessions.maxWaiting)
-        /// Whether so many requests wait that reading from the peer is paused.
+        /// Whether reading from the peer is paused because too many of its requests are queued.
         var isBusy = false
-        /// Whether reading is paused because its transactions wait for validation.
+        /// Whether reading from the peer is paused because its transactions await validation.
         var hasBackpressure: Bool = false
     }
 
@@ -57,8 +57,8 @@ struct EthSessions: Capability {
     /// honest peer stays far below this number.
     private static var maxWaiting: Int { 32_768 }
 
-    /// The limit for responses that are sent without a job at one instant, to all peers together. It bounds the
-    /// duration of a call, and the bytes that a peer is sent before the node detects that it isn't reading.
+    /// The limit for all responses that are sent from memory, without a job, at one instant. It bounds the duration of
+    /// a call, and the bytes that are sent to a peer before the node detects that the peer isn't reading.
     private static var maxBytesAtOnce: Int { 256 << 10 }
 
     var chain: EthView {
@@ -84,7 +84,7 @@ struct EthSessions: Capability {
     }
 
     /// - Parameters:
-    ///   - withCells: whether to offer the versions that have cells of blobs.
+    ///   - withCells: whether to offer the versions that exchange blob cells (EIP-7594).
     ///   - newest: the newest version to offer; nil for all.
     init(chain: EthView, server: ChainServer, withCells: Bool = false, newest: UInt64? = nil) {
         self.chain = chain
@@ -94,7 +94,7 @@ struct EthSessions: Capability {
             Self.descriptor)
     }
 
-    /// Returns the descriptor of a version, with which connections drop duplicate transaction gossip.
+    /// Returns a version's descriptor, including the filter with which connections drop duplicate transaction gossip.
     static func descriptor(of version: EthVersion) -> CapabilityDescriptor {
         var descriptor = version.descriptor
         descriptor.isDuplicate = { EthMessage.isDuplicate(id: $0, payload: $1, version: version, in: $2) }
@@ -106,7 +106,7 @@ struct EthSessions: Capability {
         if case .open = sessions[peer.connection] { true } else { false }
     }
 
-    /// Whether the session with a peer is open, so that the peer has a slot.
+    /// Whether the kernel has opened the session and given the peer a slot, which happens after `isOpen` becomes true.
     func isMember(_ peer: Peer) -> Bool { members.contains(peer.connection) }
 
     mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {

@@ -10,7 +10,7 @@ struct EthView: Sendable {
     let genesisHash: Hash32
     let forks: ForkSchedule
     var head: ChainHead
-    /// The number of the first block whose body and receipts this node has, or any above the head if it has none.
+    /// The first block whose body and receipts this node has; any number above the head if it has none.
     var earliest: UInt64 = 0
 
     var forkID: ForkID { forks.forkID(number: head.number, time: head.timestamp) }
@@ -31,12 +31,12 @@ struct EthView: Sendable {
                 totalDifficulty: head.totalDifficulty, headHash: head.hash)
     }
 
-    /// A range can't be empty, so it has the head even if only headers are kept.
+    /// The block range to advertise. A range can't be empty, so it includes the head even if only headers are kept.
     var range: BlockRange {
         BlockRange(earliest: min(earliest, head.number), latest: head.number, latestHash: head.hash)
     }
 
-    /// Whether a peer's head is at least three blocks behind, so that the difference isn't just a block on its way.
+    /// Whether a peer's head is at least three blocks behind, which is more than propagation delay explains.
     func isAhead(of theirs: EthStatus.Head) -> Bool {
         switch theirs {
         case .range(let range): return head.number > 2 && range.latest < head.number - 2

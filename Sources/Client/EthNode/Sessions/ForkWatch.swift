@@ -10,12 +10,12 @@ public struct UnknownFork: Hashable, Sendable {
     public let forkID: String
     /// The time of the fork in seconds since the Unix epoch, or the number of its block.
     public let activation: UInt64
-    /// Whether the nodes have passed the fork, and not just expect it.
+    /// Whether the nodes have already activated the fork, rather than only scheduled it.
     public let isActive: Bool
     /// The number of address ranges (/16 of IPv4, /32 of IPv6) with such nodes.
     public let ranges: Int
 
-    /// Above this an activation is a time: block numbers don't reach it.
+    /// An activation above this value is a timestamp rather than a block number. It is the time of mainnet's launch.
     static let timeThreshold: UInt64 = 1_438_269_973
 
     package init(forkID: String, activation: UInt64, isActive: Bool, ranges: Int) {
@@ -30,12 +30,12 @@ public struct UnknownFork: Hashable, Sendable {
 ///
 /// The result only triggers a warning, and never affects a peer's score.
 struct ForkWatch: Sendable {
-    /// The minimum number of ranges that must agree. They must also be as many as those with the same forks as this
-    /// node: the fork ids of some other chains look like those of this one after a fork.
+    /// The minimum number of address ranges that must agree on a fork. They must also be at least as many as the ranges
+    /// that share this node's schedule, because some other chains' fork IDs look like this chain's after a fork.
     static let minRanges = 3
     private static let maxVotes = 512
 
-    /// In a local network each address counts.
+    /// An address range, or a single host in a local network.
     private enum Voter: Hashable, Sendable {
         case range(NetworkGroup)
         case host(IPAddress)
@@ -47,7 +47,7 @@ struct ForkWatch: Sendable {
         case record
         /// A Status with this chain's genesis hash.
         case status
-        /// The same from a static or trusted peer, whose vote needs no others.
+        /// Such a Status from a static or trusted peer, whose vote counts without reaching `minRanges`.
         case configuredPeer
     }
 
@@ -67,10 +67,10 @@ struct ForkWatch: Sendable {
 
     /// The oldest first.
     private var votes: [Vote] = []
-    /// The deviation that most ranges announce; nil if there are too few.
+    /// The differing schedule that the most ranges announce; nil if none has enough votes.
     private var leader: (vote: Vote, ranges: Int)?
 
-    /// Returns the fork that most ranges know; nil if there are too few.
+    /// Returns the unknown fork that the most ranges announce; nil if none has enough votes.
     func unknownFork(head: UInt64, unixTime: UInt64) -> UnknownFork? {
         guard let leader, case .fork(let activation) = leader.vote.claim else { return nil }
         let isDue = activation <= (activation > UnknownFork.timeThreshold ? unixTime : head)
@@ -79,7 +79,8 @@ struct ForkWatch: Sendable {
             isActive: isDue || leader.vote.forkID.next != activation, ranges: leader.ranges)
     }
 
-    /// The fork ID of this chain's nodes, if none has this node's schedule and no single fork explains the difference.
+    /// The fork ID that other nodes of this chain announce, if none of them has this node's schedule and no single fork
+    /// explains the difference.
     var unexplainedForkID: ForkID? { leader.flatMap { $0.vote.claim == .otherForks ? $0.vote.forkID : nil } }
 
     /// Records the fork ID in a node's ENR, if there is one.
@@ -109,7 +110,7 @@ struct ForkWatch: Sendable {
         if let fork { return .fork(activation: fork) }
         switch chain.forks.validate(remote: forkID, number: head.number, time: head.timestamp) {
         case .compatible:
-            // A node that is still syncing towards a past fork shows nothing about later ones.
+            // A node that is still syncing toward a past fork reveals nothing about later forks.
             let isSyncing = forkID.next > UnknownFork.timeThreshold && forkID.next <= unixTime
             return isSyncing ? nil : .sameForks
         case .localIncompatibleOrStale: return source == .record ? nil : .otherForks

@@ -7,6 +7,6 @@ enum SessionEvent: Sendable {
     /// The peer's Status is compatible, and it has a slot. `sentHead` is the head in our Status, which may be outdated.
     case joined(Peer, EthStatus, sentHead: Hash32)
     case left(Peer)
-    /// A message that needs more than the store for a response, or needs none.
+    /// A message that the session doesn't serve from the store itself.
     case message(Peer, EthMessage)
 }

@@ -15,8 +15,9 @@ import Sync
 /// After every start, the validator briefly waits for its peers, and for the blocks that they claim to have. Only valid blocks
 /// extend that wait. After a rollback of its database, it also waits without a time limit for `SigningRecord.Evidence`.
 struct SigningGate: Sendable {
+    /// How long to wait for peers to connect.
     private static let connectTime: Duration = .seconds(3)
-    /// How long a peer may take to prove its claim with a block.
+    /// How long a peer that claims a better chain may take to deliver a block of it.
     private static let proofTime: Duration = .seconds(8)
 
     private var record: SigningRecord?
@@ -27,7 +28,7 @@ struct SigningGate: Sendable {
     private let firstHead: UInt64
     /// The Unix time of the node's start, in seconds.
     private var startedAt: UInt64?
-    /// The head, and since when the node has had it.
+    /// The number of the head, and when it became the head.
     private var progress: (head: UInt64, since: Instant)?
     private var isCatchingUp: Bool = false
     private(set) var deadline: Instant?
@@ -46,6 +47,7 @@ struct SigningGate: Sendable {
             isRecovering && (try? configuration.rules.producers(after: head, chain: store))?.all == [producer]
     }
 
+    /// Whether the validator awaits evidence after a rollback of its database.
     var isRecovering: Bool { record?.awaited ?? .unneeded != .unneeded }
     var isOpen: Bool { !isCatchingUp && !isRecovering }
 
@@ -57,7 +59,7 @@ struct SigningGate: Sendable {
             "consensus_signing_suspended", "1 while a restored validator waits before it signs.", isRecovering ? 1 : 0)
     }
 
-    /// Sets the view with which the engine starts.
+    /// Initializes the engine's view of the chain, so that it starts without permission to sign if the gate is closed.
     func hold(_ engine: inout any ConsensusHosting, at tip: ChainTip) {
         _ = engine.updateView(to: tip, isSyncing: false, maySign: isOpen)
         engine.chain.isRecovering = isRecovering
@@ -76,17 +78,18 @@ struct SigningGate: Sendable {
         let peers = node.members
         let ahead = peers.filter(downloader.claimsBetterChain).map(\.publicKey)
         let isConnected = !peers.isEmpty && staticPeers.allSatisfy(peers.map(\.publicKey).contains)
-        // Nodes accept a timestamp that is a second early.
+        // The extra second allows for blocks that are accepted a second before their timestamp.
         let hasNewBlock = head.number > firstHead && head.timestamp > start + 1
 
         let end = since + (ahead.isEmpty ? Self.connectTime : Self.proofTime) * timeoutScale
-        // The first peer may be anybody, so without static peers only a new network skips the wait.
+        // The first peer to connect could be anybody, so without static peers only a node at genesis skips the wait.
         let hasHeardAll = isConnected && (!staticPeers.isEmpty || firstHead == 0)
         if hasNewBlock || hasHeardAll && ahead.isEmpty || end <= node.now { isCatchingUp = false }
         deadline = isCatchingUp ? end : nil
 
         guard let record, isRecovering else { return }
-        // Nobody else can seal a new block for the only validator. It relies on its static peers, if they have kept later blocks.
+        // If this node is the only validator, nobody else can seal a new block. It then relies on its static peers: it
+        // must have caught up with them, and have received later blocks.
         let isLevel = !staticPeers.isEmpty && isConnected && !ahead.contains(where: staticPeers.contains)
         let isProven =
             record.awaited != .newBlock || head.timestamp > record.restoredAt &+ 1
@@ -96,7 +99,7 @@ struct SigningGate: Sendable {
         node.emit(.signingResumed(head: head.number))
     }
 
-    /// Returns what a recovering validator waits for; nil if it isn't recovering.
+    /// Returns a warning that names the evidence that the validator awaits; nil if it isn't recovering.
     func warning(head: UInt64) -> String? {
         guard let record, isRecovering else { return nil }
         let evidence =

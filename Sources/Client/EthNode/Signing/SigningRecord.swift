@@ -12,20 +12,22 @@ package protocol SignedHeightStore: Sendable {
 
 /// The database's copy of a validator's signed height, and the evidence that the validator awaits.
 ///
-/// The copy is written first. So it is below the `SignedHeightStore` only if the database was rolled back, and never after a crash.
+/// This copy is written before the `SignedHeightStore`. So it is the lower of the two only after a rollback of the
+/// database, and never after a crash.
 package struct SigningRecord: Equatable, Sendable {
     /// The evidence that a validator won't sign a second block for a height.
     package enum Evidence: UInt8, Sendable {
         case unneeded
-        /// The chain reaches the signed height.
+        /// The chain must reach the signed height.
         case signedHeight
-        /// The signed height is unknown. The other validators have sealed a block since the restore.
+        /// The signed height is unknown, so the other validators must seal a block after the restore.
         case newBlock
     }
 
     private static let key: [UInt8] = Array("signing".utf8)
 
-    /// 0 until the validator has had a peer. Before that, no other node can have its blocks.
+    /// The highest block that the validator may have signed. It stays 0 until the validator has had a peer, because
+    /// before that no other node can have its blocks.
     package var height: UInt64 = 0
     package var awaited: Evidence = .unneeded
     /// For `newBlock`, the Unix time of the first start after the restore. Further restarts keep it.
@@ -63,7 +65,8 @@ package struct SigningRecord: Equatable, Sendable {
     /// - Parameters:
     ///   - isRestored: whether the database was restored or rewound since the last call.
     ///   - isAlone: whether the node is the only validator, and has no configured peers.
-    ///   - newestBlock: the operator's assurance that no node has a later block. It counts only if it is the head.
+    ///   - newestBlock: the operator's assurance that no node has a block after this one. It is ignored unless it is
+    ///     the head.
     @discardableResult
     package static func reconcile(
         _ store: any KeyValueStore, with external: any SignedHeightStore, isRestored: Bool, isAlone: Bool,

@@ -25,7 +25,7 @@ package struct HealthCheck: Sendable {
     package var thresholds: Thresholds
     /// The time since the last `engine_forkchoiceUpdated`, or since the start; nil without the Engine API.
     package var forkchoiceAge: Duration?
-    /// The damage that a read of the database has found.
+    /// A description of the database corruption that a read has found, if any.
     package var damage: String?
     package let node: NodeSnapshot
     package let chain: ChainSnapshot
@@ -44,7 +44,8 @@ package struct HealthCheck: Sendable {
     /// The time since the head's timestamp.
     package var headAge: Duration { max(.zero, now - Instant(unixSeconds: chain.status.head.timestamp)) }
 
-    /// A lag of one block is tolerated, because a downloaded block may be stored just before it is executed.
+    /// The problem with a missing or lagging state, if any. A lag of one block is tolerated, because a downloaded block
+    /// may be stored just before it is executed.
     private var missingState: String? {
         guard chain.isExecuting else { return nil }
         guard let block = chain.stateBlock else {
@@ -84,10 +85,11 @@ package struct HealthCheck: Sendable {
         {
             reasons.append(warning)
         }
-        // A node without old history serves its clients all the same.
+        // Stalled backfill doesn't count, because a node without old history can still serve its clients.
         if chain.sync.isHeadStalled, let warning = chain.sync.warning { reasons.append(warning) }
         if let warning = chain.forkMismatch { reasons.append(warning) }
-        // Other nodes' claims can't take a working node out of service.
+        // Other nodes' claims must not take a working node out of service, so a missed fork is reported only if the
+        // node is already unhealthy or has no peers.
         if !reasons.isEmpty || peerCount == 0, chain.stallFacts.hasMissedFork,
             let warning = chain.stallFacts.forkWarning
         {

@@ -13,7 +13,7 @@ extension EthNode {
     /// The chain's inputs to stall diagnosis. The caller adds the peer data, and the validators, which must be read
     /// from disk.
     ///
-    /// - Parameter unixTime: the time of day in seconds.
+    /// - Parameter unixTime: the current Unix time in seconds.
     public func standstillFacts(unixTime: UInt64) -> Standstill.Facts {
         Standstill.Facts(of: self, unixTime: unixTime)
     }
@@ -62,7 +62,8 @@ extension Standstill.Facts {
         credentialExpiry = node.credentialExpiry
     }
 
-    /// Ten block periods, and at least a minute. Without a period, those of Ethereum's 12 s slots.
+    /// How late a block may be: ten block periods, and at least a minute. Without a period, Ethereum's 12 s slot is
+    /// used.
     var toleratedDelay: Duration { .seconds(max(60, 10 * min(period ?? 12, 1 << 26))) }
 
     /// The age above which the head is overdue; nil if no block is due. If the chain skips empty blocks, the delay counts from

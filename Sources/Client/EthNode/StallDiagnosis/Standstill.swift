@@ -5,9 +5,9 @@ public import Primitives
 public import SansIO
 
 /// Diagnoses why a node has stalled. It returns one warning for each cause, and repeats it every five minutes while the
-/// cause lasts.
+/// cause lasts, or hourly for a credential that is about to expire.
 public struct Standstill: Sendable {
-    /// The state of a node.
+    /// The node state on which the diagnosis is based.
     public struct Facts: Sendable {
         /// The number of peers.
         public var peerCount = 0
@@ -15,8 +15,8 @@ public struct Standstill: Sendable {
         public var givenNodes = 0
         /// Whether DNS discovery or local network discovery is enabled.
         public var usesDNS = false
-        /// Why the nodes that were tried recently aren't peers, with the number of nodes. Each reason completes a
-        /// sentence that begins with "were".
+        /// The reasons why recently tried nodes didn't become peers, each with its number of nodes. A reason completes
+        /// a sentence such as "3 were …".
         public var obstacles: [(reason: String, count: Int)] = []
         /// The remedy for the first of `obstacles`.
         package var obstacleRemedy: String?
@@ -26,9 +26,9 @@ public struct Standstill: Sendable {
         public var headNumber: UInt64 = 0
         /// The timestamp of the head, in seconds of Unix time.
         public var headTimestamp: UInt64 = 0
-        /// The time of day, in seconds of Unix time.
+        /// The current time, in seconds of Unix time.
         public var unixTime: UInt64 = 0
-        /// Whether blocks are being downloaded.
+        /// Whether blocks are being downloaded, or their execution is behind.
         public var isSyncing = false
         /// The time between blocks in seconds; nil if the rules don't define it.
         public var period: UInt64?
@@ -42,11 +42,11 @@ public struct Standstill: Sendable {
         public var sealer: Address?
         /// The signers after the head; nil if they aren't known.
         public var signers: Signers?
-        /// A fork that other nodes know and this node's configuration doesn't.
+        /// A hard fork that other nodes advertise and this node's configuration lacks.
         public var unknownFork: UnknownFork?
         /// The fork that `unknownFork` probably is; nil if this binary doesn't implement it.
         var likelyFork: Fork?
-        /// As `ForkWatch.unexplainedForkID`.
+        /// Other nodes' fork ID, if no single fork explains how it differs from this node's (see `ForkWatch`).
         var unexplainedForkID: ForkID?
         /// The sync target or one of its ancestors, if no peer has that block.
         package var unknownBlock: Hash32?
@@ -54,13 +54,13 @@ public struct Standstill: Sendable {
         package var stalledTransactions: String?
         /// The warning about a stage of the sync without progress; nil if there is none.
         package var stalledSync: String?
-        /// The evidence that a restored validator awaits before it signs, if any.
+        /// The warning of a restored validator that may not sign yet (see `SigningGate`); nil if there is none.
         package var awaitedEvidence: String?
         /// The only enabled discovery version, such as `discv5`; nil if all or none are enabled.
         public var onlyDiscovery: String?
         /// Why the database can't be written; nil if it can.
         public var storeFailure: StorageError?
-        /// The IP address that this node announces; and those of the peers, and of nodes that were dialed recently.
+        /// The IP address that this node announces, and the addresses of its peers and of recently dialed nodes.
         public var addresses: (own: IPAddress?, others: [IPAddress]) = (nil, [])
 
         public init() {}
@@ -74,7 +74,7 @@ public struct Standstill: Sendable {
         public var includesSealer: Bool
         /// The signers that may seal the next block.
         public var next: [Address]
-        /// The minimum number of running signers without which the chain stops.
+        /// The minimum number of signers that must be running for the chain to advance.
         public var needed: Int
 
         public init(count: Int, includesSealer: Bool, next: [Address], needed: Int) {
@@ -95,7 +95,7 @@ public struct Standstill: Sendable {
         var silentUntil: Instant?
     }
 
-    /// Part of the warning of a node whose key isn't in the validator set. `chaos` expects it during a key rotation.
+    /// Part of the warning of a node whose key isn't in the validator set. Simulations match it during a key rotation.
     package static let awaitsVote: String = "so this node seals nothing until they vote it in"
     /// The option that the warning of a restored validator names.
     package static let resumeOption: String = "--miner.resume-after"
@@ -120,7 +120,7 @@ public struct Standstill: Sendable {
         if head.map({ $0 != (facts.headNumber, facts.headTimestamp) }) ?? true {
             head = (facts.headNumber, facts.headTimestamp)
             headSince = now
-            // That warning names the head, so it is repeated once the head rests.
+            // The warning includes the head's number, so it is repeated once the head has been unchanged for 5 s.
             states[.awaitedEvidence]?.silentUntil = now + .seconds(5)
         }
         // No block is due before the head's timestamp.
@@ -145,7 +145,7 @@ public struct Standstill: Sendable {
     private func gracePeriod(for cause: Cause) -> Duration {
         switch cause {
         case .noPeers: Self.gracePeriod
-        // The first peer may have it.
+        // The first peer that connects may still deliver the block.
         case .unknownBlock: .seconds(30)
         case .storeFailure, .unknownFork, .noSigner, .futureHead, .noBlocks, .unreachableAddress, .stalledTransactions,
             .stalledSync, .credentialExpiring, .credentialExpired, .awaitedEvidence:
@@ -166,7 +166,7 @@ public struct Standstill: Sendable {
         case .noBlocks: noBlocks(facts, now: now)
         case .unreachableAddress: unreachableAddress(facts)
         case .stalledTransactions: facts.stalledTransactions
-        // A missing peer has a more detailed warning of its own.
+        // Without peers, `noPeers` gives a more detailed warning.
         case .stalledSync: facts.peerCount > 0 ? facts.stalledSync : nil
         case .credentialExpiring: credential(facts, isExpired: false)
         case .credentialExpired: credential(facts, isExpired: true)

@@ -13,7 +13,7 @@ struct History: Sendable {
     var start: UInt64
     var isPruning = false
 
-    /// The number of the first block that keeps its history.
+    /// Returns the number of the first block that keeps its history when the window ends at `last`.
     func first(at last: UInt64) -> UInt64 {
         guard let length, last >= length else { return start }
         return max(start, last - length + 1)
@@ -22,8 +22,8 @@ struct History: Sendable {
     /// Whether to prune the blocks below `first` now.
     func isDue(below first: UInt64) -> Bool { !isPruning && length != nil && first >= max(1, start) + Self.minStep }
 
-    /// Returns the last proof-of-work block of a public network, below which most peers have pruned their history (EIP-4444);
-    /// 0 for other networks.
+    /// Returns the block at a public network's merge, below which most peers have pruned their history (EIP-4444); 0
+    /// for other networks.
     static func mergeBlock(ofGenesis hash: Hash32) -> UInt64 {
         switch hash {
         case Hash32(hex: "d4e56740f876aef8c010b86a40d5f56745a118d0906a34e69aec8c0db1cb8fa3"): 15_537_393  // mainnet

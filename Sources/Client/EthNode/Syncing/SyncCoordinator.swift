@@ -17,12 +17,12 @@ struct SyncCoordinator: Sendable {
     var report = SyncReport()
     private(set) var plan = SyncPlan()
     private var clocks = SyncClocks()
-    /// A copy of the stored gaps.
+    /// A copy of the history gaps in the store.
     var gaps: HistoryGaps
     /// Trusted blocks below this number are imported without their bodies. A plan only raises it; a reorganization lowers it.
     private var bodiesFrom: UInt64 = 0
     private let mergeBlock: UInt64
-    /// Whether a job indexes backfilled blocks.
+    /// Whether a job that indexes backfilled blocks is queued or running.
     private var isIndexing: Bool = false
     /// When to retry indexing after a disk failure.
     private var indexesAt: Instant?
@@ -30,7 +30,7 @@ struct SyncCoordinator: Sendable {
     init(_ configuration: EthConfiguration, _ store: ChainStore, genesis: Hash32, head: ChainHead) throws(StorageError)
     {
         history = History(length: configuration.history, start: try store.historyStart())
-        // An earlier release could rewind into the pruned blocks.
+        // Earlier releases could rewind the head into the pruned range.
         if history.start > head.number + 1 {
             try ChainHistory(store).repairPrunedRange()
             history.start = try store.historyStart()
@@ -54,7 +54,7 @@ struct SyncCoordinator: Sendable {
 
     /// Makes a new plan, and applies it to the downloads of bodies and receipts.
     ///
-    /// - Returns: whether these have changed.
+    /// - Returns: whether the ranges to download have changed.
     mutating func replan(_ downloads: inout Downloads, _ chain: ChainQueue, _ node: inout ChainContext) -> Bool {
         let facts = facts(downloads, chain, node)
         clocks.update(facts, now: node.now)
@@ -88,7 +88,8 @@ struct SyncCoordinator: Sendable {
         facts.historyFloor = max(mergeBlock, history.first(at: head))
         (facts.head, facts.gaps, facts.isDownloadingBlocks) = (head, gaps, downloads.blocks.progress != nil)
         facts.state = downloads.states.downloader.planned ?? chain.state.planned(head: chain.head)
-        // Seals prove the head, and the operator vouches for the trusted chain. Peers' claims prove nothing, however many agree.
+        // The head is proven by its seals, and a trusted chain by its configured source. Peers' claims prove nothing,
+        // however many agree.
         facts.proven = configuration.trust == .peers ? head : downloads.trustedTarget(above: head) ?? head
         facts.target = downloads.target(above: head)
         facts.prunedBlock = downloads.blocks.prunedBlock
@@ -107,7 +108,7 @@ struct SyncCoordinator: Sendable {
 
     /// Updates the downloaders' wanted ranges after a change of the local or the trusted chain.
     ///
-    /// - Parameter changed: the number of the first block replaced by a reorganization; nil if there was none.
+    /// - Parameter changed: the number from which a reorganization may have replaced blocks; nil if there was none.
     mutating func recordsChanged(
         from changed: UInt64? = nil, _ downloads: inout Downloads, _ chain: ChainQueue, _ node: inout ChainContext
     ) {
@@ -195,7 +196,7 @@ struct SyncCoordinator: Sendable {
         case .success(let start):
             history.start = start
             pruneHistory(downloads, chain, &node)
-        // The next block tries again.
+        // Pruning is retried after the next block.
         case .failure(let error): node.emit(.failed("old blocks can't be pruned: \(error)"))
         }
     }
@@ -212,7 +213,8 @@ struct SyncCoordinator: Sendable {
             return DownloadProgress(current: head.number, target: max(head.number + 1, latest))
         }
         guard let progress = downloads.blocks.claimedProgress else { return nil }
-        // With a period, the clock shows how many blocks can be missing at most.
+        // With a block period, the head's age bounds the number of missing blocks. Ignore a claim of over twice as
+        // many.
         let missing = progress.target - progress.current
         let age = node.unixTime.unixSeconds - min(head.timestamp, node.unixTime.unixSeconds)
         let (least, overflow) = (node.configuration.period(after: head) ?? 0).multipliedReportingOverflow(

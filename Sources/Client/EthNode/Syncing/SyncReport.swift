@@ -11,7 +11,7 @@ struct SyncReport: Sendable {
 
     /// The status last reported to the kernel.
     var reported = HostProgress(isSyncing: false, isHeldUp: false)
-    /// Whether the bodies that are measured are those of history backfill.
+    /// Whether the `bodies` meter is measuring history backfill.
     var isBackfilling: Bool = false
     private var meters: [SyncPhase.Kind: ProgressMeter] = [:]
     private var nextSample = Instant(nanoseconds: .min)
@@ -36,7 +36,7 @@ struct SyncReport: Sendable {
         }
     }
 
-    /// The phases to report now: those that have taken long enough for a rate.
+    /// Returns the phases to report now: those that have run long enough to have a rate.
     mutating func duePhases(now: Instant) -> [SyncPhase] {
         guard nextReport <= now else { return [] }
         let due = phases(now: now).filter { $0.rate != nil }

@@ -2,7 +2,7 @@ import Consensus
 import SansIO
 import Storage
 
-/// Schedules the import of the trusted chain, one range at a time.
+/// Schedules the import of the trusted chain (see `TrustedStretch`), one range at a time.
 struct TrustedImport: Sendable {
     static let diskRetryDelay = Duration.seconds(10)
 
@@ -33,7 +33,7 @@ struct TrustedImport: Sendable {
 
     /// Returns the range to import now; nil if there is none, or if an import is running.
     ///
-    /// - Parameter end: the first block that must wait for its body.
+    /// - Parameter end: the first block whose body is still missing.
     mutating func begin(_ joined: TrustedChain.Segment?, below end: UInt64, now: Instant) -> TrustedStretch? {
         if let deadline, deadline <= now { (self.deadline, isRunning) = (nil, false) }
         guard isPending, !isRunning, let joined, end > min(joined.low, joined.top.number) else { return nil }

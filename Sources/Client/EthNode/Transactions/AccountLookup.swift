@@ -9,16 +9,16 @@ public import Storage
 /// - Throws: `senderHasCode` for a contract, which can't send transactions (EIP-3607); or the error of the state.
 public typealias AccountLookup = (Address) throws(ExecutionError) -> PoolAccount
 
-/// Opens the state of a head; nil if the node doesn't know it.
+/// Returns a lookup for the accounts in a head's state; nil if the node doesn't have that state.
 public typealias AccountSource = @Sendable (_ head: ChainHead, _ store: ChainStore) -> AccountLookup?
 
 extension WorldState {
-    /// Opens the state of a head in the store; nil if it isn't there.
+    /// Returns a lookup for the accounts in a head's state; nil if the store doesn't have that state.
     @Sendable public static func accounts(of head: ChainHead, in store: ChainStore) -> AccountLookup? {
         lookup(head, store, acceptsContracts: false)
     }
 
-    /// As `accounts`, on a development chain, where contracts send transactions too.
+    /// Like `accounts`, but for a development chain, where contracts may also send transactions.
     @Sendable package static func accountsAndContracts(of head: ChainHead, in store: ChainStore) -> AccountLookup? {
         lookup(head, store, acceptsContracts: true)
     }
@@ -37,9 +37,9 @@ extension WorldState {
         }
     }
 
-    /// The account as a transaction pool needs it.
+    /// Returns the nonce, balance and delegation status of an account, for the pool.
     ///
-    /// - Throws: as `AccountLookup`.
+    /// - Throws: the same errors as `AccountLookup`.
     mutating func poolAccount(
         _ address: Address, acceptsContracts: Bool = false
     ) throws(ExecutionError) -> PoolAccount {

@@ -5,8 +5,8 @@ import EthWire
 import Gossip
 import Primitives
 
-/// The validation queue. Batches are validated one at a time on a worker thread, because validation recovers signatures
-/// and reads accounts.
+/// The queue of transactions that await validation for the pool. Batches are validated one at a time on a worker
+/// thread, because validation recovers senders and reads accounts.
 ///
 /// Each peer has a share, and peers are served round-robin, so a flood of invalid transactions doesn't displace those
 /// of other peers. Local transactions come first, and fill at most half of a batch while peers wait.
@@ -15,11 +15,11 @@ struct Admission: Sendable {
         case peer(Peer)
         /// A local submission that awaits a reply, and the transaction's index in it.
         case user(ticket: UInt64, index: Int = 0)
-        /// A local transaction from before a restart, with the same reply.
+        /// A local transaction that was restored from the journal after a restart. It gets a reply like `user`.
         case journal(ticket: UInt64, index: Int)
         /// The transaction was in a block that left the canonical chain.
         case reorganization
-        /// The transaction was relayed unchecked, and its sender's account is known now.
+        /// The transaction was relayed without a nonce or balance check, and its sender's account is known now.
         case unchecked
 
         var peer: Peer? { if case .peer(let peer) = self { peer } else { nil } }
@@ -47,8 +47,8 @@ struct Admission: Sendable {
         /// Nil if the sender must be recovered from the signature.
         var sender: Address?
         var origin: Origin
-        /// The result of verifying its blobs. A batch is checked again after each new head, and would never finish if that
-        /// took longer than a block interval.
+        /// The cached result of blob verification. A batch is validated again after each new head, so without the cache
+        /// it would never finish if verification took longer than a block interval.
         var blobCheck: Result<PooledTransaction, PoolError>?
 
         init(transaction: PooledTransaction, sender: Address? = nil, origin: Origin) {
@@ -65,6 +65,7 @@ struct Admission: Sendable {
         var weight: Int { 1 + 32 * (transaction.sidecar?.blobs.count ?? 0) }
     }
 
+    /// The shares of the local queue. `reorganization` also holds the transactions with origin `unchecked`.
     private enum Local: Hashable { case user, reorganization }
 
     private enum Remote: Hashable {
@@ -119,7 +120,7 @@ struct Admission: Sendable {
         }
     }
 
-    /// The next batch; nil if one is being checked, or if there is none.
+    /// Starts and returns the next batch; nil if one is being validated, or if the queue is empty.
     mutating func begin() -> [Entry]? {
         guard !isRunning, !local.isEmpty || !remote.isEmpty else { return nil }
         (isRunning, isReinjecting) = (true, local.hasElements(of: .reorganization))

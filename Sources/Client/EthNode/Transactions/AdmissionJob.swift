@@ -17,7 +17,7 @@ struct AdmissionJob: Sendable {
     /// Nil if the node doesn't execute transactions.
     let executor: (any BlockExecutor)?
     let verifier: (any BlobVerifier)?
-    /// The sender is known if an earlier job has recovered it, and the head has changed since.
+    /// An entry has a sender if it is already known, for example from a job that ran before the head changed.
     let entries: [(entry: Admission.Entry, sender: Address?)]
 
     func run() -> AdmissionResult {
@@ -25,7 +25,7 @@ struct AdmissionJob: Sendable {
         // Without a state, `lookup` is nil too, and the executor isn't called.
         var state = (try? WorldState(after: head.hash, in: store)) ?? WorldState()
         let checked = entries.map { entry, sender -> (Admission.Entry, AdmissionVerdict) in
-            // Most transactions of a journal are mined, and this saves their recovery.
+            // Most transactions in the journal are already mined, so checking that first saves their sender recovery.
             if entry.origin.isJournal, let mined = mined(entry.transaction) { return (entry, mined) }
             var (entry, sender) = (entry, sender)
             do throws(PoolError) {
@@ -46,7 +46,7 @@ struct AdmissionJob: Sendable {
         (try? store.transactionLocation(transaction.hash)).map { .mined(block: $0.number) }
     }
 
-    /// - Parameter known: the sender, which is recovered if it is nil.
+    /// - Parameter known: the sender. If it is nil, it is recovered and set.
     private func check(
         _ entry: inout Admission.Entry, sender known: inout Address?, _ lookup: AccountLookup?,
         _ state: inout WorldState
@@ -57,7 +57,8 @@ struct AdmissionJob: Sendable {
         do throws(ChainError) {
             if let known { sender = known } else { sender = try transaction.sender() }
             known = sender
-            // Without the sender, `TransactionPool.check` has compared the gas limit with a lower bound.
+            // From Amsterdam on, intrinsic gas depends on the sender, so `TransactionPool.check` could only use a lower
+            // bound.
             if rules.fork >= .amsterdam {
                 try transaction.check(
                     at: rules.fork, chainID: rules.chainID, sender: sender, initCodeSizeLimit: rules.initCodeSizeLimit)

@@ -4,9 +4,10 @@ import Gossip
 import Primitives
 import Storage
 
-/// The accounts of senders that entered the pool during an import of several blocks, which therefore didn't read them.
+/// The accounts of senders that entered the pool during a multi-block import, which didn't read those accounts.
 ///
-/// They can't wait for the next block: with their old nonces, no transaction may be ready to cause one.
+/// Reading them can't wait for the next block: with stale nonces, the pool may have no executable transaction to
+/// trigger one.
 struct LateSenders: Sendable {
     private let head: Hash32
     private let addresses: [Address]

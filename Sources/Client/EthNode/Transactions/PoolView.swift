@@ -5,7 +5,7 @@ package import Gossip
 package import Primitives
 import SansIO
 
-/// A read-only view of the transactions that a node holds: its pool and the parked local ones.
+/// A read-only view of a node's pool and of its parked transactions, which are local ones that wait outside the pool.
 ///
 /// Don't keep this value: as long as a copy exists, the next change copies the whole pool.
 package struct PoolView: Sendable {
@@ -40,12 +40,12 @@ package struct TransactionActivity: Sendable {
     package var parkedCount: Int = 0
     /// The number of peers' transactions that will be fetched again.
     package var deferredCount: Int = 0
-    /// The numbers of local transactions that were dropped, and of transactions that were sent again, since the start.
+    /// The numbers of dropped local transactions and of rebroadcast transactions since the node started.
     package var droppedCount: UInt64 = 0
     package var rebroadcastCount: UInt64 = 0
-    /// The number of senders whose first transaction is stalled.
+    /// The number of senders whose first transaction is stalled: it is executable, but blocks keep leaving it out.
     package var stalledCount: Int = 0
-    /// The local ones of those transactions.
+    /// The stalled transactions that are local.
     package var stalledLocals: [StalledTransaction] = []
     /// Those of `stalledLocals` whose gas limit is so high that validators may have abandoned them after a timeout.
     private var unbounded: Set<Hash32> = []
@@ -62,7 +62,7 @@ package struct TransactionActivity: Sendable {
             entries.filter { RecoveredTransaction($0.transaction, sender: $0.sender).mayRunLong }.map(\.hash))
     }
 
-    /// The stalled local transactions that can't be to blame themselves, and so indicate a problem of this node.
+    /// The stalled local transactions that a timeout can't explain, and that therefore indicate a problem of this node.
     var undeliveredLocals: [StalledTransaction] { stalledLocals.filter { !unbounded.contains($0.hash) } }
 
     /// A warning about the stalled local transactions, with the remedy; nil if there are none.

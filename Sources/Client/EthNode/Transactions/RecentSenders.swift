@@ -25,7 +25,7 @@ struct RecentSenders: Sendable {
 
     /// The sender of each transaction; nil where it isn't known.
     ///
-    /// - Complexity: O(all that are kept), unless there are no transactions.
+    /// - Complexity: O(cached senders), unless `transactions` is empty.
     func senders(of transactions: [Transaction]) -> [Address?] {
         guard !transactions.isEmpty else { return [] }
         let known = Dictionary(heads.joined().lazy.map { ($0.hash, $0.sender) }) { first, _ in first }
@@ -33,8 +33,10 @@ struct RecentSenders: Sendable {
         return transactions.map { $0.unsignedSender == nil ? known[$0.hash] : nil }
     }
 
-    /// The transactions with known senders that a `ChainJob` needs: for a new block more than it can hold, because some
-    /// may fail; for other blocks those that they include.
+    /// Returns the transactions with known senders that a `ChainJob` needs.
+    ///
+    /// To build a block, these are the pool's candidates, more than fit because some may fail. To import or validate a
+    /// block, they are its own transactions.
     func needed(for work: ChainQueue.Work, head: ChainHead, pool: TransactionPool) -> [RecoveredTransaction] {
         switch work {
         case .request(.build, _): pool.candidates(after: head)

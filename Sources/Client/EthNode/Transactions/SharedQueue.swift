@@ -5,7 +5,8 @@ struct ShareLimits: Sendable {
     /// The limits of one party's share.
     let count: Int
     let bytes: Int
-    /// The limits of the whole queue. If they are reached, a party may only add elements up to an equal part of them.
+    /// The limits of the whole queue. Once they are reached, a party may add elements only up to the total divided by
+    /// the number of parties.
     let totalCount: Int
     let totalBytes: Int
 }
@@ -53,7 +54,7 @@ struct SharedQueue<Party: Hashable & Sendable, Element: Sendable>: Sendable {
     /// Removes and returns the first element of the party whose turn it is.
     mutating func popFirst() -> Element? {
         while let party = turns.popFirst() {
-            // The elements of this party were removed by `removeAll`.
+            // A party has a turn but no share if `removeAll` has removed its elements.
             guard var share = shares.removeValue(forKey: party) else { continue }
             let before = share.bytes
             let element = share.popFirst()

@@ -14,7 +14,8 @@ struct SlowTransactions: Sendable {
 
     private var entries: [Hash32: (delay: Duration, until: Instant)] = [:]
 
-    /// Postpones the transaction that has timed out, if any, four times as long as before. The pool's size bounds the entries.
+    /// Postpones the transaction that has timed out, if any. Its delay quadruples with each timeout. The pool's size
+    /// bounds the number of entries.
     mutating func record(_ update: ChainUpdate, _ pool: TransactionPool, _ node: inout ChainContext) {
         guard let slow = update.timedOut else { return }
         entries = entries.filter { pool[$0.key] != nil }
@@ -24,7 +25,8 @@ struct SlowTransactions: Sendable {
         node.emit(.transactionTimedOut(hash, sender: slow.sender, retryAfter: delay))
     }
 
-    /// Filters the candidates for a block. An import that is given fewer pooled transactions only recovers their senders again.
+    /// Removes the postponed transactions from a block's candidates. This is safe for an import too, which then only
+    /// has to recover their senders again.
     func removePostponed(from candidates: inout [RecoveredTransaction], now: Instant) {
         guard !entries.isEmpty else { return }
         candidates.removeAll { candidate in entries[candidate.transaction.hash].map { now < $0.until } ?? false }

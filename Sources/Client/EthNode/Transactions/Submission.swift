@@ -10,9 +10,10 @@ package struct Submission: Sendable {
 
     package enum Kind: Sendable {
         case single
-        /// A single transaction that needs no job if its check is still current.
+        /// A single transaction that was validated in advance. It needs no job if the head and fork are unchanged.
         case checked(Check)
-        /// A single transaction that this sender needn't have signed. Only a development chain accepts it.
+        /// A single transaction that is attributed to this sender without its signature. Only a development chain
+        /// accepts it.
         case impersonated(Address)
         /// Transactions that are checked together. Restored ones were accepted before a restart, so the node tracks them even if
         /// the pool rejects them.

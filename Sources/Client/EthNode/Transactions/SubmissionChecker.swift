@@ -4,7 +4,8 @@ import Primitives
 package import Storage
 import Synchronization
 
-/// Runs the check of a transaction on the calling thread. It recovers one signature and reads one account.
+/// Validates a local transaction on the calling thread, which saves a job. It recovers one sender and reads one
+/// account.
 package final class SubmissionChecker: Sendable {
     private let store: ChainStore
     private let configuration: EthConfiguration
@@ -14,8 +15,8 @@ package final class SubmissionChecker: Sendable {
         (self.store, self.configuration) = (store, configuration)
     }
 
-    /// Returns nil if the node must check the transaction: if it is invalid, if the state of the head isn't stored, and if it has
-    /// blobs or authorizations, which take too long.
+    /// Returns nil if the node must validate the transaction itself: if it is invalid, if the head state isn't stored,
+    /// or if it has blobs or authorizations, which take too long here.
     package func check(_ pooled: PooledTransaction, unixTime: UInt64) -> Submission.Check? {
         guard pooled.transaction.type != .blob, pooled.transaction.type != .setCode, let head = head() else {
             return nil

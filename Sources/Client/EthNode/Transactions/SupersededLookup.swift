@@ -3,7 +3,7 @@ import Gossip
 import Primitives
 import Storage
 
-/// The statuses of local transactions whose nonces the chain has passed: each is either mined or replaced.
+/// The statuses of local transactions whose nonces have been used on chain: each is either mined or replaced.
 struct SupersededLookup: Sendable {
     private let results: [(item: LocalTransactions.Superseded, status: TransactionStatus)]
 
@@ -28,7 +28,7 @@ struct SupersededLookup: Sendable {
     }
 
     func apply(to local: inout LocalTransactions, pool: TransactionPool) {
-        // After a reorganization, one may be in the pool again.
+        // After a reorganization, a transaction may be back in the pool.
         for (item, status) in results
         where local.isActive(item.transaction.hash) && !pool.contains(item.transaction.hash) {
             if case .mined(let block) = status {

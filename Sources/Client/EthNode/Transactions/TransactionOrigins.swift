@@ -10,7 +10,7 @@ import SansIO
 /// go-ethereum's (eth/txtracker).
 struct TransactionOrigins: Sendable {
     private static let maxCount = 65_536
-    /// A peer that sends more only loses its own credit.
+    /// The limit for one peer. Its further transactions aren't tracked, so it only loses its own credit.
     private static let maxPerPeer = 8_192
 
     private struct Origin: Sendable {

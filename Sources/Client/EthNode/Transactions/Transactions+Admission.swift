@@ -8,7 +8,7 @@ import Storage
 
 // Admission to the pool, and the handling of rejected transactions.
 extension Transactions {
-    /// Queues a transaction for its check, unless a cheap test already rules it out.
+    /// Queues a transaction for validation, unless `precheck` rejects it.
     mutating func enqueue(_ entry: Admission.Entry, _ node: inout ChainContext) {
         if precheck(entry, &node), !admission.enqueue(entry) { reject(entry, .queueFull, &node) }
     }
@@ -25,7 +25,8 @@ extension Transactions {
             if entry.origin.isNew { try pool.check(transaction) }
             return true
         } catch {
-            // Unlike the same error from a full pool, the minimum tip doesn't change.
+            // Here `underpriced` means below the fixed minimum tip, so unlike the same error from a full pool it is
+            // permanent.
             if case .underpriced = error { gossip.reject(transaction.hash, now: node.now) }
             reject(entry, error, &node)
             return false
@@ -54,7 +55,7 @@ extension Transactions {
         var ready: [Hash32] = []
         for (entry, verdict) in result.checked {
             if let allowedSenders, let sender = verdict.sender, !allowedSenders.contains(sender) {
-                // Without its verdict, the transaction is neither parked nor fetched again.
+                // The verdict is omitted so that the transaction is neither parked nor fetched again.
                 reject(entry, .senderNotAllowed, &node)
                 continue
             }
@@ -108,10 +109,10 @@ extension Transactions {
         }
     }
 
-    /// Adds a transaction of an abandoned block.
+    /// Returns a transaction of an abandoned block to the pool.
     ///
-    /// A reorganization reads the accounts of the senders that the pool had when it began. Of a sender that has come since, the
-    /// pool still has the account after the abandoned block; the candidate has the right one.
+    /// A reorganization reads the accounts only of senders that were in the pool when it began. For a sender that was
+    /// added since, the pool still has the account from the abandoned block, so the candidate's account replaces it.
     private mutating func reinject(_ candidate: PoolCandidate, now: Instant) throws(PoolError) -> PoolAddition {
         do throws(PoolError) {
             return try pool.add(candidate, wasInBlock: true, now: now)
@@ -168,7 +169,8 @@ extension Transactions {
         case .reorganization, .unchecked: break
         }
         if entry.origin.peer == nil, local.isActive(transaction.hash) {
-            // A parked transaction returns to the pool without a check of its sender.
+            // A parked transaction returns to the pool without an allowlist check, so check its sender before it is
+            // parked.
             let isAllowed = allowedSenders.map { (try? transaction.sender()).map($0.contains) ?? true } ?? true
             let error = isAllowed ? error : .senderNotAllowed
             local.handleRejection(of: entry.transaction, error, verdict, sender: verdict?.sender ?? entry.sender)

@@ -40,7 +40,8 @@ extension Transactions {
         beginAdmission(&node)
     }
 
-    /// Handles a consensus client's confirmation of the head, which makes its fees current, and its accounts if there is a state.
+    /// Handles a consensus client's confirmation of the head. The pool then uses the head's fees, and its accounts if
+    /// there is a state, however old the head is.
     mutating func headConfirmed(_ node: inout ChainContext) {
         guard confirmedHead != node.head.hash else { return }
         confirmedHead = node.head.hash
@@ -110,7 +111,7 @@ extension EthConfiguration {
         executor != nil || head.timestamp &+ Self.headLifetime >= unixTime
     }
 
-    /// The rules and prices for the pool after a head.
+    /// Returns the pool's fork rules and fees for the block after `head`.
     ///
     /// - Parameter isConfirmed: whether a consensus client has confirmed the head, regardless of its age.
     func poolHead(after head: ChainHead, isConfirmed: Bool, unixTime: UInt64) -> PoolHead {

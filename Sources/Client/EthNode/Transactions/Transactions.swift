@@ -14,8 +14,8 @@ import Sync
 /// Admission to the pool depends on the sender's account, not on whether this node can execute the transaction. A node
 /// without state relays transactions that pass the stateless checks.
 ///
-/// A transaction that the pool temporarily rejects, or evicts, isn't lost: `local` parks a local one, and `gossip`
-/// fetches a peer's again.
+/// A transaction that the pool temporarily rejects, or evicts, isn't lost. A local one is *parked*: `local` keeps it
+/// until the pool accepts it. A peer's is *deferred*: `gossip` fetches it again later.
 struct Transactions: Sendable {
     var pool: TransactionPool
     var gossip: TransactionGossip
@@ -74,7 +74,7 @@ struct Transactions: Sendable {
                 local.track(transaction.transaction, sender: nil, now: node.now)
                 entry.origin = .journal(ticket: ticket, index: index)
             case .impersonated(let sender): entry.sender = sender
-            // It skips the queue, unless it would overtake other local transactions.
+            // A transaction with a current check skips the queue, unless it would overtake other local transactions.
             case .checked(let check) where isLocalQueueEmpty && isCurrent(check, node):
                 guard precheck(entry, &node) else { return }
                 return admit(AdmissionResult(head: check.head, checked: [(entry, .candidate(check.candidate))]), &node)
