@@ -6,7 +6,7 @@ import StarlingJSONRPC
 import Storage
 
 extension RPCMethod {
-    /// Cells of blobs, for consensus clients that keep only some of each (EIP-7594).
+    /// Serves blob cells, for consensus clients that custody only some columns of each blob (EIP-7594).
     static let getCells = RPCMethod(
         "engine_getBlobsV4", ["versionedHashes", "cells"],
         "Cells of blobs of the pool's transactions, each with its proof; null for an unknown blob. `cells` has a bit for each of the "
@@ -16,7 +16,7 @@ extension RPCMethod {
         guard hashes.count <= 128 else { throw .tooLargeRequest("\(hashes.count) blobs") }
         let mask = try arguments.value(1) { (json) throws(ArgumentError) in try CellMask(json) }
         let head = try await context.snapshot().chain.status.head
-        // Before Osaka, blobs have no proofs of cells.
+        // Before Osaka, blobs have no cell proofs.
         guard context.node.profile.config.fork(number: head.number, time: head.timestamp) >= .osaka else { return nil }
         let blobs = await context.node.pooledBlobs(Set(hashes), version: 1)
         return try await context.read(.lookup) { (_) throws(RPCError) in

@@ -3,7 +3,9 @@ package import StarlingJSONRPC
 
 /// Warns if the consensus client is silent or its JWT is rejected, and repeats each warning every five minutes. Also logs refused calls.
 package struct ConsensusClientWatch: Sendable {
+    /// The time without a fork choice update after which to warn.
     private static let patience: Duration = HealthCheck.maxForkchoiceAge
+    /// The interval between repeated warnings.
     private static let pause: Duration = .seconds(300)
 
     private var nextSilenceWarning: Duration = .zero

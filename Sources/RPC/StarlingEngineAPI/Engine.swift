@@ -27,12 +27,12 @@ package actor Engine {
         node.clients.noteForkchoice()
     }
 
-    /// `engine_newPayload`
+    /// Handles `engine_newPayload`.
     func add(_ handed: HandedBlock, _ context: RPCContext) async throws(RPCError) -> PayloadStatus {
         try await perform(procedures.newPayload(handed), context).status
     }
 
-    /// `engine_forkchoiceUpdated`
+    /// Handles `engine_forkchoiceUpdated`.
     func choose(
         _ state: ForkchoiceState, _ attributes: Result<PayloadAttributes, RPCError>?, version: Int,
         _ context: RPCContext
@@ -69,7 +69,7 @@ package actor Engine {
 
     // MARK: engine_getPayload
 
-    /// Begins to build the next block.
+    /// Starts building the next block.
     ///
     /// - Returns: the payload id. Its first byte is the version of engine_forkchoiceUpdated, as in go-ethereum.
     private func prepare(

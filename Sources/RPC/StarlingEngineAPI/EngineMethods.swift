@@ -113,7 +113,8 @@ extension RPCMethod {
             let id = try arguments.bytes(0)
             guard id.count == 8 else { throw .invalidArgument(0, "a payload id has 8 bytes") }
             guard try await context.running().payloads.contains(id) else { throw .unknownPayload }
-            // The id begins with the version of forkchoiceUpdated.
+            // The id's first byte is the version of the forkchoiceUpdated call that created it, which must match this
+            // version.
             let creators = version == 1 ? 1...1 : version == 2 ? 1...2 : version == 6 ? 4...4 : 3...3
             guard creators.contains(Int(id[0])) else { throw .unsupportedFork("the payload is of another version") }
             let payload = try await context.running().payloads.payload(id)
@@ -194,11 +195,12 @@ extension RPCContext {
 }
 
 extension ChainReader {
-    /// As in go-ethereum.
+    /// The maximum number of bodies per request, as in go-ethereum.
     static let maxBodies = 1024
-    /// The specification requires this many, so only the server's limit for all responses applies to them.
+    /// The specification requires serving this many bodies, so up to this count only the server's general response
+    /// limit applies.
     private static let guaranteedBodies: Int = 32
-    /// The maximum size of the encoded transactions and access lists in a response with more bodies, in bytes.
+    /// The maximum size in bytes of the transactions and access lists in a response with more than `guaranteedBodies`.
     private static let maxBodyBytes = 64 << 20
 
     fileprivate func payloadBodies(

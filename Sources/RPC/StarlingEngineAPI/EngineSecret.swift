@@ -4,8 +4,8 @@ import Primitives
 import SansIO
 import StarlingJSONRPC
 
-/// The secret that a node shares with its consensus client. The client proves with each request that it has it, by a JSON
-/// Web Token (execution-apis, src/engine/authentication.md; RFC 7519).
+/// The JWT secret that a node shares with its consensus client. The client authenticates each request with a JSON Web
+/// Token signed with it (execution-apis, src/engine/authentication.md; RFC 7519).
 public struct EngineSecret: Sendable {
     /// The size in bytes.
     private static let byteCount = 32
@@ -14,7 +14,7 @@ public struct EngineSecret: Sendable {
 
     private let bytes: [UInt8]
 
-    /// Reads 64 hexadecimal digits, with or without `0x`; nil for another text.
+    /// Parses 64 hexadecimal digits, with or without `0x`. Returns nil for any other text.
     public init?(hex text: String) {
         guard let bytes = [UInt8](hex: text.hasPrefix("0x") ? text.dropFirst(2) : text[...]),
             bytes.count == Self.byteCount
@@ -43,7 +43,7 @@ public struct EngineSecret: Sendable {
 
     /// Checks the Authorization header of a request.
     ///
-    /// - Parameter now: the time of day.
+    /// - Parameter now: the current Unix time.
     func check(_ authorization: String?, now: Instant) throws(JWTRejection) {
         guard let issuedAt = try unexpiredClaims(authorization, now: now)["iat"] else { throw .missingIssuedAt }
         guard let issuedAt = issuedAt.seconds else { throw .invalidToken }
@@ -66,7 +66,8 @@ public struct EngineSecret: Sendable {
         return claims
     }
 
-    /// The claims of a token with a valid signature. Only HS256 is allowed, so that nobody can choose `none`.
+    /// Verifies a token's signature and returns its claims. Only HS256 is accepted, so a token can't select the
+    /// algorithm `none`.
     private func claims(of token: Substring) throws(JWTRejection) -> JSON {
         let parts = token.split(separator: ".", omittingEmptySubsequences: false)
         guard parts.count == 3, let header = BitText.base64URL.decode(parts[0].utf8),

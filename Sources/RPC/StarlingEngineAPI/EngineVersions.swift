@@ -3,8 +3,8 @@ import EthNode
 import Primitives
 import StarlingJSONRPC
 
-/// The rules of the Engine API about which version of a method belongs to which fork, and which fields it has. Where
-/// the specification is silent, they are go-ethereum's.
+/// The Engine API's rules for method versions: the forks that each version serves, and the fields that it requires.
+/// Where the specification is silent, they follow go-ethereum.
 enum EngineVersions {
     /// Checks the fields of a payload against the version of engine_newPayload.
     static func check(
@@ -39,7 +39,7 @@ enum EngineVersions {
         try check(companions.requests ?? [])
     }
 
-    /// Each request has a type and data, and the types ascend (EIP-7685).
+    /// Checks that each execution request has a type and data, and that the types are strictly ascending (EIP-7685).
     private static func check(_ requests: [[UInt8]]) throws(RPCError) {
         try require(requests.allSatisfy { $0.count > 1 }, "empty execution request")
         let types = requests.compactMap(\.first)

@@ -7,20 +7,20 @@ import StarlingEthRPC
 import StarlingJSONRPC
 import Trie
 
-/// A block as a consensus client sends it (Engine API, `ExecutionPayloadV1` to `V4`): without the header fields that follow
-/// from the others.
+/// A block as a consensus client sends it (Engine API, `ExecutionPayloadV1` to `V4`), without the header fields that
+/// can be derived from the rest.
 struct ExecutionPayload: Sendable {
-    /// What belongs to the block and comes beside the payload.
+    /// The other parameters of `engine_newPayload`, which are needed to reconstruct and check the block.
     struct Companions: Sendable {
-        /// The hashes of the blobs of all transactions, in order (EIP-4844); nil before Cancun.
+        /// The versioned hashes of all transactions' blobs, in order (EIP-4844); nil before Cancun.
         var blobHashes: [Hash32]?
         /// The root of the parent beacon block (EIP-4788); nil before Cancun.
         var parentBeaconBlockRoot: Hash32?
-        /// The requests to the beacon chain, each with its type in front (EIP-7685); nil before Prague.
+        /// The execution requests, each prefixed with its type (EIP-7685); nil before Prague.
         var requests: [[UInt8]]?
     }
 
-    /// Why a payload is no valid block, whatever the state is.
+    /// The reason why a payload is invalid regardless of the state.
     struct Fault: Error {
         let text: String
     }
@@ -28,7 +28,7 @@ struct ExecutionPayload: Sendable {
     /// The maximum size of the extra data in bytes (Yellow Paper, section 4.4.4).
     private static let maxExtraBytes = 32
 
-    /// The header without roots and hashes of the body.
+    /// The header, without the roots and hashes that `block` derives from the body and the companions.
     private(set) var header = Header()
     let blockHash: Hash32
     let transactions: [[UInt8]]
@@ -67,9 +67,9 @@ struct ExecutionPayload: Sendable {
         accessList = try fields.optionalBytes("blockAccessList")
     }
 
-    /// The block.
+    /// Reconstructs the block.
     ///
-    /// - Throws: if the payload has another hash than it says, or if a part of it can't be valid.
+    /// - Throws: if the block's hash differs from `blockHash`, or if a part of the payload can't be valid.
     /// - Complexity: decodes and hashes the whole body.
     func block(_ companions: Companions) throws(Fault) -> Block {
         guard header.extraData.count <= Self.maxExtraBytes else { throw Fault(text: "invalid extradata length") }
@@ -98,7 +98,7 @@ struct ExecutionPayload: Sendable {
             if let accessList { _ = try AccessList(rlp: accessList, gasLimit: header.gasLimit) }
         } catch {
             switch error {
-            // Execution decides on a list that only breaks a rule or a size limit.
+            // A well-formed list that breaks a rule or a size limit is left for execution to judge.
             case .brokenRule, .malformed(.tooMany): break
             case .malformed: throw Fault(text: "invalid block access list: \(error)")
             }
@@ -110,7 +110,7 @@ struct ExecutionPayload: Sendable {
 extension JSON {
     /// The execution payload of a block.
     ///
-    /// - Parameter accessList: from Amsterdam on.
+    /// - Parameter accessList: the encoded block access list; nil before Amsterdam.
     static func payload(_ block: Block, accessList: [UInt8]? = nil) -> JSON {
         let header = block.header
         var members = [

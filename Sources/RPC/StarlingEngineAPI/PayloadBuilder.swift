@@ -7,30 +7,32 @@ import Primitives
 import StarlingEthRPC
 import StarlingJSONRPC
 
-/// Builds the payloads that a consensus client may ask for, on a thread beside those of the chain, so that nothing waits for them.
+/// Builds payloads for `engine_getPayload`. It uses a thread pool separate from the chain's, so that it delays no
+/// import.
 ///
-///     begin -> a block without transactions -> one with those of the pool -> a better one, … -> fetched, or too old
+///     begin -> empty block -> block with pooled transactions -> better block, … -> fetched or expired
 actor PayloadBuilder {
     private struct Draft {
         let id: [UInt8]
         let draft: BlockDraft
-        /// The best payload until now, or why there is none.
+        /// The best payload so far, or the build error; nil until the first build has finished.
         var result: Result<BuiltPayload, BuildError>?
-        /// Whether the pool's transactions were tried.
+        /// Whether a build with the pool's transactions has finished, or the pool was empty.
         var isFull = false
-        /// Whether the client has it. The same id gets the same block from then on.
+        /// Whether the client has fetched the payload. From then on, the same id returns the same block.
         var isFetched = false
     }
 
     /// As in go-ethereum (`maxTrackedPayloads`).
     private static let maxDrafts = 10
-    /// The time from one improvement to the next.
+    /// The interval between attempts to improve a payload.
     private static let pause = Duration.seconds(1)
-    /// How long a payload is improved: a slot of the beacon chain.
+    /// How long a payload keeps being improved: one beacon chain slot.
     private static let lifetime = Duration.seconds(12)
 
     private let node: RunningNode
-    /// How long the first block with transactions is waited for, if the client asks at once. It gives up after a second.
+    /// How long an early request waits for the first block with transactions. The consensus client times out after a
+    /// second.
     private let patience: Duration
     private var drafts: [Draft] = []
 
@@ -39,7 +41,7 @@ actor PayloadBuilder {
         self.patience = patience
     }
 
-    /// Begins to build a payload, unless that has been done.
+    /// Starts building a payload, unless one with this id exists.
     ///
     /// - Parameter targetGasLimit: the consensus client's target, which overrides the operator's.
     func begin(_ id: [UInt8], _ draft: BlockDraft, targetGasLimit: UInt64?) {
@@ -52,9 +54,9 @@ actor PayloadBuilder {
     /// Returns whether a build process with this id exists.
     func contains(_ id: [UInt8]) -> Bool { drafts.contains { $0.id == id } }
 
-    /// The best payload until now.
+    /// Returns the best payload so far, and stops improving it.
     ///
-    /// - Throws: `unknownPayload`, or why none could be built.
+    /// - Throws: `unknownPayload`, or the build error.
     func payload(_ id: [UInt8]) async throws(RPCError) -> BuiltPayload {
         let end = ContinuousClock.now + patience
         while true {
@@ -73,7 +75,7 @@ actor PayloadBuilder {
     private func improve(_ id: [UInt8], _ draft: BlockDraft, _ targetGasLimit: UInt64?) async {
         let end = ContinuousClock.now + Self.lifetime
         var tried: [Hash32]?
-        // Only the latest payload is improved: who has the client build another one hardly wants those before.
+        // Only the newest payload keeps being improved: a client that has requested it is unlikely to fetch older ones.
         while ContinuousClock.now < end, tried == nil || drafts.last?.id == id,
             drafts.contains(where: { $0.id == id && !$0.isFetched })
         {
@@ -101,7 +103,7 @@ actor PayloadBuilder {
         return result ?? .failure(.queueFull)
     }
 
-    /// Replaces the payload by a better one. What the client has stays.
+    /// Replaces the payload if the new one is better, unless the client has already fetched it.
     private func adopt(_ new: Result<BuiltPayload, BuildError>, for id: [UInt8]) {
         guard let index = drafts.firstIndex(where: { $0.id == id }), !drafts[index].isFetched else { return }
         switch (drafts[index].result, new) {

@@ -18,7 +18,7 @@ extension RPCError {
         RPCError(code: -38004, message: "Too large request: \(why)")
     }
 
-    /// The method is of another version than the payload's fork.
+    /// The method's version doesn't support the payload's fork.
     static func unsupportedFork(_ why: String) -> RPCError {
         RPCError(code: -38005, message: "Unsupported fork: \(why)")
     }

@@ -8,7 +8,7 @@ package import StarlingJSONRPC
 import Storage
 
 extension RPCMethod {
-    /// What tools for test fixtures ask for.
+    /// The `testing` namespace, which tools use to generate test fixtures.
     package static let testing: [RPCMethod] = [
         RPCMethod(
             "testing_buildBlockV1", ["parent", "attributes", "transactions?", "extraData?"],
@@ -49,7 +49,7 @@ extension Transaction {
 extension BuiltPayload {
     /// Builds a block for a test, without the blobs of its transactions.
     ///
-    /// - Parameter isExact: whether a transaction that can't be in the block is an error.
+    /// - Parameter isExact: whether it is an error if a transaction can't be included.
     fileprivate init(
         _ draft: BlockDraft, on parent: ChainHead, _ transactions: [Transaction], isExact: Bool,
         targetGasLimit: UInt64?,

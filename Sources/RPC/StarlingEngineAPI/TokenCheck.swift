@@ -3,7 +3,7 @@ package import SansIO
 package import StarlingHTTP
 package import StarlingJSONRPC
 
-/// Refuses requests without a valid token of the consensus client.
+/// Rejects Engine API requests without a valid JWT.
 package struct TokenCheck: Sendable {
     package let secret: EngineSecret
     package let clients: ClientActivity
@@ -13,7 +13,7 @@ package struct TokenCheck: Sendable {
         (self.secret, self.clients, self.now) = (secret, clients, now)
     }
 
-    /// The response to a request that isn't served; nil if it is.
+    /// Returns the 401 response for an unauthorized request; nil if the request may be served.
     package func refusal(of request: HTTPRequest) -> HTTPResponse? {
         do throws(JWTRejection) {
             try secret.check(request["Authorization"], now: now())
