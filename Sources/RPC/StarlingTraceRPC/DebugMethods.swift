@@ -17,7 +17,8 @@ extension RPCMethod {
                 let isForTests = context.node.development != nil
                 return try await context.compute { (chain, limits) throws(RPCError) in
                     guard let (block, index) = try chain.transaction(hash) else {
-                        // titanoboa asks for the trace of no transaction, and takes an error for a node without traces.
+                        // titanoboa probes with a nonexistent transaction, and concludes from an error that tracing is
+                        // unsupported.
                         if isForTests { return Array("null".utf8) }
                         throw .failed("transaction not found")
                     }
@@ -133,7 +134,7 @@ extension RPCArguments {
 }
 
 extension ChainReader {
-    /// - Throws: go-ethereum's words if there is no such block.
+    /// - Throws: an error with go-ethereum's message if there is no such block.
     func tracedBlock(_ selector: BlockSelector) throws(RPCError) -> Block {
         if let block = try block(selector) { return block }
         switch selector {
@@ -145,7 +146,7 @@ extension ChainReader {
 }
 
 extension CallSite {
-    /// Where debug_traceCall executes its call.
+    /// Creates the environment in which `debug_traceCall` and `trace_call` execute a call on a mined block.
     fileprivate init(
         for request: TraceRequest, at selector: BlockSelector, _ chain: ChainReader, _ limits: CallLimits,
         _ cache: ReplayCache
@@ -159,14 +160,14 @@ extension CallSite {
         } else {
             try self.init(after: block.header, chain, limits)
         }
-        // So that the call, as one of the next block, can read this one's hash.
+        // If the call is overridden to run in the next block, it must be able to read this block's hash.
         if request.block?.number == block.number + 1 { context.parentHash = block.hash }
         try apply(request.block, request.accounts)
     }
 }
 
 extension JSON {
-    /// The result of debug_storageRangeAt. The keys of the slots aren't stored, only their hashes.
+    /// The result of debug_storageRangeAt. Each `key` is null, because only the hashes of slot keys are stored.
     fileprivate static func slots(
         of account: Hash32, from first: Hash32, count: Int, in reader: StateReader
     ) throws(StateError) -> JSON {

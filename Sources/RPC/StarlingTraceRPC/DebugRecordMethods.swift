@@ -5,7 +5,7 @@ import StarlingEthRPC
 package import StarlingJSONRPC
 import Storage
 
-// Blocks, transactions and receipts in the encodings that they have between nodes.
+// The `debug` methods that return raw encodings and bad blocks, and `debug_setHead`.
 extension RPCMethod {
     package static let debugRecords: [RPCMethod] = [
         RPCMethod("debug_getRawHeader", ["block"], "Returns an RLP-encoded header, or `0x` if the block is unknown.") {
@@ -60,7 +60,7 @@ extension RPCMethod {
     ]
 }
 
-/// Explains a rewind that the importer would refuse, and names the lowest possible target.
+/// Throws if the importer would refuse a rewind. The error names the lowest possible target.
 private func checkRewind(to number: UInt64, _ chain: ChainReader) throws(RPCError) {
     switch try chain.load({ () throws(StorageError) in try chain.store.rewindObstacle(to: number) }) {
     case .pruned(let oldest):

@@ -6,22 +6,23 @@ import Primitives
 import StarlingEthRPC
 import StarlingJSONRPC
 
-/// Executes the transactions of a block again, on the state of its parent, to trace them or what a client would add.
+/// Re-executes a block's transactions on its parent's state, to trace them or a call that is inserted between them.
 struct Replay {
     let block: Block
     private(set) var site: CallSite
-    /// The next transaction.
+    /// The index of the next transaction.
     private(set) var index = 0
     private var logCount = 0
     private let maxBytes: Int
     /// The gas that the remaining transactions may use; nil for a block that the node has validated.
     private var gasLeft: UInt64?
-    /// Nil for a block that a client has supplied, whose hash proves nothing about its transactions.
+    /// The transactions' senders; nil for a block that a client has supplied, whose hash proves nothing about its
+    /// transactions.
     private let senders: [Address?]?
 
-    /// - Parameter maxBytes: the size of all traces together.
+    /// - Parameter maxBytes: the size limit for all traces together.
     /// - Parameter isStored: false if a client has supplied the block.
-    /// - Throws: which blocks have a state if the parent doesn't.
+    /// - Throws: if the parent's state isn't stored. The error says which blocks have a state.
     init(_ block: Block, _ chain: ChainReader, _ limits: CallLimits, maxBytes: Int, isStored: Bool = true)
         throws(RPCError)
     {
@@ -46,16 +47,18 @@ struct Replay {
         gasLeft = 2 * min(site.header.gasLimit, .max / 4) + min(site.limits.gasCap, .max / 4)
     }
 
-    /// Starts before a transaction of a stored block. Of the earlier ones, only those that aren't cached are executed.
+    /// Creates a replay that is positioned before a transaction of a stored block. Earlier transactions are executed
+    /// only if their changes aren't cached.
     init(
         _ block: Block, before target: Int, _ chain: ChainReader, _ limits: CallLimits, _ cache: ReplayCache
     ) throws(RPCError) {
         try self.init(block, chain, limits, maxBytes: limits.maxResponseBytes)
-        // A development chain can mine the same block again on an amended state.
+        // The key includes the state root, because a development chain can mine the same block again on a modified
+        // state.
         let key = (try? site.state.storedRoot()).map { Keccak256.hash(block.hash.bytes + $0.bytes) }
         var prefix = key.flatMap { cache[$0] } ?? ReplayedPrefix()
         let cachedCount = prefix.changes.count
-        // Also after a timeout, so that the client's next attempt gets further.
+        // Cache the changes even after a timeout, so that the client's next attempt gets further.
         defer {
             if let key, prefix.changes.count > cachedCount { cache.insert(prefix, bytes: prefix.byteCount, for: key) }
         }
@@ -80,7 +83,7 @@ struct Replay {
         index += 1
     }
 
-    /// The traces of all transactions, each with its hash.
+    /// Returns a JSON array with the trace and the hash of each transaction.
     mutating func traces(_ request: TraceRequest) throws(RPCError) -> [UInt8] {
         var text = [UInt8(ascii: "[")]
         for transaction in block.transactions {
@@ -102,7 +105,9 @@ struct Replay {
         return roots
     }
 
-    /// The trace of the next transaction.
+    /// Executes the next transaction, and returns its trace as JSON.
+    ///
+    /// - Parameter heldBytes: the size of the earlier traces in the response, which count toward the limit.
     mutating func trace(
         _ request: TraceRequest, heldBytes: Int = 0, selection: TraceSelection? = nil
     ) throws(RPCError) -> [UInt8] {

@@ -3,13 +3,14 @@ import Execution
 import KeyValue
 import StarlingJSONRPC
 
-/// The changes of a block's first transactions.
+/// The state changes of a block's first transactions.
 struct ReplayedPrefix: Sendable {
-    /// By transaction index; nil for an application transaction, which is executed every time.
+    /// The changes by transaction index; nil for an application transaction, which is executed every time.
     private(set) var changes: [TransactionChanges?] = []
     private(set) var byteCount: Int = 0
 
-    /// Later transactions of a block aren't cached. The most transactions that a full block can have take 1.5 KB each.
+    /// The limit for one block, beyond which its transactions aren't cached. It allows 1.5 KB for each transaction of a
+    /// block that is full of the cheapest ones.
     static let maxBytes: Int = 1_536 * Int(BlockLimits.referenceGasLimit / Fork.amsterdam.minTransactionGas)
     /// The limit for all blocks. An entry may take half of it.
     static let cacheBytes: Int = 64 << 20
@@ -23,7 +24,8 @@ struct ReplayedPrefix: Sendable {
     }
 }
 
-/// Indexers trace a block's transactions one by one, which without this cache takes a quadratic number of executions.
+/// A cache of transactions' state changes, by block. Indexers trace a block's transactions one by one, which would
+/// otherwise take a quadratic number of executions.
 typealias ReplayCache = HashCache<ReplayedPrefix>
 
 extension RPCContext {

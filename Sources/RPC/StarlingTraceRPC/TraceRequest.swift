@@ -4,7 +4,7 @@ import SansIO
 import StarlingEthRPC
 import StarlingJSONRPC
 
-/// The last parameter of the methods debug_trace…: which trace, and what it shows.
+/// The options parameter of the `debug_trace…` methods: the tracer and its settings.
 struct TraceRequest: Sendable {
     enum Kind: Sendable {
         case instructions(StructLogger.Options)
@@ -17,9 +17,9 @@ struct TraceRequest: Sendable {
     }
 
     var kind = Kind.instructions(.init())
-    /// For each transaction; nil for the operator's.
+    /// The timeout for each transaction; nil for the node's configured limit.
     var time: Duration?
-    // Only for debug_traceCall.
+    // The remaining options apply only to traces of calls.
     var block: BlockOverrides?
     var accounts: StateOverrides?
     /// The transaction of the block before which the call is executed; nil for the end of the block.
@@ -29,7 +29,7 @@ struct TraceRequest: Sendable {
 
     init(_ kind: Kind) { self.kind = kind }
 
-    /// - Parameter isCall: whether it belongs to debug_traceCall, which has more members.
+    /// - Parameter isCall: whether to also read the options that only debug_traceCall has.
     init(_ json: JSON, isCall: Bool = false) throws(ArgumentError) {
         let object = try ObjectReader(json, "an object with options of the trace")
         guard json["overrides"] ?? .null == .null else {
@@ -121,7 +121,7 @@ struct TraceScope {
     let budget: TraceBudget
     /// The number of logs that the block has before the transaction.
     var logCount: Int = 0
-    /// The transaction; nil for a call outside a block.
+    /// The transaction's block, index and hash; nil for a call outside a block.
     var position: (block: BlockID, index: Int, hash: Hash32)?
     /// The flat traces to write; nil for all.
     var selection: TraceSelection?

@@ -33,7 +33,7 @@ struct TraceFilter: Sendable {
         try list.list { (value) throws(ArgumentError) in try value.fixedBytes("common.Address") }
     }
 
-    /// A reward has no sender, and a failed creation no recipient.
+    /// Whether a trace passes the address filters. A reward has no sender, and a failed creation has no recipient.
     func matches(from sender: Address?, to recipient: Address?) -> Bool {
         let hasSender = senders.isEmpty || sender.map(senders.contains) ?? false
         let hasRecipient = recipients.isEmpty || recipient.map(recipients.contains) ?? false

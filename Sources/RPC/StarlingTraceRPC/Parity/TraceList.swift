@@ -8,7 +8,7 @@ import StarlingJSONRPC
 struct TraceList {
     private let chain: ChainReader
     private let limits: CallLimits
-    /// The limit for the fullest block so far.
+    /// The size limit of the response, which grows with the gas used by the fullest block so far.
     private var maxBytes: Int
     private var selection: TraceSelection?
     private var text: [UInt8] = [UInt8(ascii: "[")]

@@ -5,7 +5,7 @@ import Primitives
 import StarlingEthRPC
 import StarlingJSONRPC
 
-/// go-ethereum's `callTracer`: the calls of a transaction, each with those that it makes.
+/// go-ethereum's `callTracer`: the call tree of a transaction.
 final class CallTracer: ResultTracer {
     struct Options: Sendable {
         var showsOnlyTopCall = false
@@ -13,7 +13,7 @@ final class CallTracer: ResultTracer {
     }
 
     struct Call {
-        /// Its `input` is no longer valid.
+        /// The frame's `input` points to EVM memory that is no longer valid. Use the copy in `input`.
         let frame: TracedFrame
         let input: [UInt8]
         var gasUsed: UInt64 = 0
@@ -26,9 +26,9 @@ final class CallTracer: ResultTracer {
 
     struct CallLog {
         let log: Log
-        /// Its index in the block.
+        /// The log's index in the block.
         let index: Int
-        /// The number of subcalls before it.
+        /// The number of subcalls that its call made before emitting it.
         let position: Int
 
         func write(to json: inout JSONWriter) {
@@ -43,14 +43,14 @@ final class CallTracer: ResultTracer {
     }
 
     private struct OpenCall {
-        /// Nil if it isn't shown.
+        /// The call's index in `calls`; nil if it is omitted from the result.
         var index: Int?
         /// The number of the block's logs before the call.
         var logCount: Int
     }
 
     private let options: Options
-    /// In the order in which they begin.
+    /// The calls in the order in which they began.
     private(set) var calls: [Call] = []
     private var open: [OpenCall] = []
     private var logCount: Int
@@ -97,7 +97,7 @@ final class CallTracer: ResultTracer {
         calls[call].logs.append(CallLog(log: log, index: logCount, position: calls[call].childCount))
     }
 
-    /// Without recursion, since calls are up to 1,024 deep.
+    /// Writes the call tree without recursion, because calls can be nested 1,024 deep.
     func text(of result: TransactionResult) -> [UInt8] {
         guard !calls.isEmpty else { return JSON.null.encoded }
         guard !budget.isExhausted else { return [] }

@@ -79,7 +79,7 @@ final class FlatCallTracer: ResultTracer {
                 }
                 let recipient = call.isCreation && call.outcome?.ending != .returned ? nil : call.frame.to
                 guard scope.selection?.admits(from: call.frame.from, to: recipient) ?? true else { continue }
-                // `tree` has reserved the size of a nested trace.
+                // `tree` has reserved the size of a `callTracer` entry. This adds the fields of the flat format.
                 guard budget.reserve(256 + 4 * depth) else { break }
                 write(call, gas: gas, at: path, to: &json)
             }

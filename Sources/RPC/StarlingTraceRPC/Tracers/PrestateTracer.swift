@@ -5,10 +5,10 @@ import Primitives
 import StarlingEthRPC
 import StarlingJSONRPC
 
-/// go-ethereum's `prestateTracer`: the accounts and slots that a transaction uses, as they were before it, or what it changes.
+/// go-ethereum's `prestateTracer`: the prior values of the accounts and slots that a transaction accesses or changes.
 final class PrestateTracer: ResultTracer {
     struct Options: Sendable {
-        /// Shows what the transaction changes, before and after it.
+        /// Whether to show the changed values before and after the transaction (`diffMode`).
         var showsChanges = false
         var showsCode = true
         var showsStorage = true
@@ -18,7 +18,7 @@ final class PrestateTracer: ResultTracer {
     }
 
     struct Entry {
-        /// Nil if there is none.
+        /// The account before the transaction; nil if it didn't exist.
         var stored: Account?
         /// Shared with the EVM, and copied only for the result.
         var code: ContractCode
@@ -28,7 +28,8 @@ final class PrestateTracer: ResultTracer {
         var isEmpty: Bool { account.isEmpty }
     }
 
-    /// What an instruction uses, until it is known whether it is executed.
+    /// The state that the current instruction accesses. It is recorded only once the instruction is known to have
+    /// executed.
     private struct Use {
         var accounts: [(Address, Entry)] = []
         var slot: (account: Address, key: UInt256, value: UInt256)?
@@ -56,7 +57,8 @@ final class PrestateTracer: ResultTracer {
         until isCancelled: () -> Bool
     ) throws(ExecutionError) {
         let transaction = recovered.transaction
-        // A call's own nonce isn't checked. The EVM derives the address from the account's.
+        // The nonce in a call request isn't checked, so derive a new contract's address from the account's, as the EVM
+        // does.
         let nonce: UInt64 = try state.account(recovered.sender)?.nonce ?? 0
         let recipient = transaction.to ?? Address(ofContractBy: recovered.sender, nonce: nonce)
         if transaction.to == nil { created.insert(recipient) }
@@ -82,7 +84,7 @@ final class PrestateTracer: ResultTracer {
             }
         } else if let address = step.usedAccount {
             note(address, step.journal)
-            // From Cancun on only new contracts end (EIP-6780).
+            // From Cancun on, SELFDESTRUCT (0xff) deletes only contracts created in this transaction (EIP-6780).
             if step.instruction == 0xff, fork < .cancun || created.contains(step.address) {
                 use.destroyed = step.address
             }
@@ -108,7 +110,8 @@ final class PrestateTracer: ResultTracer {
         add(entry(of: frame.to, journal) ?? Entry(stored: nil, code: .empty), at: frame.to)
     }
 
-    /// The account whose code runs for an address now (EIP-7702). The transaction may have changed it, so `entries` can't tell.
+    /// Returns an address's current delegate (EIP-7702). It isn't read from `entries`, because the transaction may have
+    /// changed it.
     private func delegate(of address: Address, _ journal: Journal) -> Address? {
         fork >= .prague ? (try? journal.code(of: address))?.delegation : nil
     }
@@ -118,7 +121,7 @@ final class PrestateTracer: ResultTracer {
         use.accounts.append((address, entry))
     }
 
-    /// Nil if the state can't be read; then the transaction ends with an error anyway.
+    /// Returns nil if the state can't be read, in which case the transaction fails anyway.
     private func entry(of address: Address, _ journal: Journal) -> Entry? {
         if let entry = entries[address] { return entry }
         return try? Entry(stored: journal.account(address), code: journal.code(of: address))
@@ -150,18 +153,18 @@ final class PrestateTracer: ResultTracer {
         let removed = Set(result.removed)
         for (address, entry) in entries {
             guard let change = changes[address] else {
-                // An account that is gone is only there before.
+                // A deleted account appears only in `pre`.
                 if removed.contains(address), !entry.isEmpty {
                     before[address] = members(entry.account, code: entry.code, slots: entry.slots)
                 } else if entry.stored == nil, !destroyed.contains(address) {
-                    // As in go-ethereum, where accounts that don't exist have no hash of a code, not even that of none.
+                    // As in go-ethereum, where a nonexistent account has a zero code hash, not the hash of empty code.
                     after[address] = [JSON.Member("codeHash", .data(Hash32.zero))]
                 }
                 continue
             }
             let slots = entry.slots.filter { slot, old in change.slots[slot.bigEndian] ?? old != old }
             let changed = members(change, of: entry, slots: slots)
-            // A slot that is zero now has changed, too, but isn't shown.
+            // A slot that was cleared counts as a change, although `post` omits it.
             guard !changed.isEmpty || options.showsStorage && !slots.isEmpty else { continue }
             if !entry.isEmpty { before[address] = members(entry.account, code: entry.code, slots: slots) }
             after[address] = changed
@@ -179,7 +182,7 @@ final class PrestateTracer: ResultTracer {
         return members + storage(slots)
     }
 
-    /// What an account has after the transaction, as far as it has changed.
+    /// Returns the new values of the account fields that the transaction has changed.
     private func members(_ change: AccountChange, of entry: Entry, slots: [UInt256: UInt256]) -> [JSON.Member] {
         var members: [JSON.Member] = []
         if let balance = change.balance, balance != entry.account.balance {
@@ -195,7 +198,7 @@ final class PrestateTracer: ResultTracer {
                 Dictionary(uniqueKeysWithValues: slots.keys.map { ($0, change.slots[$0.bigEndian] ?? .zero) }))
     }
 
-    /// Slots that are zero aren't there.
+    /// Returns the `storage` member, if any. In diff mode, slots that are zero are omitted.
     private func storage(_ slots: [UInt256: UInt256]) -> [JSON.Member] {
         let shown = slots.filter { !options.showsChanges || !$0.value.isZero }.sorted { $0.key < $1.key }
         guard options.showsStorage, !shown.isEmpty else { return [] }

@@ -4,19 +4,19 @@ import Primitives
 import StarlingEthRPC
 import StarlingJSONRPC
 
-/// go-ethereum's trace of each instruction, the default of debug_traceTransaction.
+/// go-ethereum's opcode tracer, the default of debug_traceTransaction.
 final class StructLogger: ResultTracer {
     struct Options: Sendable {
         var showsMemory = false
         var showsStack = true
         var showsStorage = true
         var showsReturnData = false
-        /// Maximum size of the trace, in bytes; 0 for none. What comes later is left out.
+        /// The size in bytes after which further instructions are omitted; 0 for no limit.
         var limit = 0
     }
 
     private let options: Options
-    /// The entries, with commas between them.
+    /// The JSON of the completed entries, separated by commas.
     private var entries: [UInt8] = []
     /// The current entry.
     private var entry: JSONWriter = .init(capacity: 2048)
@@ -24,7 +24,7 @@ final class StructLogger: ResultTracer {
     private var costOffset: Int = 0
     private var depth = 0
     private var isSkipping = false
-    /// The slots that each contract has used until now.
+    /// The slots that each contract has accessed so far.
     private var storage: [Address: [UInt256: UInt256]] = [:]
     /// The upper bound that was reserved for the current entry, plus the size of the entries before it.
     private var reservedEnd: Int = 0
@@ -89,13 +89,13 @@ final class StructLogger: ResultTracer {
         var text = Array(
             #"{"gas":\#(result.gasUsed),"failed":\#(hasFailed),"returnValue":"0x\#(Hex.encode(output))""#.utf8)
         text += #","structLogs":["#.utf8
-        // In place, because a copy would double the memory.
+        // Prepend in place, because a copy would double the memory use.
         entries.insert(contentsOf: text, at: 0)
         entries += "]}".utf8
         return entries
     }
 
-    /// The EVM's memory is a whole number of words.
+    /// Writes the EVM's memory, whose size is always a multiple of 32 bytes.
     private func write(memory: UnsafeRawBufferPointer) {
         entry.beginArray("memory")
         for offset in stride(from: 0, to: memory.count, by: 32) {
@@ -104,7 +104,8 @@ final class StructLogger: ResultTracer {
         entry.endArray()
     }
 
-    /// All slots that the contract has used, with the one that the instruction reads or writes.
+    /// Records the slot that an SLOAD or SSTORE (0x55) accesses, and writes all slots that the contract has accessed so
+    /// far.
     private func write(_ slot: UInt256, of step: TracedStep) {
         let isWriting = step.instruction == 0x55
         guard !isWriting || step.stack.count >= 2 else { return }

@@ -25,7 +25,7 @@ final class VMTracer: ResultTracer {
         var open: Instruction?
     }
 
-    /// The size of an instruction without its pushes and memory.
+    /// An upper bound for the JSON size of an instruction, without its pushed words and memory.
     private static let instructionBytes: Int = 280
 
     private let fork: Fork
@@ -105,7 +105,9 @@ final class VMTracer: ResultTracer {
         json.beginArray("ops")
     }
 
-    /// - Parameter next: nil if the instruction has ended its frame.
+    /// Writes an instruction's effects, and closes its JSON object.
+    ///
+    /// - Parameter next: the frame's next step; nil if the instruction has ended the frame.
     private func close(_ instruction: Instruction, before next: TracedStep?) {
         let pushed = (next?.stack ?? UnsafeBufferPointer(start: nil, count: 0)).suffix(
             Self.pushCount(instruction.opcode))
@@ -141,7 +143,7 @@ final class VMTracer: ResultTracer {
     /// The number of words that an instruction leaves on the stack. DUP and SWAP count all words that they span.
     private static func pushCount(_ opcode: UInt8) -> Int {
         switch opcode {
-        // The copies, POP, the stores, the jumps and the logs.
+        // The copy instructions, POP, the stores, the jumps, JUMPDEST and the logs.
         case 0x37, 0x39, 0x3c, 0x3e, 0x5e, 0x50, 0x52, 0x53, 0x55, 0x5d, 0x56, 0x57, 0x5b, 0xa0...0xa4: 0
         case 0x80...0x9f: Int(opcode & 0x0f) + 2
         // The span of SWAPN and EXCHANGE depends on their immediate (EIP-8024), so they report the whole stack.
@@ -155,7 +157,7 @@ extension TracedStep {
     /// A word of the stack, counted from the top; zero if it is missing, in which case the instruction fails.
     fileprivate func operand(_ index: Int) -> UInt256 { index < stack.count ? stack[stack.count - 1 - index] : .zero }
 
-    /// The memory that the instruction writes. As in Parity, MLOAD reports the word that it reads.
+    /// The memory range that the instruction writes. As in Parity, MLOAD (0x51) reports the word that it reads.
     fileprivate var writtenMemory: Range<Int>? {
         let (offset, size): (UInt256, UInt256) =
             switch instruction {
