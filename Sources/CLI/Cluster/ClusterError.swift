@@ -3,11 +3,12 @@ import Foundation
 /// The reason why a cluster can't be started, or why a command failed. The description is a sentence that says what
 /// to do.
 public enum ClusterError: Error, CustomStringConvertible {
-    /// A folder or file can't be used. In the cases with only a text, the text is the description.
+    /// A directory or file can't be used. In all cases with a single string, except `spawn` and `allEnded`, that string
+    /// is the whole description.
     case folder(String)
-    /// Another cluster is running in the folder.
+    /// Another cluster is running in the directory.
     case inUse(folder: String)
-    /// The folder has a cluster that was created with another value of an option.
+    /// The directory has a cluster that was created with a different value of an option.
     case otherCluster(folder: String, option: String, has: String, wanted: String)
     /// The requested ports overlap or are out of range.
     case ports(String)
@@ -21,11 +22,11 @@ public enum ClusterError: Error, CustomStringConvertible {
     case options(String)
     /// A node's process can't be started.
     case spawn(String)
-    /// All nodes have ended. The text says how the first one ended.
+    /// All nodes have exited. The string describes the exit of the first node.
     case allEnded(String)
-    /// Some nodes had died when the cluster's condition was met. The texts say how each ended.
+    /// Some nodes were dead when the cluster reached its goal or finished starting. Each string describes one exit.
     case died([String])
-    /// Some nodes failed while stopping. The texts say how each ended.
+    /// Some nodes failed while stopping. Each string describes one exit.
     case badEnds([String])
     /// A node didn't respond on JSON-RPC in time.
     case notUp(name: String, seconds: Double, log: String)

@@ -10,11 +10,11 @@ actor BeaconDriver {
     private var timer: Task<Void, Never>?
     private var isStopped: Bool = false
     private let logPath: String
-    /// The nodes whose first rejection has been shown. The log has the later ones.
+    /// The nodes whose first Engine API rejection has been shown to the user. Later ones are only logged.
     private var reported: Set<String> = []
     private var news: [String] = []
     private(set) var firstRejection: BeaconEvent?
-    /// Nil while the chain finalizes.
+    /// The message about stalled finality; nil while the chain finalizes.
     private(set) var finalityStall: String?
 
     private static var now: Instant { Instant(nanoseconds: Int64(Date().timeIntervalSince1970 * 1e9)) }

@@ -8,9 +8,11 @@ import NodeRPC
 import Primitives
 import Scenarios
 
-/// Connects a cluster's processes to the simulated beacon chain: their Engine API ports, the JWT secret and who is online.
+/// Connects a cluster's nodes to the simulated beacon chain.
+///
+/// It assigns the Engine API ports, writes the JWT secret, and reports which nodes are online.
 struct ClusterBeacon {
-    /// The options of `node` with which the beacon chain couldn't drive it.
+    /// The options of `starling node` that would prevent the beacon chain from driving the node.
     private static let conflictingOptions: Set<String> = [
         "--engine-port", "--authrpc.port", "--engine-addr", "--authrpc.addr", "--jwt-secret", "--authrpc.jwtsecret",
         "--no-engine", "--checkpoint", "--unsafe-follow",
@@ -19,7 +21,7 @@ struct ClusterBeacon {
     let driver: BeaconDriver
     private let secret: EngineSecret = .random()
     private let secretPath: String
-    /// By node name.
+    /// The Engine API clients, by node name.
     private var clients: [String: EngineClient] = [:]
 
     /// Refuses the options of a proof-of-stake cluster that would keep it from producing blocks.

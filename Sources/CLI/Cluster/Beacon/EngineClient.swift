@@ -15,7 +15,8 @@ struct EngineClient: Sendable {
 
     typealias Response = BeaconResponse<Body>
 
-    /// The error codes that blame a request: an unknown method, and invalid parameters, fork choice, attributes or fork.
+    /// The error codes that mean that the request itself is invalid: an unknown method, invalid parameters, fork choice
+    /// state or payload attributes, and an unsupported fork.
     private static let rejections: [JSON] = [-32601, -32602, -38002, -38003, -38005]
 
     let client: RPCClient
@@ -53,6 +54,7 @@ struct EngineClient: Sendable {
             .json
     }
 
+    /// The versions of the Engine API methods for the fork that is active at a timestamp.
     private func versions(at timestamp: UInt64) -> (forkchoice: Int, getPayload: Int, newPayload: Int) {
         switch config.fork(number: .max, time: timestamp) {
         case .amsterdam...: (4, 6, 5)
@@ -68,7 +70,7 @@ struct EngineClient: Sendable {
         return try (BlockID(number: fields.quantity("number"), hash: fields.hash("hash")), fields.quantity("timestamp"))
     }
 
-    /// Returns the genesis block if the node has no such checkpoint yet.
+    /// Returns the `safe` or `finalized` block, or the genesis block if the node has none yet.
     private func checkpoint(_ tag: JSON) async throws -> BlockID {
         do {
             return try await block(tag).id

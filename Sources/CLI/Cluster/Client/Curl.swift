@@ -1,12 +1,13 @@
 import Files
 import Foundation
 
-/// Requests over TLS, by the system's program `curl`.
+/// Makes HTTPS requests by running the system's `curl`.
 enum Curl {
     /// Returns the body of the response.
     static func post(_ body: [UInt8], to url: URL, headers: [String: String], timeout: Duration) async throws -> [UInt8]
     {
-        // On the standard input, because other users can read a command line, and URLs and headers may hold secrets.
+        // The options go to standard input: URLs and headers may contain secrets, and other users can read a command
+        // line.
         let options =
             [
                 ("url", url.absoluteString), ("proto", "=https"), ("max-time", "\(timeout / .seconds(1))"),

@@ -4,11 +4,11 @@ import NIOHTTP1
 import NIOPosix
 import Synchronization
 
-/// Posts JSON to one URL, on connections that stay open.
+/// An HTTP client for one URL, with keep-alive connections.
 ///
-/// URLSession would link libcurl and two dozen libraries behind it, which every node would load at its start.
+/// URLSession isn't used because it links libcurl and two dozen more libraries, which every node would load at startup.
 final class HTTPClient: Sendable {
-    /// Why there is no response.
+    /// The reason why a request has no response.
     enum Failure: Error {
         case closed, timedOut, tooLarge
         /// The IPC socket can't be opened, so the request wasn't sent.
@@ -30,7 +30,7 @@ final class HTTPClient: Sendable {
 
     deinit { for channel in idle.withLock({ $0 }) { channel.close(promise: nil) } }
 
-    /// Returns the body of the response, whatever its status is. A request is never repeated.
+    /// Returns the body of the response, regardless of its status code. A request is never retried.
     func post(_ body: [UInt8], headers: [String: String] = [:], timeout: Duration = .seconds(5)) async throws -> [UInt8]
     {
         try Task.checkCancellation()

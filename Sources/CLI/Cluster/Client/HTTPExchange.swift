@@ -1,7 +1,9 @@
 import NIOCore
 import NIOHTTP1
 
-/// One request at a time on a connection. Any failure closes it, so a late response is never taken for that of the next request.
+/// Handles one request at a time on a connection.
+///
+/// Any failure closes the connection, so a late response is never mistaken for the response to the next request.
 final class HTTPExchange: ChannelInboundHandler {
     typealias InboundIn = HTTPClientResponsePart
 

@@ -2,7 +2,7 @@ import Consensus
 package import Foundation
 package import NodeRPC
 
-/// A JSON-RPC client for one node. Its copies share their connections.
+/// A JSON-RPC client for one node. Copies of a client share their connections.
 package struct RPCClient: Sendable {
     /// An error message of the node, or a response that isn't JSON.
     package struct Failure: Error, CustomStringConvertible {
@@ -51,7 +51,7 @@ package struct RPCClient: Sendable {
 
     /// Calls a method with any parameters. Cancelling the task ends the call.
     ///
-    /// - Parameter headers: further fields of the request, such as `Authorization`.
+    /// - Parameter headers: additional HTTP headers, such as `Authorization`.
     /// - Throws: `Failure`, or another error if there is no response in time.
     package func call(
         _ method: String, json parameters: [JSON], headers: [String: String] = [:], timeout: Duration = .seconds(5)
@@ -71,9 +71,9 @@ package struct RPCClient: Sendable {
         return Reply(data: Data(body), json: answer["result"] ?? .null)
     }
 
-    /// Calls a method several times with one request.
+    /// Calls a method several times in one batch request.
     ///
-    /// - Returns: the result or the node's message for each call; nil for one that the response leaves out.
+    /// - Returns: the result or error of each call; nil for a call that the response omits.
     func batch(_ method: String, _ calls: [[JSON]]) async throws -> [Result<JSON, Failure>?] {
         let request = JSON.array(calls.enumerated().map { Self.request(method, $1, id: $0) })
         let response = try JSONReader.read(try await post(request.encoded))
@@ -92,9 +92,9 @@ package struct RPCClient: Sendable {
         return results
     }
 
-    /// Sends the text of a call or batch, and returns the text of the response, whatever it is.
+    /// Forwards an encoded call or batch, and returns the response unparsed.
     ///
-    /// The sender may be any local user, so only `openMethods` go over IPC.
+    /// Any local user may have sent the request, so it uses IPC only if all its calls are in `openMethods`.
     func forward(_ body: Data) async throws -> Data {
         let bytes = Array(body)
         return Data(try await Self.isOpen(bytes) ? post(bytes) : http.post(bytes))
@@ -125,11 +125,11 @@ package struct RPCClient: Sendable {
         return error["message"]?.string ?? "unknown error"
     }
 
-    /// A response.
+    /// A successful JSON-RPC response.
     package struct Reply: Sendable {
-        /// The whole response.
+        /// The encoded response, including its envelope.
         package let data: Data
-        /// The result.
+        /// The `result` member.
         package let json: JSON
 
         var string: String? { json.string }

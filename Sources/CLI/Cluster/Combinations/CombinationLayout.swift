@@ -9,9 +9,10 @@ import Primitives
 import Scenarios
 import Synchronization
 
-/// The files, ports and command lines of a `CombinationNetwork` on processes.
+/// The files, ports and command lines with which a `CombinationNetwork` runs as real processes.
 struct CombinationLayout {
-    /// Runs take their ports in sequence, so that none takes the port of another's stopped node.
+    /// The offset of the last assigned port. Concurrent runs share it, so that no run takes the port of another run's
+    /// stopped node.
     private static let portCursor: Atomic<Int> = Atomic(.random(in: 0..<FreePorts.range.count))
 
     let network: CombinationNetwork
@@ -86,7 +87,8 @@ struct CombinationLayout {
         return arguments
     }
 
-    /// The state of a node's links. Unlike in the simulator, the bandwidth of slow links applies to each link separately.
+    /// Returns the faults of a node's links. Unlike in the simulator, the bandwidth limit of slow links applies to each
+    /// link separately.
     func sheet(of index: Int, _ disruptions: [Disruption]) -> FaultSheet {
         let base =
             network.has(.slowLinks) ? LinkFault(delay: 0.04, bandwidth: CombinationNetwork.slowBandwidth) : .sound

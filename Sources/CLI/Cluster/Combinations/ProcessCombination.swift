@@ -6,7 +6,7 @@ import NodeRPC
 import Primitives
 package import Scenarios
 
-/// Drives a `CombinationRun` on processes, in real time.
+/// Drives a `CombinationRun` with real node processes, in real time.
 package struct ProcessCombination {
     private let layout: CombinationLayout
     private let executable: String
@@ -29,10 +29,11 @@ package struct ProcessCombination {
     /// The directory with the nodes' logs and data. The caller removes it.
     package var directory: String { layout.root }
 
-    /// How much the run has observed.
+    /// The number of nodes, blocks and transactions in the finished run, for reports.
     package private(set) var extent: String = ""
 
-    /// Runs until the end, or until `stop` returns true for the violations so far. All processes have exited when it returns.
+    /// Runs until the end, or until `stop` returns true for the violations so far. All processes have exited when it
+    /// returns.
     package mutating func run(stop: ([CombinationViolation]) -> Bool) async -> [CombinationViolation] {
         var run = CombinationRun(layout.network, onProcesses: true)
         var elapsed = Duration.zero

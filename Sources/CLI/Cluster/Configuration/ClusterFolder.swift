@@ -1,19 +1,21 @@
 import Files
 import Foundation
 
-/// The folder of a cluster, and a lock that shows that the cluster is running. The system releases the lock when the
-/// process ends for any reason.
+/// The directory of a cluster, with a lock that shows that the cluster is running.
+///
+/// The operating system releases the lock when the process exits for any reason.
 final class ClusterFolder {
     let path: String
     let isTemporary: Bool
     private let lock: Int32
 
     private static let lockName = "lock"
-    /// The content of the lock file in a temporary directory. A user's directory may have a similar name.
+    /// The content of the lock file in a temporary directory. The name alone wouldn't do, because a user's directory
+    /// may have a similar one.
     private static let temporaryMark: String = "temporary"
     private static let prefix = "starling-cluster-"
 
-    /// Locks the folder, and creates it if it doesn't exist. If `datadir` is nil, the folder is temporary.
+    /// Locks the directory, and creates it if it doesn't exist. If `datadir` is nil, the directory is temporary.
     init(datadir: String?) throws(ClusterError) {
         isTemporary = datadir == nil
         if let datadir {
@@ -29,26 +31,26 @@ final class ClusterFolder {
         }
         guard let lock = try Self.take(path) else { throw .inUse(folder: path) }
         self.lock = lock
-        // Without the mark, the directory is only left behind.
+        // A failed write is harmless: without the mark, `removeOld` only leaves the directory behind.
         if isTemporary { _ = OutputDescriptor(lock).write(Array(Self.temporaryMark.utf8)) }
         guard isTemporary || ftruncate(lock, 0) == 0 else { throw .folder("\(FileError(errno, path))") }
     }
 
     deinit { close(lock) }
 
-    /// Removes the folder and its content, if it is temporary.
+    /// Removes the directory and its content, if it is temporary.
     func remove() {
         if isTemporary { try? FileManager.default.removeItem(atPath: path) }
     }
 
-    /// Whether a `MembershipChange` is under way. It locks the directory itself.
+    /// Whether a `MembershipChange` is in progress. A change locks the directory rather than the lock file.
     var isChanging: Bool {
         let directory = open(path, O_RDONLY | O_CLOEXEC)
         defer { close(directory) }
         return flock(directory, LOCK_EX | LOCK_NB) != 0
     }
 
-    /// Whether the folder has no files except the lock.
+    /// Whether the directory has no files except the lock file.
     var isEmpty: Bool {
         let files = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
         return files.allSatisfy { $0 == Self.lockName }
@@ -68,8 +70,9 @@ final class ClusterFolder {
         return descriptor
     }
 
-    /// Removes the temporary folders of clusters that have ended, except the newest. That is the folder of the last
-    /// failure, whose logs may still be needed.
+    /// Removes the temporary directories of clusters that have exited, except the newest.
+    ///
+    /// The newest belongs to the last failure, whose logs may still be needed.
     private static func removeOld() {
         let files = FileManager.default
         let temporary = NSTemporaryDirectory().trimmingSuffix("/")

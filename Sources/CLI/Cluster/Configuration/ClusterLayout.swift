@@ -10,31 +10,31 @@ import Primitives
 import Scenarios
 import StarlingQUIC
 
-/// The folder of a cluster: a genesis file and a datadir for each node.
+/// The nodes of a cluster with their keys, ports and files: a genesis file, and a data directory for each node.
 ///
 ///     DIR/cluster.json   DIR/genesis.json   DIR/manifest.json   DIR/node1/   DIR/node1.log   …
 struct ClusterLayout {
     struct Node {
         let name: String
         let key: PrivateKey
-        /// The key that the node seals with; nil if it isn't a signer.
+        /// The node's validator key; nil if it has none.
         let signerKey: PrivateKey?
         let datadir: String
         let log: String
-        /// The address that it listens on for peers.
+        /// The address on which the node listens for peers.
         let ip: IPAddress
         let port: UInt16
         let httpPort: UInt16
-        /// The Unix socket of each capability that a program outside the node serves.
+        /// The Unix socket of each capability that an external plugin serves.
         let sidecars: [(capability: String, socket: String)]
         /// The indices of the nodes that the node is connected to; nil if it chooses its peers by discovery.
         let neighbours: [Int]?
-        /// Whether it accepts QUIC, on the UDP port with the number of its JSON-RPC port.
+        /// Whether the node accepts QUIC. The UDP port for QUIC has the same number as the JSON-RPC port.
         var hasQUIC: Bool = false
         /// The TCP and UDP port of BitTorrent and its DHT; nil if the node doesn't use them.
         var torrentPort: UInt16?
         var settings: NodeSettings = .init()
-        /// The address at which this host reaches its JSON-RPC.
+        /// The address at which this host reaches the node's JSON-RPC server.
         var httpHost: IPAddress = .loopback
         /// The path of its IPC socket.
         var socket: String?
@@ -57,10 +57,11 @@ struct ClusterLayout {
             EnodeURL(publicKey: key.publicKey, host: .address(ip), tcpPort: port).description
         }
 
-        /// The text by which other nodes dial this one. An enode URL can't name a QUIC port.
+        /// The enode URL with which other nodes dial this one, or the ENR for QUIC, whose port an enode URL can't
+        /// contain.
         var reference: String { hasQUIC ? (try? record())?.description ?? enode : enode }
 
-        /// A record for other nodes' options. It is older than the one that the node makes when it starts.
+        /// Returns an ENR for other nodes' options. Its sequence number is 1, so the node's own record supersedes it.
         func record() throws(NodeRecordError) -> NodeRecord {
             var draft = NodeRecordDraft()
             draft.setAddress(ip)
@@ -78,20 +79,20 @@ struct ClusterLayout {
     }
 
     let folder: ClusterFolder
-    /// The place of each node in `nodes`, by its node id in hexadecimal.
+    /// The index of each node in `nodes`, by its node ID in hexadecimal.
     private(set) var ids: [String: Int]
     private(set) var record: ClusterRecord
     /// A removed node stays in the list, so indices are stable.
     private(set) var nodes: [Node]
     /// The settings that are stored in place of unproven ones, by node. See `ControlRequest.fallback`.
     private(set) var fallbacks: [Int: NodeSettings] = [:]
-    /// Whether the directory had the cluster already.
+    /// Whether the directory already contained the cluster.
     let isResumed: Bool
     let network: NetworkDefinition
     let mnemonicAccounts: [(address: Address, key: PrivateKey?)]
     /// Nil unless the topology is `sentries`.
     let sentryPlan: SentryPlan?
-    /// The first JSON-RPC port that the cluster had before and has lost to another program; nil if it has lost none.
+    /// The first JSON-RPC port of the previous run that the cluster had to give up; nil if there is none.
     let lostPort: UInt16?
     let previousRunOptions: [String: String]
     private let standardPorts: StandardPorts?
@@ -105,7 +106,7 @@ struct ClusterLayout {
     /// The maximum length of a Unix socket's path that every system allows.
     private static let maxSocketPath = 103
 
-    /// Creates the folder, or continues the cluster in it. If this fails, a temporary folder is removed.
+    /// Creates the directory, or resumes the cluster in it. If this fails, a temporary directory is removed.
     init(
         _ options: ClusterOptions, probe: (UInt16, IPAddress) -> FreePorts.Refusal? = FreePorts.probe
     ) throws(ClusterError) {
@@ -164,7 +165,7 @@ struct ClusterLayout {
         }
     }
 
-    /// The record of the cluster in the folder; nil if the folder is empty.
+    /// Returns the stored parameters of the cluster in the directory; nil if the directory is empty.
     private static func kept(_ options: ClusterOptions, _ folder: ClusterFolder) throws(ClusterError) -> ClusterRecord?
     {
         guard let record = try ClusterRecord(folder: folder.path) else {
@@ -260,7 +261,9 @@ struct ClusterLayout {
         return "\(UnixSocket.folder)/\(Keccak256.hash(path.utf8).hex.suffix(16)).ipc"
     }
 
-    /// Returns the layout with other settings for a node, and stores it. The index after the last one adds a node.
+    /// Returns the layout with new settings for a node, and stores it. An `index` equal to the node count adds a node.
+    ///
+    /// If there is a `fallback`, it is stored in place of `settings`; see `ControlRequest.fallback`.
     func changing(_ index: Int, to settings: NodeSettings, _ options: ClusterOptions, fallback: NodeSettings? = nil)
         throws(ClusterError)
         -> ClusterLayout
@@ -298,7 +301,8 @@ struct ClusterLayout {
             let keys = [(node.keyPath, node.key)] + (node.signerKey.map { [(node.signerKeyPath, $0)] } ?? [])
             for (path, key) in keys {
                 let text = Hex.encode(key.bytes).utf8
-                // Waiting for the disk twice for each public key is worth it only for a cluster that is kept.
+                // An atomic write syncs to disk twice. For publicly known keys, only a persistent cluster is worth
+                // that.
                 if folder.isTemporary {
                     try Data(text).write(to: URL(filePath: path, directoryHint: .notDirectory))
                 } else {

@@ -7,7 +7,8 @@ extension ClusterOptions {
 
     func checkAddresses(isIPv6: Bool) throws(ClusterError) {
         if let address {
-            // Nodes limit their peers per public address, and anyone who reaches them can sign blocks with the test keys.
+            // Public addresses are refused: nodes limit their peers per public address, and anyone who reaches the
+            // nodes can sign blocks with the test keys.
             guard !address.isUnspecified, address.isLoopback || address.isLAN else {
                 throw .options(
                     "--addr \(address): the nodes advertise this address, so use one private address of this host, such as "

@@ -2,7 +2,9 @@ import Files
 import Primitives
 
 extension ClusterOptions {
-    /// Sets `runOptions`, given the texts of two options. Node options lack their values, which may be secret.
+    /// Sets `runOptions`. The values of `nodeOptions` are omitted, because they may be secret.
+    ///
+    /// `executable` and `regions` are the command-line values of `--executable` and `--regions`.
     package mutating func describeRun(executable: String?, regions: String?) {
         let values: [String: String?] = [
             "--with": geth.map { "geth=" + $0 },

@@ -4,10 +4,12 @@ package import Links
 package import Networks
 package import Primitives
 
-/// The options of `starling cluster`. Many are nil by default: then a cluster that is continued from `datadir` keeps
-/// its value, and a new one gets the default.
+/// The options of `starling cluster`.
+///
+/// If a parameter of the chain or topology is nil, a cluster that resumes from `datadir` keeps its stored value, and a
+/// new cluster gets the default.
 public struct ClusterOptions: Sendable {
-    /// The number of nodes, each in a separate process. The default is 4.
+    /// The number of nodes, each in a separate process. The default is 4, or three per validator with sentries.
     public var nodes: Int?
     /// The time between blocks in seconds. The default is 2.
     public var blockTime: UInt64?
@@ -26,9 +28,10 @@ public struct ClusterOptions: Sendable {
     package var countedPorts: [String: Int] = [:]
     /// The binary on which a node restarts after a fault has killed it; nil for the same binary.
     package var upgrade: String?
-    /// The number of signers, which are the first nodes. By default all nodes are signers, up to `maxSigners`.
+    /// The number of validators, which are the first nodes. By default all nodes are validators, or a third of them
+    /// with sentries, up to `maxSigners`.
     public var signers: Int?
-    /// The weights of the signers, in the order of the nodes. By default there are none.
+    /// The weights of the validators, in the order of the nodes. By default there are none.
     package var weights: [UInt64]?
     /// The name of the consensus. The default is Clique.
     public var consensus: String?
@@ -36,7 +39,7 @@ public struct ClusterOptions: Sendable {
     package var fork: Fork?
     /// A hard fork of a new cluster's chain, with its time in seconds since the Unix epoch.
     var hardFork: (fork: Fork, unixTime: UInt64)?
-    /// The consensus types whose names `consensus` may have.
+    /// The consensus implementations that `consensus` may name.
     public var plugins: [any ConsensusPlugin.Type] = [Clique.self]
     /// The names of the applications that a new cluster's chain has.
     package var applications: [String] = []
@@ -45,26 +48,25 @@ public struct ClusterOptions: Sendable {
         get { Topology(shape) }
         set { shape = newValue?.shape }
     }
-    /// The topology, with the shapes that `Topology` lacks.
+    /// The topology as a `NetworkShape`, which has more cases than the public `Topology`.
     package var shape: NetworkShape?
     /// The seed of a random topology. The default is 1.
     public var seed: UInt64?
-    /// Whether the nodes talk over IPv6 (::1). By default they talk over IPv4.
+    /// Whether the nodes connect over IPv6 (::1). The default is IPv4.
     public var isIPv6: Bool?
-    /// Enode URLs and records that all nodes know from the start, besides one node of the cluster.
+    /// The enode URLs and ENRs of bootnodes that every node uses in addition to those within the cluster.
     public var bootnodes: [String] = []
     /// The maximum number of peers of each node; nil for the node's default.
     public var maxPeers: Int?
     /// Whether the nodes serve metrics, and the cluster writes configuration files for Prometheus.
     public var metrics = false
-    /// The capabilities that programs outside the nodes serve, as `NAME/VERSION/COUNT`. Each node has a socket for
-    /// each of them.
+    /// The capabilities that external plugins serve, as `NAME/VERSION/COUNT`. Each node has one socket per capability.
     public var sidecars: [String] = []
     /// Further options of `starling node` for each node.
     public var nodeOptions: [String] = []
     /// Further options for single nodes, by index.
     var optionsByNode: [[String]] = []
-    /// Whether each node has a public address of its own. Only for a process inside `PublicAddresses`.
+    /// Whether each node has its own public IP address. This requires the network namespace of `PublicAddresses`.
     var hasPublicAddresses: Bool = false
     /// Stop with success as soon as every node has this block with the same hash.
     public var untilBlock: UInt64?
@@ -74,7 +76,7 @@ public struct ClusterOptions: Sendable {
     /// The maximum time in seconds until all nodes have started, and until `untilBlock` and `untilPeered` are true.
     /// Nil for 120, or 4 per node if that is more.
     public var timeout: Double?
-    /// The folder of the cluster; nil for a temporary folder, which is removed at the end.
+    /// The cluster's directory; nil for a temporary one, which is removed on exit unless there was a failure.
     public var datadir: String?
     /// Whether to start a node again after it has died.
     public var restart = false
@@ -89,7 +91,8 @@ public struct ClusterOptions: Sendable {
     public var baseHTTPPort: Int?
     /// The first node's BitTorrent port, like `basePort`; nil if the nodes don't use BitTorrent.
     package var baseTorrentPort: Int?
-    /// DHT nodes outside the cluster, as `HOST:PORT`. The nodes join through these and through the cluster's first nodes.
+    /// DHT nodes outside the cluster, as `HOST:PORT`. The nodes join through these and through the cluster's first
+    /// nodes.
     package var dhtBootstrap: [String] = []
     /// The `--verbosity` of each node.
     public var verbosity = 3
@@ -97,16 +100,16 @@ public struct ClusterOptions: Sendable {
     public var executable: String
     /// How another terminal starts `starling`, for the commands that the cluster prints.
     package var command = "starling"
-    /// Whether the nodes of `executable` inject faults into themselves.
+    /// Whether `executable` supports fault injection; see `FaultReceiver`.
     package var takesFaults = false
     /// The delays, jitter and loss between the nodes; nil for none.
     package var links: LinkModel?
     package var transport: ClusterTransport = .tcp
     /// The executable of a go-ethereum that runs beside the nodes.
     package var geth: String?
-    /// The values of the command-line options that a resumed cluster doesn't apply again, by name.
+    /// The command-line options that apply only to this run, by name. A resumed cluster reports those that it lacks.
     var runOptions: [String: String] = [:]
-    /// Whether it prints nothing while it runs.
+    /// Whether the cluster prints nothing while it runs.
     var isQuiet = false
 
     /// Creates the default options.
@@ -114,8 +117,9 @@ public struct ClusterOptions: Sendable {
 
     /// The maximum number of nodes. Each is a process with two ports, and few machines can run more.
     public static let maxNodes = 1000
-    /// The maximum number of signers, unless `signers` says more. The keys of this many signers are recognized as publicly known
-    /// (`NetworkDefinition.hasPublicSigners`).
+    /// The maximum number of validators, unless `signers` is higher.
+    ///
+    /// The keys of this many validators are recognized as publicly known (`NetworkDefinition.hasPublicSigners`).
     public static let maxSigners = 64
 
     /// The options of `starling node` that the cluster sets itself.

@@ -6,7 +6,7 @@ import Networks
 import Primitives
 
 extension ClusterRecord {
-    /// The genesis options that were given, as texts to compare when the cluster resumes. They don't reveal the mnemonic.
+    /// Returns a string for each given genesis option, to compare when the cluster resumes. None reveals the mnemonic.
     static func fingerprints(of recipe: GenesisRecipe, storedFirst: Address? = nil) throws(ClusterError) -> [String:
         String]
     {
@@ -32,7 +32,8 @@ extension ClusterRecord {
         }
     }
 
-    /// The funded accounts of the mnemonic, with their keys if it is anvil's. Any other mnemonic may be secret.
+    /// The funded accounts of the mnemonic. Keys are included only for anvil's mnemonic, because any other may be
+    /// secret.
     var mnemonicAccounts: [(address: Address, key: PrivateKey?)] {
         let addresses = (accounts ?? []).compactMap { Address(hex: $0) }
         var standard = GenesisRecipe()
@@ -65,7 +66,8 @@ extension ClusterRecord {
         return genesis
     }
 
-    /// Reads the genesis of the cluster in a directory. It is never rebuilt, because the defaults differ between releases.
+    /// Reads the genesis of the cluster in a directory. It is never rebuilt, because the defaults differ between
+    /// releases.
     static func storedGenesis(in folder: String) throws(ClusterError) -> Genesis {
         do { return try GenesisFile.load(folder + "/genesis.json") } catch {
             throw .folder("\(error) Restore the file, or use another --datadir.")

@@ -7,13 +7,13 @@ import Links
 import Networks
 import Primitives
 
-/// The parameters of a cluster. They are stored in its folder as `cluster.json`, so that the cluster can be
-/// continued.
+/// The parameters of a cluster, which are stored as `cluster.json` in its directory so that it can be resumed.
 struct ClusterRecord: Codable, Equatable {
     /// The number of nodes at creation.
     let nodes: Int
     let blockTime: UInt64
-    /// Nil if an older version wrote the file; then all nodes seal. The following properties are nil then, too.
+    /// The number of validators at genesis. This and the following properties are nil in files of early releases; see
+    /// `signerCount` for the default.
     var signers: Int?
     var consensus: String?
     var topology: String?
@@ -21,7 +21,7 @@ struct ClusterRecord: Codable, Equatable {
     var ports: PortPlan?
     var isIPv6: Bool?
     var fork: String?
-    /// Nil if the signers have none.
+    /// The validators' weights; nil if they have none.
     var weights: [UInt64]?
     /// Nil if the chain has none.
     var applications: [String]?
@@ -29,11 +29,11 @@ struct ClusterRecord: Codable, Equatable {
     var gasLimit: UInt64?
     /// The funded addresses of the mnemonic; nil in clusters of earlier releases.
     var accounts: [String]?
-    /// See `fingerprints`.
+    /// The result of `fingerprints` for the options with which the cluster was created.
     var genesisOptions: [String: String]?
     /// The settings of the nodes that were added, removed or restarted, by index.
     var members: [Int: NodeSettings]?
-    /// The `ClusterOptions.runOptions` of the last run, so that the next one can name those that it lacks.
+    /// The `ClusterOptions.runOptions` of the last run, so that the next run can report the options that it lacks.
     var runOptions: [String: String]?
 
     static let name = "cluster.json"
@@ -65,7 +65,7 @@ struct ClusterRecord: Codable, Equatable {
         applications = options.applications.isEmpty ? nil : options.applications
     }
 
-    /// Reads the record of a folder; nil if there is none.
+    /// Reads `cluster.json` from a directory; nil if there is no such file.
     init?(folder: String) throws(ClusterError) {
         let path = folder + "/" + Self.name
         guard let data = FileManager.default.contents(atPath: path) else { return nil }
@@ -91,6 +91,7 @@ struct ClusterRecord: Codable, Equatable {
     var consensusName: String { consensus ?? Clique.title }
     /// Clusters of earlier releases have the rules of London.
     var forkName: String { fork ?? Fork.london.name }
+    /// The parsed `topology`.
     var wiring: NetworkShape { topology.flatMap { NetworkShape($0) } ?? .discovery }
 
     /// Nil unless the topology is `sentries`.
@@ -100,7 +101,7 @@ struct ClusterRecord: Codable, Equatable {
         }
     }
 
-    /// Where its nodes listen for peers.
+    /// The loopback address on which the nodes listen for peers by default.
     var address: IPAddress { isIPv6 == true ? .v6(0, 1) : .loopback }
 
     /// Throws if an option differs from the cluster's parameters.

@@ -2,7 +2,7 @@ import Foundation
 import NIOCore
 import Primitives
 
-/// Ports that are free for both TCP and UDP.
+/// Finds ports that are free for both TCP and UDP.
 package enum FreePorts {
     /// The reason why a port can't be opened.
     enum Refusal: Equatable {
@@ -29,7 +29,7 @@ package enum FreePorts {
     /// The reason why a port can't be opened for TCP or UDP; nil if it can.
     static func probe(_ port: UInt16) -> Refusal? { probe(port, on: .loopback) }
 
-    /// Whether a port on 127.0.0.1 is free, where a program that listens on all addresses has it too.
+    /// Whether a port is free on 127.0.0.1. A process that listens on all addresses also occupies it there.
     package static func isFree(_ port: UInt16, isUDP: Bool) -> Bool {
         probe(isUDP ? SOCK_DGRAM : SOCK_STREAM, port, .loopback) != .inUse
     }

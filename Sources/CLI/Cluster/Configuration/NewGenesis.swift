@@ -8,18 +8,18 @@ import Scenarios
 
 /// Builds the genesis of a cluster, an export or `genesis new`: the user's recipe with a consensus and its validators.
 package struct NewGenesis {
-    /// The name of the consensus that has no validators in its genesis.
+    /// The name of proof of stake, which has no validators in its genesis.
     package static let proofOfStake: String = ProofOfStake.title
 
     private let recipe: GenesisRecipe
     private let plugin: any ConsensusPlugin.Type
     private let validators: [Address]
     private let period: UInt64
-    /// In the order of the validators.
+    /// The validators' weights, in the order of `validators`.
     package var weights: [UInt64]?
-    /// Nil for the recipe's default.
+    /// The fork that is active at genesis; nil for the recipe's default.
     package var fork: Fork?
-    /// Seconds since the Unix epoch. A template keeps its own.
+    /// The genesis timestamp in seconds since the Unix epoch. It is ignored if the recipe has a template.
     package var timestamp: UInt64 = 0
     package var accounts: [GenesisAllocation] = []
     package var applications: [String] = []

@@ -59,6 +59,7 @@ extension ClusterLayout {
         return arguments + node.settings.options
     }
 
+    /// The indices of a node's bootnodes within the cluster.
     private func entryNodes(of index: Int) -> [Int] {
         // After a membership change, any single node may be gone.
         guard record.members == nil || sentryPlan != nil else {

@@ -6,7 +6,7 @@ struct PortPlan: Codable, Equatable {
     var rpc: [UInt16]
     /// The BitTorrent and DHT port of each node; nil if the nodes don't use BitTorrent.
     var torrent: [UInt16]?
-    /// True if the JSON-RPC ports are the standard ones and nobody has asked for them; otherwise nil.
+    /// True if the JSON-RPC ports are the `StandardPorts` by default rather than by the user's choice; otherwise nil.
     var isStandard: Bool?
 
     enum Side: String, CaseIterable {
@@ -55,7 +55,7 @@ struct PortPlan: Codable, Equatable {
             }
         }
         isStandard = (rpcBase ?? 0) == 0 ? kept?.isStandard : nil
-        // Nobody has asked for the standard ports, so they give way to other programs.
+        // The user didn't choose the standard ports, so the cluster moves to other ports if they are taken.
         if isStandard == true, !hasStandard || asked[.rpc]?.allSatisfy({ probe($0) == nil }) != true {
             asked[.rpc] = nil
             isStandard = nil
@@ -107,7 +107,7 @@ struct PortPlan: Codable, Equatable {
         return (base...last).map { UInt16($0) }
     }
 
-    /// The first free ports from the first standard port on; nil if that one isn't free.
+    /// The lowest free ports from 8545 upwards; nil if 8545 itself isn't free.
     private static func standard(
         _ count: Int, without taken: Set<UInt16>, _ probe: (UInt16) -> FreePorts.Refusal?
     ) -> [UInt16]? {

@@ -1,9 +1,9 @@
 import Foundation
 
-/// The right to the ports where wallets and scripts look for JSON-RPC: 8545 and those after it.
+/// A lock on the standard JSON-RPC ports, which wallets and scripts expect: 8545 and the following ones.
 ///
-/// Only one cluster of a user has it at a time. Otherwise two clusters that start together would both find the ports
-/// free. The system takes it back when the process ends for any reason.
+/// Only one of a user's clusters holds it at a time. Otherwise two clusters that start together would both find the
+/// ports free. The operating system releases it when the process exits for any reason.
 final class StandardPorts {
     static let first: UInt16 = 8545
 
@@ -16,7 +16,7 @@ final class StandardPorts {
             + (stat("/proc/self/ns/net", &namespace) == 0 ? "-\(namespace.st_ino)" : "")
     }
 
-    /// Nil if another cluster has it.
+    /// Takes the lock; nil if another cluster holds it, or if the lock file can't be opened.
     init?(lockFile: String = defaultLockFile) {
         guard UnixSocket.isOwnFolder else { return nil }
         let lock = open(lockFile, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)

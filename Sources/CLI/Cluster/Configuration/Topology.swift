@@ -12,7 +12,7 @@ public enum Topology: Hashable, Sendable, CustomStringConvertible {
     /// Each node is connected to at least this many random nodes. The graph is connected.
     case random(Int)
 
-    /// The accepted texts, for error messages and help.
+    /// The accepted values, for error messages and help.
     public static let forms = "discovery, full, ring or random-K (such as random-8)"
 
     /// Parses `discovery`, `full`, `ring` or `random-K`; nil for anything else.
@@ -42,11 +42,11 @@ public enum Topology: Hashable, Sendable, CustomStringConvertible {
 
     public var description: String { shape.description }
 
-    /// The nodes from which a node begins its discovery.
+    /// Returns the indices of a node's bootnodes.
     ///
-    /// Of the first eight, the first knows the second and the others know the first. Later nodes know eight around half their own
-    /// index, which run by then. One bootnode for all has no more of the processors than any other process, so it answers after
-    /// discovery's half second, and late nodes stay alone.
+    /// Among the first eight nodes, the first uses the second, and the others use the first. Each later node uses eight
+    /// nodes at about half its own index, which are running by then. A single bootnode for all would get no more CPU
+    /// time than any other process. It would miss discovery's timeout of 0.5 s, and leave late nodes without peers.
     static func bootnodes(of node: Int, among count: Int) -> Range<Int> {
         guard node >= 8 else { return node == 0 ? 1..<min(2, count) : 0..<1 }
         let first = max(0, node / 2 - 6)
@@ -55,7 +55,7 @@ public enum Topology: Hashable, Sendable, CustomStringConvertible {
 }
 
 extension NetworkShape {
-    /// As `neighbours`, with the error of the cluster's option.
+    /// Returns `neighbours`, and reports a failure as an error of `--topology`.
     func checkedNeighbours(nodes: Int, seed: UInt64) throws(ClusterError) -> [[Int]]? {
         do { return try neighbours(nodes: nodes, seed: seed) } catch { throw .topology("--topology \(error)") }
     }

@@ -6,6 +6,7 @@ struct Ballot {
     var propose: String { consensus == .clique ? "clique_propose" : "qbft_proposeValidatorVote" }
     var discard: String { consensus == .clique ? "clique_discard" : "qbft_discardValidatorVote" }
 
+    /// Whether the consensus admits and removes validators without a vote: proof of stake and proof of work.
     static func isUnneeded(_ status: ControlReply) -> Bool {
         [NewGenesis.proofOfStake, ProofOfWork.title].contains(status.consensus)
     }

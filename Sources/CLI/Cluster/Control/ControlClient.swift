@@ -39,11 +39,11 @@ package struct ControlClient: Sendable {
         try ControlReply.accepted(Self.ask(request, at: path))
     }
 
-    /// The process of the cluster; nil if it has ended, or is in another namespace of processes.
+    /// The cluster's process ID; nil if it has exited, or is in another PID namespace.
     var process: pid_t? {
         guard let socket = UnixSocket.connect(to: path) else { return nil }
         defer { socket.end() }
-        // unix(7): `struct ucred` has the process, the user and the group.
+        // unix(7): `struct ucred` consists of the process, user and group IDs.
         var (credentials, size) = ([Int32](repeating: 0, count: 3), socklen_t(12))
         let result = getsockopt(socket.descriptor, SOL_SOCKET, SO_PEERCRED, &credentials, &size)
         return result == 0 && credentials[0] > 0 ? credentials[0] : nil
@@ -76,7 +76,7 @@ package struct ControlClient: Sendable {
         return socket.readLine(atMost: 64 << 20).flatMap { try? JSONDecoder().decode(ControlReply.self, from: $0) }
     }
 
-    /// Whether two paths lead to the same folder if links are followed.
+    /// Whether two paths refer to the same directory after symbolic links are resolved.
     private static func isSame(_ one: String, _ other: String) -> Bool {
         var (a, b) = (stat(), stat())
         return one == other

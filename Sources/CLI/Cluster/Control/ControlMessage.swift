@@ -3,7 +3,6 @@ import Foundation
 
 /// A request from another terminal to a running cluster.
 package struct ControlRequest: Codable, Sendable {
-    /// The command.
     package enum Command: String, Codable, Sendable {
         case status, info, stop, start, pause, resume, disrupt, join, add, remove, configure
     }
@@ -13,9 +12,12 @@ package struct ControlRequest: Codable, Sendable {
     package var nodes: [String]
     /// Only for `disrupt`.
     var change: FaultChange?
-    /// For `add`, and for `configure`, which applies from a node's next start on.
+    /// The node's settings, for `add` and `configure`. After `configure`, they apply from the node's next start.
     var settings: NodeSettings?
-    /// The settings to store while `settings` are unproven, so that a cluster that is killed meanwhile resumes without those.
+    /// The settings that the cluster stores while `settings` are unproven; nil once they are proven.
+    ///
+    /// Settings are *unproven* until the `MembershipChange` has seen the node work with them. If the cluster or the
+    /// command is killed before that, the node returns to the fallback.
     var fallback: NodeSettings?
 
     package init(_ command: Command, nodes: [String] = []) {
@@ -35,14 +37,14 @@ package struct ControlReply: Codable, Sendable {
     package struct Node: Codable, Sendable {
         package var name: String
         package var state: NodeState
-        /// How the node ended, with the last line of its log; nil if it isn't dead.
+        /// The node's exit status and the last line of its log; nil if it isn't dead.
         package var note: String?
         package var rpc: String
         package var pid: Int32?
         package var height: UInt64?
         package var peers: Int?
-        /// `cut off`, `no peers`, `behind` or `stalled` if the node responds but doesn't follow the chain. Views show it
-        /// instead of `state`.
+        /// `cut off`, `no peers`, `behind` or `stalled` if the node responds but doesn't follow the chain. Views show
+        /// it instead of `state`.
         package var condition: String?
         var hash: String?
         /// The address of its validator key.
@@ -60,7 +62,7 @@ package struct ControlReply: Codable, Sendable {
         var isAway: Bool { [.paused, .stopping, .stopped, .removed].contains(state) }
     }
 
-    /// A fault that is in force.
+    /// An active fault.
     package struct Fault: Codable, Sendable {
         package let name: String
         package let text: String
@@ -68,7 +70,7 @@ package struct ControlReply: Codable, Sendable {
         package let secondsLeft: Int?
     }
 
-    /// The reason why the request was refused; nil if it was carried out.
+    /// The reason why the request was refused; nil if it succeeded.
     package var refusal: String?
     package var folder: String
     package var nodes: [Node]
@@ -76,7 +78,7 @@ package struct ControlReply: Codable, Sendable {
     package var manifest: String?
     /// Only for `join`.
     package var joinInfo: JoinInfo?
-    /// This and the following are missing in the replies of earlier releases.
+    /// The active faults. This and the following properties are missing in the replies of earlier releases.
     package var faults: [Fault]?
     /// Nil while the chain produces blocks.
     package var stall: ChainStall?
@@ -85,6 +87,7 @@ package struct ControlReply: Codable, Sendable {
     /// A sentence for the user; nil unless a proof-of-stake chain has stopped finalizing.
     package var finalityStall: String?
     var roster: Roster?
+    /// The dashboard's URL.
     var page: String?
     var consensus: String?
     var blockTime: UInt64?
@@ -93,7 +96,7 @@ package struct ControlReply: Codable, Sendable {
     var highestBlock: UInt64?
     /// The nodes that haven't reported a head since the cluster started.
     var unknownHeads: [String]?
-    /// Those of the cluster's own nodes.
+    /// The settings of the cluster's own nodes, by index.
     var settings: [NodeSettings]?
     /// Whether a node has unproven settings, which the cluster reverts unless a change is running.
     var hasUnprovenSettings: Bool?
@@ -105,7 +108,8 @@ package struct ControlReply: Codable, Sendable {
         return reply
     }
 
-    /// Requests the validator set from a node, sets each node's `isValidator`, and returns the set as a line for the user.
+    /// Requests the validator set from a node, sets each node's `isValidator`, and returns the set as a line for the
+    /// user.
     package mutating func addValidatorSet() async -> String {
         let census = (try? await ValidatorCensus.take(self)) ?? ValidatorCensus(status: self)
         if let validators = census.validatorIndices {

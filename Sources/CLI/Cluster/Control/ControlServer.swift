@@ -2,14 +2,14 @@ import Dispatch
 import Foundation
 import Synchronization
 
-/// Receives requests from other terminals, one at a time. The cluster's own task answers them.
+/// Receives requests from other terminals, one at a time, and queues them for the supervisor's loop.
 ///
 /// `@unchecked Sendable`: `waiting` and `isEnded` are accessed only under `lock`.
 final class ControlServer: @unchecked Sendable {
     /// A request whose sender waits for the reply.
     struct Pending: Sendable {
         let request: ControlRequest
-        /// To be called once; with nil if the cluster is ending.
+        /// Sends the reply. Call it once, with nil if the cluster is shutting down.
         let answer: @Sendable (ControlReply?) -> Void
     }
 
@@ -58,7 +58,7 @@ final class ControlServer: @unchecked Sendable {
         socket.end()
     }
 
-    /// Asks the cluster from inside its process.
+    /// Submits a request from within the cluster's own process, and returns the reply.
     ///
     /// - Throws: `control` if the cluster refuses the request, or doesn't respond.
     func reply(to request: ControlRequest) async throws(ClusterError) -> ControlReply {
@@ -76,7 +76,7 @@ final class ControlServer: @unchecked Sendable {
         if !isOpen { pending.answer(nil) }
     }
 
-    /// Waits for the cluster's reply; nil if the cluster is ending.
+    /// Waits up to 5 s for the cluster's reply; nil if there is none, or if the cluster is shutting down.
     private func ask(_ request: ControlRequest) -> ControlReply? {
         let answered = DispatchSemaphore(value: 0)
         let reply = Mutex<ControlReply?>(nil)

@@ -3,9 +3,10 @@ import Faults
 import Foundation
 import Links
 
-/// Adds, removes and restarts the nodes of a running cluster. A step that fails is rolled back, and the error says what state remains.
+/// Adds, removes and restarts the nodes of a running cluster.
 ///
-/// It runs in the user's terminal, so the supervisor never waits for a sync or a vote.
+/// A step that fails is rolled back, and the error describes the resulting state. The change runs in the process of the
+/// user's command, so the supervisor never waits for a sync or a vote.
 package struct MembershipChange {
     typealias Node = ControlReply.Node
 
@@ -20,7 +21,7 @@ package struct MembershipChange {
         base = MembershipSteps(cluster: cluster, timeout: timeout, isInterrupted: isInterrupted, report: report)
     }
 
-    /// Returns when the new node has caught up, and has proposed a block if it is a validator.
+    /// Adds a node, and waits until it has caught up and, if it is a validator, has proposed a block.
     package func add(_ settings: NodeSettings) async throws(ClusterError) {
         try await perform(changingPeers: true) { (steps, before, state) throws(ClusterError) in
             let ballot = settings.isValidator ? try Ballot(before.status, remedy: "remove --validator") : nil
@@ -61,7 +62,8 @@ package struct MembershipChange {
     private func withdraw(_ node: Node, after ballot: Ballot?, _ steps: MembershipSteps) async throws(ClusterError) {
         steps.report("\(node.name): rolling back")
         if let ballot {
-            // The quorum may need the node by now, and a block on its way may still carry the deciding vote.
+            // The node restarts as a validator and is voted out: the quorum may already need it, and a block in flight
+            // may still carry the deciding vote.
             try await steps.restart(
                 node.name, with: NodeSettings(isValidator: true), fallback: NodeSettings(isValidator: true))
             try await steps.awaitParticipation(of: node)
@@ -70,7 +72,7 @@ package struct MembershipChange {
         _ = try steps.cluster.ask(ControlRequest(.remove, nodes: [node.name]))
     }
 
-    /// Deletes the nodes' databases last, once the chain is known to continue without them.
+    /// Removes nodes. Their databases are deleted last, once the chain is known to continue without them.
     ///
     /// - Parameter skipsVote: whether to leave the nodes' keys in the validator set.
     package func remove(_ names: [String], skipsVote: Bool) async throws(ClusterError) {
@@ -105,7 +107,9 @@ package struct MembershipChange {
         }
     }
 
-    /// Withdraws the votes that a killed `add` may have left, which could elect a node after its removal. Returns the census after that.
+    /// Withdraws any votes left by a killed `add` command, and returns a new census.
+    ///
+    /// Such votes could otherwise elect a node after its removal.
     private func endCandidacies(of names: [String], _ steps: MembershipSteps, _ census: ValidatorCensus)
         async throws(ClusterError) -> ValidatorCensus
     {
@@ -122,7 +126,7 @@ package struct MembershipChange {
         return try await steps.census()
     }
 
-    /// Stops validators that will stay in the set, and starts them again unless the chain continues.
+    /// Tests a removal without a vote: stops the validators, and starts them again if the chain doesn't continue.
     private func rehearseRemoval(
         of validators: [Node], _ steps: MembershipSteps, _ before: ValidatorCensus, _ state: inout String
     ) async throws(ClusterError) {
@@ -145,7 +149,9 @@ package struct MembershipChange {
         }
     }
 
-    /// Restarts one node at a time. The first that doesn't take part again gets its settings back, and ends the change.
+    /// Restarts nodes one at a time.
+    ///
+    /// If a node fails to take part in the chain again, it gets its previous settings back, and the change ends.
     package func restart(_ names: [String], with changes: NodeSettings) async throws(ClusterError) {
         try await perform(changingPeers: false) { (steps, before, state) throws(ClusterError) in
             try await RollingRestart(steps: steps, before: before, changes: changes).run(
@@ -153,9 +159,10 @@ package struct MembershipChange {
         }
     }
 
-    /// Runs a change while no other one does, because two that each leave a quorum might not do so together.
+    /// Runs a change under a lock, because two changes that each preserve the quorum might break it together.
     ///
-    /// - Parameter body: keeps its last argument up to date, a description of the state after a failure.
+    /// - Parameter body: performs the change. It keeps its last argument up to date with a description of the state
+    ///   that a failure would leave.
     private func perform(
         changingPeers: Bool, _ body: (MembershipSteps, ValidatorCensus, inout String) async throws(ClusterError) -> Void
     ) async throws(ClusterError) {
@@ -179,7 +186,8 @@ package struct MembershipChange {
         }
     }
 
-    /// Takes the lock on the cluster's directory, unless the cluster needs it to roll back the change of a killed command.
+    /// Takes the lock on the cluster's directory, unless the cluster needs it to roll back the change of a killed
+    /// command.
     private func acquire(_ lock: Int32) throws(ClusterError) -> Bool {
         guard flock(lock, LOCK_EX | LOCK_NB) == 0 else { return errno != EWOULDBLOCK }
         guard try status(changingPeers: false).hasUnprovenSettings == true else { return true }

@@ -12,7 +12,7 @@ struct MembershipSteps {
     /// The seconds between the blocks of an idle chain, if that exceeds the block time.
     var emptyBlockPeriod: UInt64?
 
-    /// The steps for a rollback, which neither Ctrl-C nor a short `--timeout` cuts off.
+    /// A copy for rollbacks, which neither Ctrl-C nor a short `--timeout` interrupts.
     var undoing: MembershipSteps {
         MembershipSteps(
             cluster: cluster, timeout: nil, isInterrupted: { false }, report: report, emptyBlockPeriod: emptyBlockPeriod
@@ -20,7 +20,8 @@ struct MembershipSteps {
     }
 
     func census() async throws(ClusterError) -> ValidatorCensus {
-        // A node may be busy, or may have exited since its last poll. Polls of different ages can make all nodes seem cut off.
+        // Retries, because a node may be busy or may have exited since its last poll, and polls of different ages can
+        // make all nodes seem cut off.
         for _ in 0..<10 {
             let status = try cluster.ask(ControlRequest(.status))
             if let census = try? await ValidatorCensus.take(status),
@@ -69,7 +70,9 @@ struct MembershipSteps {
         report("\(name): up at block \(node.height ?? 0)")
     }
 
-    /// Fails at once for a validator that says that it doesn't sign. Under proof of stake, no execution client does.
+    /// Throws if a validator reports that it doesn't seal blocks.
+    ///
+    /// The check is skipped under proof of stake, where no execution client seals.
     func checkSigning(_ node: ControlReply.Node, _ census: ValidatorCensus) async throws(ClusterError) {
         guard node.validator != nil, census.status.consensus != NewGenesis.proofOfStake,
             (try? await node.client?.call("starling_status"))?.json["sealing"] == .bool(false)
@@ -91,7 +94,7 @@ struct MembershipSteps {
         report("\(node.name): \(goal), seen at block \(block ?? 0)")
     }
 
-    /// Waits until a node other than these has a block.
+    /// Waits until an online node that isn't in `names` has reached a block number.
     func awaitBlock(_ number: UInt64, without names: [String], toBe goal: String) async throws(ClusterError) {
         guard let name = names.first else { return }
         try await wait(on: name, toBe: goal, mayBeDead: true) { _, status in
@@ -99,7 +102,7 @@ struct MembershipSteps {
         }
     }
 
-    /// Has all running validators vote until each of them has the new set, and then discards their votes.
+    /// Casts the vote on every running validator, waits until they have the new validator set, and discards the votes.
     func vote(_ ballot: Ballot, on node: ControlReply.Node, adds: Bool) async throws(ClusterError) {
         let address = node.validator?.lowercased() ?? ""
         let goal = adds ? "voted in" : "voted out"

@@ -1,8 +1,9 @@
 import Foundation
 import NodeRPC
 
-/// Looks for evidence that a node takes part in the chain: a new block that another node has too. A validator of Clique, QBFT or proof
-/// of stake must have proposed it.
+/// Looks for evidence that a node takes part in the chain: a new block that both it and another node have.
+///
+/// If the node is a validator of Clique, QBFT or proof of stake, it must also have proposed that block.
 struct Participation {
     private let node: ControlReply.Node
     private let client: RPCClient?
@@ -26,7 +27,7 @@ struct Participation {
 
     var goal: String { mustPropose ? "proposing blocks" : "following new blocks" }
 
-    /// Returns the number of the block that proves it; nil if there is none yet.
+    /// Returns the number of the block that proves participation; nil if there is none yet.
     mutating func evidence(in status: ControlReply) async -> UInt64? {
         let others = ValidatorCensus(status: status).online.filter { $0.name != node.name }
         guard let client, let witness = (others.max { $0.height ?? 0 < $1.height ?? 0 } ?? node).client else {

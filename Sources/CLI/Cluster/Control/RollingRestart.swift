@@ -1,4 +1,6 @@
-/// Restarts nodes one at a time. The cluster stores a node's new settings only once the node has taken part with them.
+/// Restarts nodes one at a time.
+///
+/// The cluster stores a node's new settings only after the node has taken part in the chain with them.
 struct RollingRestart {
     typealias Node = ControlReply.Node
 
@@ -18,7 +20,7 @@ struct RollingRestart {
                 let (old, new) = settings(of: node)
                 try await steps.restart(node.name, with: new, fallback: old)
                 try await steps.checkSigning(node, before)
-                // A halted chain can't show that a node takes part, and the further restarts may be its remedy.
+                // A halted chain can't prove that a node takes part, and the remaining restarts may be what resumes it.
                 if before.isHalted, done.isEmpty, node.name != nodes.last?.name, try await steps.census().isHalted {
                     continue
                 }
@@ -57,7 +59,7 @@ struct RollingRestart {
         try steps.configure(node.name, settings(of: node).new, fallback: nil)
     }
 
-    /// Returns the state in which it leaves the node.
+    /// Restores a node's previous settings if possible, and returns a description of its resulting state.
     private func rollBack(_ node: Node) async -> String {
         let (old, new) = settings(of: node)
         guard new != old || steps.isInterrupted() else {
@@ -65,7 +67,8 @@ struct RollingRestart {
             return "\(node.name) keeps its settings, and may be down"
         }
         steps.report("\(node.name): rolling back")
-        // An earlier binary refuses a database that the new one has migrated.
+        // The new settings are the last resort, because an earlier binary refuses a database that the new one has
+        // migrated.
         for (settings, words) in [
             (old, "its previous settings again"), (new, "the new settings, because the previous ones fail"),
         ] {

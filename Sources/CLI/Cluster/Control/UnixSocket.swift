@@ -5,7 +5,7 @@ import StarlingLibC
 struct UnixSocket {
     let descriptor: Int32
 
-    /// The folder with the sockets of all clusters of this user. No other user may enter it.
+    /// The directory with the sockets of all clusters of this user. No other user may access it.
     ///
     /// It doesn't depend on TMPDIR, so it is the same in every terminal. It is short, because the length of a
     /// socket's path is limited.
@@ -29,8 +29,8 @@ struct UnixSocket {
         return socket
     }
 
-    /// Creates the folder if it doesn't exist, and checks its owner and permissions, because another user may have
-    /// created it.
+    /// Whether `folder` belongs to this user and is private, since another user may have created it. Creates it if
+    /// needed.
     static var isOwnFolder: Bool {
         mkdir(folder, 0o700)
         var info = stat()

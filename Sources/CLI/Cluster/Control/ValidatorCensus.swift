@@ -45,7 +45,7 @@ struct ValidatorCensus {
         node.validator.map { quorum?.validators.contains($0.lowercased()) ?? true } ?? false
     }
 
-    /// The indices of the nodes that validate; nil if votes decide that, and no node has reported their outcome.
+    /// The indices of the validator nodes; nil if the consensus elects validators, and no node has reported the set.
     var validatorIndices: Set<Int>? {
         guard quorum != nil || ![.clique, .qbft].contains(consensus) else { return nil }
         // Under proof of stake, go-ethereum proposes blocks without a key.
@@ -69,7 +69,8 @@ struct ValidatorCensus {
 
     func isOnline(_ node: Node) -> Bool { online.contains { $0.name == node.name } }
 
-    /// Whether a node follows the chain, and so can sign. One that is behind may have a full disk, or be on another branch.
+    /// Whether a node follows the chain, and so can sign. One that is behind may have a full disk, or be on another
+    /// branch.
     private func isCurrent(_ node: Node) -> Bool {
         isOnline(node) && node.state == .up && node.condition != ClusterHealth.Condition.behind.rawValue
     }
@@ -107,7 +108,7 @@ struct ValidatorCensus {
         let after = quorum.map {
             ValidatorQuorum(consensus, validators: $0.validators.dropLast(skipsVote ? 0 : leaving.count))
         }
-        // Removing only offline validators halts nothing, as long as the others can return.
+        // Removing only offline validators can't halt the chain, so remaining ones count even if they are offline too.
         let left = (leaving.contains(where: isOnline) ? staying.filter(isCurrent) : staying).count(where: isValidator)
         guard status.consensus != NewGenesis.proofOfStake || 3 * left >= 2 * staying.count(where: isValidator) else {
             throw .control(
@@ -119,7 +120,7 @@ struct ValidatorCensus {
             "the chain would halt: \(consensus) would need \(need), with \(left) available; \(remedy(among: staying))")
     }
 
-    /// Throws if the staying nodes have pruned the old blocks, and one of these nodes may still have them.
+    /// Throws if the remaining nodes have pruned the old blocks, and a node in `names` may still have them.
     ///
     /// - Parameter hasHistory: whether a node has block 1; nil if it doesn't respond.
     func checkHistory(without names: [String], hasHistory: (Node) async -> Bool?) async throws(ClusterError) {

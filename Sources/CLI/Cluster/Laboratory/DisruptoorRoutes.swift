@@ -3,7 +3,7 @@ import Faults
 import NodeRPC
 import Primitives
 
-/// The HTTP interface of disruptoor, so that scripts for it work with a cluster.
+/// The HTTP API of ethpandaops' disruptoor, so that scripts written for it work with a cluster.
 actor DisruptoorRoutes {
     private let control: ControlServer
     private var state = DisruptoorState()
@@ -11,9 +11,9 @@ actor DisruptoorRoutes {
 
     init(_ control: ControlServer) { self.control = control }
 
-    /// Answers one request after the other, so that nothing comes between `If-Match` and the change.
+    /// Handles requests serially, so that the `If-Match` check and the change are atomic.
     ///
-    /// - Parameter path: the part after the key.
+    /// - Parameter path: the part of the path after the access key.
     func answer(_ request: PageServer.Request, path: String) async -> PageServer.Answer {
         let task = Task { [last] in
             _ = await last?.value

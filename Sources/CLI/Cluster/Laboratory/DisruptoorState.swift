@@ -2,8 +2,9 @@ package import Faults
 import Foundation
 import NodeRPC
 
-/// Faults in the form of ethpandaops' disruptoor (its schemas/v1-state.json): partitions, isolations and shaping, of nodes that
-/// are chosen by labels.
+/// Faults in the format of ethpandaops' disruptoor (its schemas/v1-state.json).
+///
+/// A state lists partitions, isolations and traffic shaping, and selects nodes by their labels.
 package struct DisruptoorState: Sendable {
     private var entries: [(section: String, text: JSON, disruption: Disruption)] = []
 
@@ -44,7 +45,7 @@ package struct DisruptoorState: Sendable {
         }
     }
 
-    /// The document, without the entries that have been cleared since.
+    /// Returns the JSON document with only the entries whose faults are still active.
     func document(inForce names: Set<String>) -> [UInt8] {
         func section(_ name: String) -> JSON {
             .array(entries.filter { $0.section == name && names.contains($0.disruption.name) }.map(\.text))
@@ -58,7 +59,7 @@ package struct DisruptoorState: Sendable {
     private static func order(
         _ name: String, _ entry: JSON, isShaping: Bool, _ roster: Roster
     ) throws(Misstatement) -> FaultOrder {
-        // One connection carries both layers, so every scope means all traffic between peers.
+        // Consensus and execution traffic share one connection, so every scope means all traffic between peers.
         try check(words(entry["scope"]), "scope", among: ["cl_p2p", "el_p2p", "include_control"])
         try check(words(entry["direction"]), "direction", among: ["egress", "both"])
         let selectors = list(entry["groups"] ?? entry["target"] ?? entry["between"])
@@ -72,7 +73,9 @@ package struct DisruptoorState: Sendable {
         return order
     }
 
-    /// A node matches if it has one of the values of each label. It is execution client, beacon node and validator in one.
+    /// Returns the nodes that have one of the selector's values for each label.
+    ///
+    /// Every node matches every `client-type`, because it is execution client, beacon node and validator in one.
     private static func select(_ selector: JSON, _ roster: Roster) throws(Misstatement) -> Set<Int> {
         var nodes = try roster.select("all")
         guard selector.string != "all" else { return nodes }

@@ -3,14 +3,14 @@ import Foundation
 
 /// A request to change the faults of a cluster.
 package enum FaultChange: Codable, Sendable {
-    /// One more fault. It replaces one of the same name.
+    /// Adds a fault, replacing any with the same name.
     case add(FaultOrder)
-    /// Ends the fault of this name, or all.
+    /// Ends the fault with this name, or all faults if the name is nil.
     case clear(String?)
     case replace([Disruption])
 }
 
-/// The faults that are in force in a cluster, and when they end by themselves.
+/// The active faults of a cluster, with their expiry times.
 struct FaultList {
     private var entries: [(disruption: Disruption, end: Date?)] = []
 
@@ -19,7 +19,7 @@ struct FaultList {
 
     var disruptions: [Disruption] { entries.map(\.disruption) }
 
-    /// A change that is refused has no effect.
+    /// Applies a change. If this throws, the list is unchanged.
     mutating func apply(_ change: FaultChange, _ roster: Roster, at now: Date) throws(Misstatement) {
         var next = entries
         let names = disruptions.map(\.name)
@@ -58,7 +58,7 @@ struct FaultList {
         }
     }
 
-    /// Removes those whose time is over.
+    /// Removes the expired faults.
     mutating func expire(at now: Date) { entries.removeAll { $0.end.map { $0 < now } ?? false } }
 
     func shown(_ roster: Roster, at now: Date) -> [ControlReply.Fault] {

@@ -11,13 +11,14 @@ import Scenarios
 
 /// The node's side of a cluster's fault injection.
 ///
-/// The supervisor writes the node's faults to `faults.json` and sends a signal. So the faults apply from the node's first packet on,
-/// and a paused node can't block the supervisor. The node records the penalties that it gives other nodes of the cluster in
-/// `blame.json`, where they survive SIGKILL.
+/// The supervisor writes the node's faults to `faults.json` and sends a signal. So the faults apply from the node's
+/// first packet on, and a paused node can't block the supervisor. The node records the penalties that it gives other
+/// nodes of the cluster in `blame.json`, where they survive SIGKILL.
 ///
 /// It is `@unchecked Sendable`: all variables are only used on `queue`.
 package final class FaultReceiver: @unchecked Sendable {
-    /// The option of `starling node`, whose value is `INDEX/COUNT`.
+    /// The name of the `starling node` option that enables fault injection. Its value is `INDEX/COUNT`: the node's
+    /// index and the cluster's size.
     package static let option = "cluster-member"
     /// Processes ignore this signal by default, so it may arrive before the node has a handler.
     static let signal = SIGURG
@@ -31,12 +32,13 @@ package final class FaultReceiver: @unchecked Sendable {
     private let indices: [NodeID: Int]
     private let queue = DispatchQueue(label: "starling.faults")
     private let source: any DispatchSourceSignal
+    /// The bytes that may be written before the simulated disk is full; nil without that fault.
     private var room: Int?
     private var limitRoom: (@Sendable (Int?) -> Void)?
     private var blame = Blame()
     private var cases: [Blame.Case]
 
-    /// Nil unless `place` is a value of `option`.
+    /// Returns nil unless `place` has the form `INDEX/COUNT`.
     ///
     /// - Parameter address: the node's `--addr`.
     package init?(place: String, datadir: String, address: String? = nil) {

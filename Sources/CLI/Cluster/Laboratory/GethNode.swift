@@ -9,11 +9,13 @@ import Primitives
 import Scenarios
 import Synchronization
 
-/// go-ethereum as a guest of a cluster. With proof of stake, it is a validator of the simulated beacon chain. With Clique, the cluster
-/// sends it each head over the Engine API, and it downloads the blocks from its peers.
+/// A go-ethereum process that runs as a guest of a cluster.
+///
+/// With proof of stake, it is a validator of the simulated beacon chain. With Clique, the cluster sends it each head
+/// over the Engine API, and it downloads the blocks from its peers.
 final class GethNode: Sendable {
     static let name = "geth"
-    /// The recipient of its fees and withdrawals. The key is that of no node.
+    /// The recipient of go-ethereum's fees and withdrawals. No node of the cluster has this address.
     static let feeRecipient: Address = DevAccounts.signer(ClusterOptions.maxNodes)
 
     private struct State {
@@ -28,7 +30,9 @@ final class GethNode: Sendable {
     let engine: EngineClient
     private let state = Mutex(State())
 
-    /// Runs `init`, then the node, which is stopped when the cluster's pipe closes. The shell ends as the node does.
+    /// A shell script that runs `geth init` and then the node, and stops the node when the cluster's pipe closes.
+    ///
+    /// The node replaces the shell (`exec`), so the process's exit status is the node's.
     private static let script = """
         "$0" --datadir "$1" init "$1/genesis.json" || exit
         exec 3<&0
@@ -55,7 +59,8 @@ final class GethNode: Sendable {
         httpPort = ports.rpc[0]
         let enginePort = ports.p2p[0]
         let secret = EngineSecret.random()
-        // go-ethereum requires a terminal total difficulty. This one is never reached, and changes neither the genesis hash nor the fork ID.
+        // go-ethereum requires a terminal total difficulty. This one is never reached, and changes neither the genesis
+        // hash nor the fork ID.
         var genesis = layout.network.genesis
         if !layout.record.isProofOfStake { genesis.config.terminalTotalDifficulty = UInt256(UInt64(Int64.max)) }
         let settings = """
@@ -92,7 +97,7 @@ final class GethNode: Sendable {
         if !layout.record.isProofOfStake { Task { await keepInStep(clients[0]) } }
     }
 
-    /// - Parameter head: the hash of the best block among the nodes that it reaches.
+    /// - Parameter head: the hash of the highest head among the nodes that go-ethereum can reach.
     func follow(_ head: String?) { state.withLock { $0.head = head } }
 
     private func watch(_ client: RPCClient) async {
@@ -106,8 +111,10 @@ final class GethNode: Sendable {
         }
     }
 
-    /// Names one head at a time, and gives its download some seconds. A call lasts while go-ethereum waits for a peer that is cut
-    /// off, and heads that come in a burst after that can leave its download stuck.
+    /// Sends go-ethereum one fork choice update at a time, and allows about 5 s for each download.
+    ///
+    /// A call blocks while go-ethereum waits for a peer that is cut off, and a burst of heads after that can stall its
+    /// downloader.
     private func keepInStep(_ client: RPCClient) async {
         let none = JSON.string("0x" + String(repeating: "0", count: 64))
         while process.termination == nil {
@@ -148,7 +155,7 @@ final class GethNode: Sendable {
         return (try? PrivateKey(hex: String(contentsOfFile: path, encoding: .utf8)))?.publicKey.nodeID.hex
     }
 
-    /// Returns when it has ended.
+    /// Stops the process, kills it if it is still running after `seconds`, and waits for its exit.
     func stop(within seconds: Double) async {
         process.terminate()
         let limit = Date().addingTimeInterval(seconds)

@@ -3,17 +3,17 @@ import Networks
 
 /// What another client needs to join a cluster.
 package struct JoinInfo: Codable, Sendable {
-    /// By which faults choose the client.
+    /// The name with which faults select the client.
     let name: String
     let chainId: UInt64
     let networkId: UInt64
     let consensus: String
     let fork: String
-    /// The path of the file.
+    /// The path of the genesis file.
     let genesis: String
-    /// Through proxies, which have the faults of the client's links.
+    /// The enode URLs of proxies in front of the nodes. The proxies inject the faults of the client's links.
     let staticNodes: [String]
-    /// For discovery. No fault acts on connections that are found in this way.
+    /// The bootnodes for discovery. Connections to discovered nodes bypass the proxies, so no fault affects them.
     let bootnodes: [String]
 
     init(_ name: String, _ layout: ClusterLayout, staticNodes: [String]) {

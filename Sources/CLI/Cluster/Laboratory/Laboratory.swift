@@ -5,7 +5,11 @@ import NodeNIO
 import Primitives
 import SansIO
 
-/// The part of a running cluster that breaks it on purpose: it keeps the faults, and tells each node and proxy its share of them.
+/// The fault injection of a running cluster: it keeps the active faults, and gives each node and proxy its
+/// `FaultSheet`.
+///
+/// It also runs the simulated beacon chain, and manages *guests*: other clients, such as go-ethereum, that reach the
+/// nodes through fault-injecting proxies.
 struct Laboratory {
     private(set) var roster: Roster
     private(set) var geth: GethNode?
@@ -14,16 +18,16 @@ struct Laboratory {
     private var faults = FaultList()
     private var layout: ClusterLayout
     private let takesFaults: Bool
-    /// The distances between the nodes; nil if they have none.
+    /// The latency model of the links; nil if the cluster has none.
     private var geography: VirtualNetwork?
-    /// What the nodes and proxies were told last; nil if some haven't been told.
+    /// The faults that were last sent to the nodes and proxies; nil at the start, and after a node was added.
     private var told: [Disruption]?
     private var sheets: [FaultSheet?]
-    /// Other clients, in the order of the roster.
+    /// The guests, in the order of the roster.
     private var guests: [(board: FaultBoard, proxies: [FaultyProxy])] = []
 
     private static let maxGuests = 16
-    /// Another client gets a way to the first nodes. go-ethereum dials no more than this.
+    /// The number of nodes, from the first, for which a guest gets a proxy. go-ethereum dials no more than this.
     private static let maxProxies = 16
     private static let otherProgram =
         "faults and regions need an --executable of Starling 0.2.0 or later"
@@ -48,7 +52,7 @@ struct Laboratory {
         adopt(layout)
     }
 
-    /// Follows a membership change. Other clients come after the cluster's own nodes, so a new node shifts their indices.
+    /// Applies a membership change. Guests come after the cluster's own nodes, so a new node shifts their indices.
     mutating func adopt(_ layout: ClusterLayout) {
         self.layout = layout
         let nodes = layout.nodes
@@ -67,7 +71,7 @@ struct Laboratory {
         }
     }
 
-    /// What a node needs on its command line to take part.
+    /// A node's command-line options for the beacon chain and for fault injection.
     func arguments(of index: Int) -> [String] {
         (beacon?.arguments(of: layout.nodes[index].name) ?? [])
             + (takesFaults ? ["--\(FaultReceiver.option)", "\(index)/\(layout.nodes.count)"] : [])
@@ -102,9 +106,9 @@ struct Laboratory {
         faults.disruptions.first { [$0].fault(of: index).life != .running }?.name
     }
 
-    /// Brings nodes and proxies in line with the faults.
+    /// Applies the active faults to the nodes and proxies.
     ///
-    /// - Returns: what has changed, for the user.
+    /// - Returns: a message for the user about each fault that has begun or ended.
     mutating func enforce(on members: inout [ClusterMember], at now: Date) async throws(ClusterError) -> [String] {
         faults.expire(at: now)
         let disruptions = faults.disruptions
@@ -152,7 +156,7 @@ struct Laboratory {
         return sheet
     }
 
-    /// A link without faults. Its jitter has the mean of the simulator's.
+    /// The latency model's delay, jitter and loss between two nodes. The jitter has the same mean as in the simulator.
     private func way(_ index: Int, _ other: Int) -> LinkFault {
         guard let geography, index < roster.ownCount else { return .sound }
         let jitter = geography.model.jitter.inSeconds
@@ -162,9 +166,9 @@ struct Laboratory {
 
     // MARK: Other clients
 
-    /// Opens the proxies of another client, unless it has them.
+    /// Opens the proxies of a guest, unless they are already open.
     ///
-    /// - Returns: the enode URLs by which it reaches the nodes.
+    /// - Returns: the enode URLs with which the guest reaches the nodes.
     mutating func admit(_ name: String) async throws(Misstatement) -> [String] {
         guard layout.record.wiring == .discovery else {
             throw Misstatement(
@@ -204,7 +208,7 @@ struct Laboratory {
         geth = try GethNode(executable, layout, peers: peers)
     }
 
-    /// Names go-ethereum the best head on its side of all partitions.
+    /// Gives go-ethereum the highest head among the nodes that no partition separates from it.
     func leadGeth(_ rows: [StatusTable.Row]) {
         guard let geth else { return }
         let (guest, disruptions) = (roster.ownCount, faults.disruptions)

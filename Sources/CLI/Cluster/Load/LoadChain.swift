@@ -5,23 +5,23 @@ import NodeRPC
 import Primitives
 import Scenarios
 
-/// What a load must know of the chain before it signs.
+/// The chain parameters and nonces that a load test needs to sign its transactions.
 struct LoadChain: Sendable {
     var id: UInt64
     /// Nil before London.
     var baseFee: UInt256?
-    /// The version of blobs' sidecars: 1 from Osaka on (EIP-7594).
+    /// The blob sidecar version, which is 1 from Osaka on (EIP-7594).
     var sidecarVersion: UInt8 = 1
     /// Whether new state and calldata have Amsterdam's higher prices (EIP-8037, EIP-7976).
     var hasStateGas: Bool = false
-    /// No block up to this number can have a transaction of the load.
+    /// The number of the highest block that can't contain a transaction of this load test.
     var floor: UInt64 = 0
     /// The next nonce of each sender.
     var nonces: [Address: UInt64] = [:]
 }
 
 extension LoadChain {
-    /// What one node says.
+    /// One node's chain ID, head and pending nonces.
     private struct Survey: Sendable {
         let client: RPCClient
         let id: UInt64
@@ -42,9 +42,9 @@ extension LoadChain {
         }
     }
 
-    /// Asks the nodes. One that responds is enough.
+    /// Queries the nodes. One response is enough.
     ///
-    /// - Throws: if none does, if they have different chain ids, or if the chain can't take the plan's transactions.
+    /// - Throws: if no node responds, if their chain IDs differ, or if the chain can't accept the plan's transactions.
     init(_ plan: LoadPlan, _ clients: [RPCClient]) async throws(ClusterError) {
         let senders = plan.keys.map(\.publicKey.address)
         let (surveys, failure) = await Self.survey(clients, senders)
@@ -59,7 +59,8 @@ extension LoadChain {
         }
         self.init(id: best.id, baseFee: best.head["baseFeePerGas"]?.string.flatMap { UInt256($0) })
         hasStateGas = best.head["blockAccessListHash"]?.string != nil
-        // The branch of a node that is behind, or away, may win. One that is far behind is only syncing.
+        // The branch of a node that lags or doesn't respond may still become canonical, so the floor is 64 blocks below
+        // the lowest head. A node that is 1024 or more blocks behind is only syncing, and is ignored.
         let lowest: UInt64 = surveys.map(\.height).filter { best.height - $0 < 1_024 }.min() ?? 0
         floor = lowest - min(lowest, 64)
         for (index, sender) in senders.enumerated() { nonces[sender] = surveys.map { $0.nonces[index] }.max() }
@@ -71,7 +72,9 @@ extension LoadChain {
         try await check(plan, best, senders)
     }
 
-    /// After the first response the other nodes have a second, so that a paused one doesn't delay the load for long.
+    /// Queries all nodes concurrently.
+    ///
+    /// After the first successful response the others have one second, so that a paused node doesn't delay the test.
     private static func survey(_ clients: [RPCClient], _ senders: [Address]) async -> ([Survey], failure: String?) {
         await withTaskGroup(of: Result<Survey, any Error>?.self) { group in
             for client in clients {

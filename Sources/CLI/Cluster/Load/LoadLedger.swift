@@ -1,10 +1,11 @@
 import Primitives
 import Scenarios
 
-/// The transactions of a load, and the blocks of all branches that the nodes have shown. It has no I/O; times are seconds since
-/// the start.
+/// Tracks the transactions of a load test through the blocks that the nodes have reported, on all branches.
+///
+/// It performs no I/O. Times are seconds since the start of the test.
 struct LoadLedger {
-    /// A block as a node tells it.
+    /// A block as a node reports it.
     struct Block: Sendable {
         let hash: Hash32
         let parent: Hash32
@@ -26,12 +27,13 @@ struct LoadLedger {
         let seen: Double
         /// The load's transactions in it, as indices of `entries`.
         let entries: [Int]
-        /// Their number in the branch up to here, and the last block that has one.
+        /// The number of the load's transactions in this block and its ancestors.
         let total: Int
+        /// The newest block that contains one of the load's transactions, among this block and its ancestors.
         let lastLoaded: Hash32?
     }
 
-    /// A node chooses the texts, so their number needs a bound.
+    /// The maximum number of distinct refusal reasons. Nodes choose these strings, so a limit is needed.
     private static let maxReasons = 32
 
     private var entries: [Entry] = []
@@ -41,7 +43,7 @@ struct LoadLedger {
     private var silent: Set<Int> = []
     private var counts = LoadReport()
 
-    /// Notes transactions before they are sent, because their block may be seen before the response.
+    /// Records transactions before they are sent, because their block may be seen before the response arrives.
     mutating func sending(_ hashes: [Hash32], to node: Int, at time: Double) {
         for hash in hashes where indices[hash] == nil {
             indices[hash] = entries.count
@@ -69,7 +71,7 @@ struct LoadLedger {
 
     func knows(_ block: Hash32) -> Bool { blocks[block] != nil }
 
-    /// Notes a node's head.
+    /// Records a node's head.
     ///
     /// - Parameter branch: the head and its ancestors, back to a known block or to one that is older than the load.
     mutating func saw(_ branch: [Block], at node: Int, time: Double) {
@@ -84,7 +86,7 @@ struct LoadLedger {
         silent.remove(node)
     }
 
-    /// Notes a node's head if the block is known. Returns whether it is.
+    /// Records a node's head if the block is known, and returns whether it is.
     mutating func saw(known head: Hash32, at node: Int) -> Bool {
         guard knows(head) else { return false }
         heads[node] = head
@@ -96,7 +98,7 @@ struct LoadLedger {
 
     private var respondingHeads: [Hash32] { heads.filter { !silent.contains($0.key) }.map(\.value) }
 
-    /// The blocks from a head back. Their numbers fall, so no node can lead it in a circle.
+    /// Returns a head and its known ancestors. Block numbers must decrease, so cyclic parent hashes can't cause a loop.
     private func branch(_ head: Hash32?, downTo lowest: UInt64 = 0) -> [(hash: Hash32, block: SeenBlock)] {
         var (branch, next) = ([(hash: Hash32, block: SeenBlock)](), head)
         while let hash = next, let block = blocks[hash], block.number >= lowest,
@@ -108,7 +110,9 @@ struct LoadLedger {
         return branch
     }
 
-    /// The head of the chain that most responding nodes are on, of equal ones the longest. If none responds, their last heads count.
+    /// The head of the chain that most responding nodes are on; a tie goes to the longest chain.
+    ///
+    /// If no node responds, the last known heads are used.
     private var canonicalHead: Hash32? {
         let votes = respondingHeads.isEmpty ? Array(heads.values) : respondingHeads
         let lowest = votes.compactMap { blocks[$0]?.number }.min() ?? 0

@@ -4,17 +4,19 @@ package struct LoadMix: Sendable, Equatable {
         case transfer, contract, token, blob
     }
 
-    /// Each kind as often as its weight says, evenly spread.
+    /// One cycle of the mix: each kind appears as often as its weight, evenly interleaved.
     let turns: [Kind]
 
     package static let transfers = LoadMix(turns: [.transfer])
 
-    /// The turns by who sends them: go-ethereum's pools take either blobs or other transactions from one account.
+    /// `turns` split into non-blob and blob transactions, which need different senders.
+    ///
+    /// go-ethereum's pools accept only one of the two kinds from an account at a time.
     var groups: [[Kind]] { [turns.filter { $0 != .blob }, turns.filter { $0 == .blob }].filter { !$0.isEmpty } }
 }
 
 extension LoadMix {
-    /// Reads a text such as `transfer,contract` or `transfer=9,contract=1`.
+    /// Parses a mix such as `transfer,contract` or `transfer=9,contract=1`.
     package init(_ text: String) throws(ClusterError) {
         var places: [(place: Double, kind: Kind)] = []
         for part in text.split(separator: ",", omittingEmptySubsequences: false) {

@@ -1,32 +1,33 @@
 import Chain
 import Scenarios
 
-/// The signed transactions of one sender that its node hasn't accepted yet, and which of them to send next. It has no I/O.
+/// The queue of one sender's signed transactions that its node hasn't accepted yet. It performs no I/O.
 struct LoadOutbox {
-    /// What came of sending a transaction.
+    /// The result of submitting a transaction.
     typealias Outcome = Workload.Response
 
     private struct Entry {
         let transaction: PooledTransaction
-        /// Its place among the sender's transactions.
+        /// The transaction's index among all transactions of the sender.
         let position: Int
-        /// Whether the node may have it without our knowing.
+        /// Whether a submission got no response, so that the node may already have the transaction.
         var isInDoubt = false
     }
 
     /// Pools keep 64 transactions behind a missing nonce, so a refusal within a batch doesn't overflow their queue.
     private static let maxBatch = 64
-    /// Twice as much in hexadecimal, which is below the 5 MiB that nodes accept in a request.
+    /// The maximum size of the queue. Hex encoding doubles it, which stays below the nodes' request limit of 5 MiB.
     private static let maxBytes = 2 << 20
 
     private var entries: [Entry] = []
     private var added = 0
     private var bytes = 0
     private var lastAcknowledged = -1
-    /// The size of the next batch: 1 after a failure, so that nothing piles up behind a gap; then it doubles.
+    /// The maximum size of the next batch. It drops to 1 after a failure, so that no transactions pile up behind a
+    /// nonce gap, and doubles after each success.
     private var window = maxBatch
 
-    /// Whether enough is signed ahead.
+    /// Whether enough transactions have been signed in advance.
     var isFull: Bool { bytes >= Self.maxBytes || entries.count >= 4_096 }
 
     mutating func add(_ transaction: PooledTransaction) {
@@ -37,14 +38,14 @@ struct LoadOutbox {
 
     /// The next batch, lowest nonce first.
     ///
-    /// - Parameter due: how many of the sender's transactions are due by now. Nil after the end: then only those are sent that
-    ///   the node may have, or that acknowledged ones wait for.
+    /// - Parameter due: the number of the sender's transactions that are due by now; nil once the sending period is
+    ///   over. The batch then ends at the last transaction that is in doubt, or that an acknowledged one waits for.
     func batch(due: Int?) -> [PooledTransaction] {
         let end = due ?? max(lastAcknowledged, entries.last(where: \.isInDoubt)?.position ?? -1) + 1
         return entries.prefix(window).prefix { $0.position < end }.map(\.transaction)
     }
 
-    /// Takes the responses to the last batch, and returns what they mean.
+    /// Processes the responses to the last batch, and returns them as `Workload.Response.meaning` interprets them.
     mutating func received(_ responses: [Outcome]) -> [Outcome] {
         var (kept, outcomes) = ([Entry](), [Outcome]())
         for (index, response) in responses.enumerated() {

@@ -2,13 +2,13 @@ import Chain
 package import EthCrypto
 package import Foundation
 
-/// Which transactions to send, where, how fast and for how long. `run` does it.
+/// The parameters of a load test: which transactions to send, to which nodes, at what rate and for how long.
 package struct LoadPlan: Sendable {
-    /// The JSON-RPC of the nodes. The senders are spread over them, and the chains of all are watched.
+    /// The nodes' JSON-RPC URLs. The senders are distributed over the nodes, and the chain of every node is watched.
     package var nodes: [URL]
-    /// The bearer token for all of them.
+    /// The bearer token for all nodes.
     package var token: String?
-    /// Transactions a second, of all senders together.
+    /// The transactions per second of all senders together.
     package var rate: Double
     package var mix: LoadMix
     /// The bytes of data in each transaction.
@@ -18,11 +18,11 @@ package struct LoadPlan: Sendable {
     package var wait: Duration
     /// The senders' keys. Loads that run at the same time need different ones.
     package var keys = DevAccounts.funded
-    /// The maximum fee per gas, in gwei. The default lasts for 78 full blocks from a base fee of 1 gwei.
+    /// The maximum fee per gas, in gwei. The default covers the rise of a 1 gwei base fee over 78 full blocks.
     package var maxFeeGwei = Self.defaultMaxFeeGwei
 
     package static let defaultMaxFeeGwei: UInt32 = 10_000
-    /// Each transaction is remembered until the end, with about 100 bytes.
+    /// Bounds memory use: the ledger keeps about 100 bytes per transaction until the end.
     private static let maxTransactions = 10_000_000
     /// Pools take transactions of up to 128 KiB.
     private static let maxDataBytes = 130_000
@@ -35,7 +35,7 @@ package struct LoadPlan: Sendable {
         (self.dataBytes, self.duration, self.wait) = (dataBytes, duration, wait)
     }
 
-    /// The number of transactions, of a plan that has passed `check`.
+    /// The total number of transactions. The plan must have passed `check`.
     var count: Int { max(1, Int((rate * (duration / .seconds(1))).rounded())) }
 
     /// - Throws: `options` if a number is out of its range.
@@ -60,7 +60,7 @@ package struct LoadPlan: Sendable {
         }
     }
 
-    /// What one sender does.
+    /// One sender's part of the plan.
     struct Share: Sendable {
         let key: PrivateKey
         /// The index of its node.

@@ -1,13 +1,15 @@
-/// What became of the transactions of a load. A transaction counts once, however often it was sent.
+/// The results of a load test. Each transaction counts once, however often it was sent.
 package struct LoadReport: Codable, Sendable, Equatable {
-    /// Seconds from the first sending until a node showed the block of the final chain that has the transaction.
+    /// Percentiles of the inclusion latency, in seconds.
+    ///
+    /// It runs from a transaction's first submission until a node first reported the canonical block that contains it.
     package struct Inclusion: Codable, Sendable, Equatable {
         package let p50: Double
         package let p95: Double
         package let p99: Double
         package let max: Double
 
-        /// By the nearest rank, to the millisecond; nil without times.
+        /// Computes nearest-rank percentiles, rounded to milliseconds; nil if `times` is empty.
         init?(_ times: [Double]) {
             guard !times.isEmpty else { return nil }
             let sorted = times.sorted()
@@ -20,38 +22,39 @@ package struct LoadReport: Codable, Sendable, Equatable {
 
     package var planned = 0
     package var sent = 0
-    /// Those that a node has accepted.
+    /// The number of transactions that a node has accepted.
     package var acknowledged = 0
-    /// Those that a node has refused at least once, by the first reason. They may have been accepted later.
+    /// The number of transactions refused at least once, by the first reason. They may have been accepted later.
     package var refused: [String: Int] = [:]
-    /// Those that got no response at least once.
+    /// The number of transactions that got no response at least once.
     package var unanswered = 0
-    /// Those in the final chain, acknowledged or not.
+    /// The number of transactions in the canonical chain at the end, whether acknowledged or not.
     package var included = 0
-    /// Those that were acknowledged, and aren't in the final chain.
+    /// The number of acknowledged transactions that aren't in the canonical chain at the end.
     package var lost = 0
-    /// Those of `lost` that their node still has: a longer wait might see them included.
+    /// The number of `lost` transactions that their node still has. They might be included after a longer wait.
     package var waiting = 0
     /// The hashes of the first ten of `lost`.
     package var lostHashes: [String] = []
     package var inclusion: Inclusion?
-    /// The number and hash of the final chain's head.
+    /// The number and hash of the canonical head at the end.
     package var height: UInt64?
     package var head: String?
-    /// Whether all nodes that responded at the end have the final chain, up to its last transaction of the load.
+    /// Whether all nodes that responded at the end agree on the chain, up to the last block with a transaction of the
+    /// load.
     package var agreed = false
     /// Whether the run was cancelled. The figures are then those of that moment.
     package var interrupted = false
-    /// The length of the run with the wait.
+    /// The duration of the run, including the wait for inclusion.
     package var seconds = 0.0
 }
 
-/// How a running load stands.
+/// The progress of a running load test.
 package struct LoadProgress: Sendable {
     package let seconds: Double
     package let sent: Int
     package let acknowledged: Int
     package let refused: Int
-    /// Those in the chain that counts now. A reorganization can lower it.
+    /// The number of transactions in the current canonical chain. A reorg can lower it.
     package let included: Int
 }

@@ -6,11 +6,13 @@ import Scenarios
 import Synchronization
 
 extension LoadPlan {
-    /// Sends the transactions, and waits until all nodes have them in their chain, or for `wait`. If the task is cancelled, it
-    /// returns the report of that moment.
+    /// Sends the transactions, and waits until all nodes have them in their chain, or until `wait` has elapsed.
+    ///
+    /// If the task is cancelled, it returns the results so far.
     ///
     /// - Parameter progress: called twice a second.
-    /// - Throws: only before the first transaction: if the plan is wrong or doesn't suit the chain, or if no node responds.
+    /// - Throws: only before the first transaction: if the plan is wrong or doesn't suit the chain, or if no node
+    ///   responds.
     package func run(progress: @Sendable (LoadProgress) -> Void = { _ in }) async throws(ClusterError) -> LoadReport {
         try check()
         let clients = nodes.map { RPCClient(url: $0, token: token) }
@@ -23,14 +25,15 @@ extension LoadPlan {
     }
 }
 
-/// A running load: a task for each sender and one for each node's chain, so that a silent node delays no other.
+/// A running load test. Each sender and each watched node has its own task, so an unresponsive node delays no other.
 private final class LoadRun: Sendable {
     private let plan: LoadPlan
     private let clients: [RPCClient]
     private let chain: LoadChain
     private let began = ContinuousClock.now
     private let ledger = Mutex(LoadLedger())
-    /// The senders that have more to send, unless the time is over and their node doesn't respond.
+    /// The indices of the senders that the run still waits for. After the sending period, a sender whose node doesn't
+    /// respond is removed.
     private let busy = Mutex<Set<Int>>([])
 
     init(_ plan: LoadPlan, _ clients: [RPCClient], _ chain: LoadChain) {
@@ -69,11 +72,11 @@ private final class LoadRun: Sendable {
     private func send(_ share: LoadPlan.Share, _ index: Int) async {
         defer { busy.withLock { _ = $0.remove(index) } }
         var (signer, outbox) = (LoadSigner(plan, share, chain), LoadOutbox())
-        // The last transactions have a second to get out.
+        // The last transactions get one more second to be sent.
         let end = plan.duration / .seconds(1) + 1
         while !Task.isCancelled {
             let time = now
-            // A little at a time: a sender that is behind goes on sending, and leaves its thread to the others.
+            // At most 128 are signed at a time, so that a sender that is behind keeps sending, and yields its thread.
             let ahead = min(share.due(at: time + 1), signer.count + 128)
             while signer.count < ahead, !outbox.isFull { outbox.add(signer.next()) }
             let batch = outbox.batch(due: time < end ? share.due(at: time) : nil)
@@ -91,13 +94,16 @@ private final class LoadRun: Sendable {
             if outcomes.contains(where: { $0 != .accepted }) {
                 try? await Task.sleep(for: .milliseconds(200))
             } else if outbox.batch(due: share.due(at: time)).isEmpty {
-                // Without a backlog, let a batch gather.
+                // Without a backlog, wait so that the next batch is larger.
                 try? await Task.sleep(for: .seconds(max(0, min(time + 0.1, plan.duration / .seconds(1)) - now)))
             }
         }
     }
 
-    /// Follows a node's head. Its number is cheap to ask for; a new head of the same number is noticed within a second.
+    /// Polls a node's head.
+    ///
+    /// The block number is cheap to request, so it is polled first. A new head at the same height is noticed within a
+    /// second.
     private func watch(_ node: Int) async {
         var last: (number: String?, time: Double)?
         while !Task.isCancelled {
@@ -117,7 +123,8 @@ private final class LoadRun: Sendable {
     }
 
     private func readHead(_ node: Int) async throws {
-        // A header is short, and most are those of blocks that another node has shown. Not every client has the method.
+        // The header is requested first: it is small, and another node has usually reported the block already. Not
+        // every client has this method.
         let header = try? await clients[node].call("eth_getHeaderByNumber", ["latest"]).json
         if let head = header?["hash"]?.string.flatMap({ Hash32(hex: $0) }),
             ledger.withLock({ $0.saw(known: head, at: node) })

@@ -4,12 +4,13 @@ import EthCrypto
 import Primitives
 import Scenarios
 
-/// Makes the transactions of one sender, nonce after nonce.
+/// Creates and signs the transactions of one sender, in nonce order.
 struct LoadSigner {
     static let gwei: UInt64 = 1_000_000_000
-    /// Adds 1 to slot 0, and logs the sum: PUSH1 1, PUSH1 0, SLOAD, ADD, DUP1, PUSH1 0, SSTORE, PUSH1 0, DUP1, LOG1, STOP.
+    /// A contract that increments slot 0 and logs the new value: PUSH1 1, PUSH1 0, SLOAD, ADD, DUP1, PUSH1 0, SSTORE,
+    /// PUSH1 0, DUP1, LOG1, STOP.
     private static let counter: [UInt8] = [0x60, 1, 0x60, 0, 0x54, 0x01, 0x80, 0x60, 0, 0x55, 0x60, 0, 0x80, 0xa1, 0]
-    /// Returns that code: PUSH15 code, PUSH1 0, MSTORE, PUSH1 15, PUSH1 17, RETURN.
+    /// The init code, which returns `counter`: PUSH15 code, PUSH1 0, MSTORE, PUSH1 15, PUSH1 17, RETURN.
     static let creation: [UInt8] = [0x6e] + counter + [0x60, 0, 0x52, 0x60, 15, 0x60, 17, 0xf3]
 
     private let plan: LoadPlan
@@ -17,7 +18,8 @@ struct LoadSigner {
     private let chain: LoadChain
     private let sender: Address
     private let recipient: Address
-    /// Each sender creates a contract of its own, so the order of nonces puts the creation before the calls on every branch.
+    /// The sender's counter contract. Each sender deploys its own, so the nonce order puts the deployment before the
+    /// calls on every branch.
     private var contract: Address?
     private var token: Address?
     /// The number of transactions so far.
@@ -61,7 +63,7 @@ struct LoadSigner {
     /// The state gas for a new storage slot, rounded up.
     private var slotStateGas: UInt64 { chain.hasStateGas ? 100_000 : 0 }
 
-    /// Bytes that compression doesn't shorten.
+    /// Pseudorandom calldata, which is incompressible.
     private var data: [UInt8] {
         guard plan.dataBytes > 0 else { return [] }
         var (bytes, hash) = ([UInt8](), seed)

@@ -1,8 +1,8 @@
 import EthCrypto
 import Primitives
 
-/// A minimal ERC-20 token: `transfer`, `balanceOf` and the `Transfer` event. The balances are a Solidity mapping at slot 0, and
-/// the creator owns the whole supply.
+/// A minimal ERC-20 token: `transfer`, `balanceOf` and the `Transfer` event. The balances are a Solidity mapping at
+/// slot 0, and the creator owns the whole supply.
 enum LoadToken {
     private static let transferSelector: [UInt8] = [0xa9, 0x05, 0x9c, 0xbb]
     private static let balanceSelector: [UInt8] = [0x70, 0xa0, 0x82, 0x31]

@@ -3,8 +3,10 @@ import Foundation
 import NodeRPC
 import Synchronization
 
-/// The dashboard of a cluster. It shows what the cluster's own loop publishes, passes JSON-RPC on to the nodes, and takes requests
-/// to stop, start and disrupt them.
+/// The backend of a cluster's dashboard.
+///
+/// It serves the snapshots that the supervisor's loop publishes, proxies JSON-RPC to the nodes, and accepts requests to
+/// stop, start, pause, resume and disrupt them.
 final class ClusterPage: Sendable {
     private struct State {
         var snapshot: [UInt8]?
@@ -13,7 +15,7 @@ final class ClusterPage: Sendable {
         var faults: FaultHistory = FaultHistory()
     }
 
-    /// A command for a node, a fault, or the name of one to end.
+    /// A request from the dashboard: a command for a node, a fault to add, or the name of a fault to clear.
     private struct Wish: Decodable {
         let command: ControlRequest.Command?
         let node: String?
@@ -29,16 +31,17 @@ final class ClusterPage: Sendable {
         }
     }
 
-    /// The port of a page that belongs to the standard ports of JSON-RPC.
+    /// The dashboard's port if the nodes have the standard JSON-RPC ports.
     private static let standardPort = 8544
-    /// Nobody looks any more if no request came for so many seconds.
+    /// The seconds without a request after which the dashboard counts as closed.
     private static let attention = 10.0
 
     private let state = Mutex(State())
     private let control: ControlServer?
     private let samples: SampleArchive
     private let disruptoor: DisruptoorRoutes?
-    /// Who stops nodes must know it: every user of the machine can reach the port, but only this one sees the terminal.
+    /// The access key for requests that change the cluster. Every local user can reach the port, but only the cluster's
+    /// owner sees the key.
     private let key = (0..<2).map { _ in String(UInt64.random(in: .min ... .max), radix: 36) }.joined()
 
     init(_ control: ControlServer?, samples: SampleArchive) {
@@ -47,10 +50,10 @@ final class ClusterPage: Sendable {
         disruptoor = control.map(DisruptoorRoutes.init)
     }
 
-    /// Opens a port for the page.
+    /// Starts the dashboard's server.
     ///
     /// - Parameter isStandard: whether the nodes have the standard ports.
-    /// - Returns: the server and the page's address; nil if there is no port.
+    /// - Returns: the server and the dashboard's URL; nil if no port could be opened.
     func open(isStandard: Bool) async -> (server: PageServer, url: String)? {
         for port in (isStandard ? [Self.standardPort] : []) + [0] {
             let server = PageServer(port: port) { [self] request in await answer(request) }
@@ -59,7 +62,7 @@ final class ClusterPage: Sendable {
         return nil
     }
 
-    /// Whether somebody looks at the page, so that it is worth a snapshot.
+    /// Whether the dashboard is open in a browser. Snapshots are built only then.
     var isWatched: Bool { state.withLock { Date().timeIntervalSince($0.lastLook) < Self.attention } }
 
     /// Updates the targets of the JSON-RPC proxy and the fault history. Call it also while the dashboard is closed.
@@ -110,7 +113,7 @@ final class ClusterPage: Sendable {
         }
     }
 
-    /// The newest snapshot. The first who looks waits for one.
+    /// Returns the newest snapshot. The first request after the dashboard was closed waits up to 5 s for a fresh one.
     private func look() async -> PageServer.Answer {
         for _ in 0..<100 {
             let snapshot = state.withLock { state in

@@ -7,12 +7,12 @@ struct Neighbourhood: Sendable {
     var peers: [String]
     private var askedAt = Date.distantPast
 
-    /// Many peers make a long answer, so they are asked for again only after this time, or if their number has changed.
+    /// The seconds between two `admin_peers` requests while the peer count is unchanged. The response can be large.
     private static let patience = 5.0
 
     init(peers: [String] = []) { self.peers = peers }
 
-    /// - Parameter last: what was known of the node.
+    /// - Parameter last: the previous result for this node, which is reused while it is current.
     static func take(_ client: RPCClient, _ status: PolledStatus, after last: Neighbourhood?) async -> Neighbourhood {
         var found = last ?? Neighbourhood()
         if found.peers.count != status.peers || Date().timeIntervalSince(found.askedAt) > patience,

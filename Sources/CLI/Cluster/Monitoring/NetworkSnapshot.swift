@@ -1,15 +1,15 @@
 import Faults
 import Foundation
 
-/// The cluster as the dashboard shows it: the nodes with their links, the propagation of the newest blocks, forks and faults.
-/// Nodes are identified by their indices.
+/// The cluster as the dashboard shows it: the nodes with their links, the propagation of the newest blocks, forks and
+/// faults. Nodes are identified by their indices.
 struct NetworkSnapshot: Encodable {
     struct Node: Encodable {
         let name: String
         let state: NodeState
         let condition: String?
         let note: String?
-        /// Missing while the node doesn't respond, like the following three.
+        /// The head's number. It and the next three properties are missing while the node doesn't respond.
         let height: UInt64?
         let hash: String?
         let pending: Int?
@@ -41,7 +41,8 @@ struct NetworkSnapshot: Encodable {
         let node: Int
         /// The time since the first node had the block.
         let delayMs: Double
-        /// The node that sent it; missing if the node completed the block itself, or received it from outside the cluster.
+        /// The node that sent it; missing if the node completed the block itself, or received it from outside the
+        /// cluster.
         let from: Int?
     }
 

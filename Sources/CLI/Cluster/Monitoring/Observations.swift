@@ -19,7 +19,7 @@ actor Observations {
     private var latest: [Observation?]
     private var enrs: [String]
     private var tasks: [Int: Task<Void, Never>] = [:]
-    /// The number of peers that somebody is waiting for.
+    /// The peer count that `--until-peered` waits for. Nodes with fewer peers are polled more often.
     private var awaitedPeers = 0
     /// Whether the dashboard is open.
     private var pollsPeers: Bool = false
@@ -70,15 +70,17 @@ actor Observations {
     /// Also polls the validator set of this consensus, to explain a stall; nil stops that.
     func pollQuorum(of consensus: ConsensusName?) { overdueConsensus = consensus }
 
-    /// Discards the observation of a node that is being started, and asks it often until it is there.
+    /// Discards the observation of a node that is being started, and polls the node frequently until it responds.
     func forget(_ index: Int) {
         latest[index] = nil
         tasks[index]?.cancel()
         tasks[index] = Task { await ask(index, startedAt: Date()) }
     }
 
-    /// The seconds until a node is asked again. While it is waited for, they are a fifth of its age: a quick start is noticed at
-    /// once, and a slow one isn't made slower.
+    /// Returns the seconds until a node's next poll.
+    ///
+    /// Until the node responds and has `awaitedPeers`, the pause is a fifth of its uptime (`age`), up to `interval`. A
+    /// fast start is then noticed at once, and polling doesn't prolong a slow one.
     ///
     /// - Parameter peers: nil if it hasn't responded yet.
     func pause(age: Double, peers: Int?) -> Double {

@@ -19,7 +19,8 @@ struct PolledStatus: Sendable {
         let number: UInt64
         /// Milliseconds since the Unix epoch.
         let milliseconds: Double
-        /// Whether the node completed the block itself. Under a BFT consensus several validators do.
+        /// Whether the node sealed the block itself. Under a BFT consensus, several validators do so for the same
+        /// block.
         let isSealedHere: Bool
         /// The node id of the peer that sent it; nil for a block of the node's own.
         var source: String?

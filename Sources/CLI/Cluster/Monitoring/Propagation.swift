@@ -1,7 +1,7 @@
 /// Block propagation times, measured from the first node that has a block. All nodes share one machine's clock.
 ///
-/// Under Clique that node is the block's signer. Under a BFT consensus every validator that collects a quorum of commits
-/// completes the block itself, and the first to do so is the origin.
+/// Under Clique that node is the block's signer. Under a BFT consensus every validator that collects a quorum of
+/// commits completes the block itself, and the first to do so is the origin.
 struct Propagation {
     struct Origin {
         let number: UInt64
@@ -26,8 +26,8 @@ struct Propagation {
         }
     }
 
-    /// The milliseconds after which a node had a block: 0 for its origin. Nil if the node lacks the block, or had it before
-    /// the known origin, which happens until the true origin has been polled.
+    /// The milliseconds after which a node had a block: 0 for its origin. Nil if the node lacks the block, or had it
+    /// before the known origin, which happens until the true origin has been polled.
     func delay(of hash: String, at node: Int) -> Double? {
         guard let origin = origins[hash], let arrival = arrivals[node][hash],
             arrival.milliseconds >= origin.milliseconds
@@ -35,7 +35,9 @@ struct Propagation {
         return arrival.milliseconds - origin.milliseconds
     }
 
-    /// The latest delay and the median of the last 32, of blocks from other origins; nil if there is none yet.
+    /// A node's latest propagation delay and the median of its last 32, in milliseconds; nil if there is none yet.
+    ///
+    /// Blocks that originate at the node itself don't count.
     func figures(of node: Int) -> (last: Double, median: Double)? {
         let recent: [Double] = arrivals[node].filter { origins[$0.key]?.node != node }
             .sorted { ($0.value.number, $0.key) < ($1.value.number, $1.key) }

@@ -21,7 +21,10 @@ final class SampleArchive: Sendable {
         add((try? await client.call("starling_history", ["0x3"]))?.json.array ?? [], of: name)
     }
 
-    /// Adds samples, the oldest first. They replace those that aren't older, so times ascend even if the node's clock was set back.
+    /// Adds samples, the oldest first.
+    ///
+    /// They replace stored samples from the same or a later time, so times ascend even if the node's clock was set
+    /// back.
     func add(_ objects: [JSON], of name: String) {
         let fresh: [Sample] = objects.compactMap { object in
             guard case .number(let time)? = object["timeMs"] else { return nil }

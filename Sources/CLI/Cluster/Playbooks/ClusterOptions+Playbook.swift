@@ -7,16 +7,16 @@ import Networks
 package import Scenarios
 
 extension ClusterOptions {
-    /// The values of a file that describe what processes can't have.
+    /// The scenario keys that only the simulator supports.
     private static let simulatedOnly =
         ["adversaries", "newcomers", "reach", "sponsor_slots"]
         + ["duplication", "reordering", "upload", "download", "queue_bytes", "nat_share", "nat_kinds", "job_ms"].map {
             "network." + $0
         }
 
-    /// Makes these the options of the network that a scenario describes.
+    /// Sets the options to those of the network that a scenario describes.
     ///
-    /// - Throws: if it has something that only the simulator can do.
+    /// - Throws: if the scenario needs the simulator, is too large, or conflicts with an option.
     mutating func adopt(_ scenario: Scenario) throws(ClusterError) {
         let kinds = [Scenario.Fault.Kind.power, .writes].filter { kind in scenario.faults.contains { $0.kind == kind } }
         let refused = Self.simulatedOnly.filter(scenario.given.contains) + kinds.map { "the fault '\($0)'" }
@@ -87,7 +87,7 @@ extension Scenario {
     /// Whether the file asks for public addresses. Without that, processes use the loopback address.
     package var needsPublicAddresses: Bool { hasPublicAddresses && given.contains("addresses") }
 
-    /// The limits of the file that need a look into every packet.
+    /// The scenario's `limits` keys that only the simulator checks, because they require inspecting every packet.
     package var limitsOfSimulator: [String] {
         let judged = ["bans", "lag_blocks", "progress", "lost"].map { "limits." + $0 }
         return given.filter { $0.hasPrefix("limits.") && !judged.contains($0) }.sorted()

@@ -7,9 +7,11 @@ import SansIO
 package import Scenarios
 import Synchronization
 
-/// One run of a scenario on the processes of a new cluster. Its time begins when all nodes answer.
+/// One run of a playbook: a scenario that is played on a new cluster instead of in the simulator.
+///
+/// The scenario's clock starts when all nodes respond.
 package final class PlaybookRun: Sendable {
-    /// What a person who watches wants to know.
+    /// A progress event for the user.
     package enum News: Sendable {
         case started(folder: String, page: String?)
         /// A fault begins or ends, or an expectation is decided.
@@ -19,7 +21,7 @@ package final class PlaybookRun: Sendable {
 
     package struct Outcome: Sendable {
         package var verdicts: [Report.Verdict]
-        /// The folder with the logs, if not all holds.
+        /// The directory with the logs, which is kept if a check didn't pass.
         package var keptFolder: String?
     }
 
@@ -28,25 +30,26 @@ package final class PlaybookRun: Sendable {
     private let tell: @Sendable (News) -> Void
     private let isOver = Atomic(false)
 
-    /// A node that is far ahead of the comparison is compared over several seconds.
+    /// The maximum number of block hashes compared per node and survey. A larger backlog takes several surveys.
     private static let maxCompared = 64
 
-    /// - Parameter options: for all that the scenario doesn't say.
+    /// - Parameter options: the values of all settings that the scenario doesn't specify.
     package init(
         _ scenario: Scenario, _ options: ClusterOptions, tell: @escaping @Sendable (News) -> Void = { _ in }
     ) throws(ClusterError) {
         var options = options
         try options.adopt(scenario)
-        // Its nonces, heights and fork times count from the genesis block, and its faults delete databases.
+        // A playbook needs a new chain: its nonces, heights and fork times count from the genesis block, and its faults
+        // delete databases.
         if let datadir = options.datadir, try ClusterRecord(folder: UserPath(datadir).absolute) != nil {
             throw .folder("\(datadir) already holds a chain, but a playbook needs a new one; use an empty --datadir")
         }
         (self.scenario, self.options, self.tell) = (scenario, options, tell)
     }
 
-    /// All nodes have ended when it returns.
+    /// Runs the playbook. All nodes have exited when it returns.
     ///
-    /// - Returns: nil if `stop` has ended it.
+    /// - Returns: nil if `stop` interrupted the run.
     package func run(stop: @escaping @Sendable () -> Bool) async throws -> Outcome? {
         var cluster = try LocalCluster(options)
         let (root, isTemporary) = (cluster.layout.root, options.datadir == nil)
@@ -100,7 +103,7 @@ package final class PlaybookRun: Sendable {
                 + checks.expectations + (late.map { [$0] } ?? []))
     }
 
-    /// Waits until all nodes answer. The cluster itself has a time limit for that.
+    /// Waits until all nodes respond. `LocalCluster` enforces the timeout.
     private func started(_ control: ControlServer) async throws -> ControlReply {
         while true {
             try await Task.sleep(for: .milliseconds(100))
@@ -112,7 +115,7 @@ package final class PlaybookRun: Sendable {
         }
     }
 
-    /// Begins and ends the faults.
+    /// Starts and ends the scenario's faults on schedule.
     private func conduct(_ control: ControlServer, _ roster: Roster, _ start: ContinuousClock.Instant) async throws {
         var director = Director(scenario, seed: options.seed ?? 1)
         var agenda = Agenda(director.cues)
@@ -126,7 +129,7 @@ package final class PlaybookRun: Sendable {
         }
     }
 
-    /// Checks a survey each second.
+    /// Polls all nodes once a second, and evaluates the scenario's checks on each `Survey`.
     private func watch(
         _ control: ControlServer, _ first: ControlReply, _ start: ContinuousClock.Instant, _ users: PlaybookUsers?
     ) async throws -> (ScenarioWatch, failures: [String], TransactionAudit) {

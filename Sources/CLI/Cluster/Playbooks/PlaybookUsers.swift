@@ -35,9 +35,9 @@ final class PlaybookUsers: Sendable {
         }
     }
 
-    /// Compares what was accepted with the chain of the highest node.
+    /// Compares the accepted transactions with the chain of the node that has the highest head.
     ///
-    /// - Parameter isFinal: whether to ask the nodes about the unmined transactions.
+    /// - Parameter isFinal: whether to also request the status of each unmined transaction from its node.
     func audit(_ survey: Survey, isFinal: Bool) async -> TransactionAudit {
         let best: Int = survey.readings.max { ($0.value.height, $1.key) < ($1.value.height, $0.key) }?.key ?? 0
         let state: Workload = workload.withLock { $0 }
@@ -99,7 +99,7 @@ final class PlaybookUsers: Sendable {
         }
     }
 
-    /// The nonces at a node's head, as far as it responds.
+    /// The accounts' nonces at a node's head. Accounts without a result are omitted.
     private func nonces(of addresses: [Address], at node: Int) async -> [Address: UInt64] {
         let results: [JSON?] = await call(
             "eth_getTransactionCount", addresses.map { [.string("\($0)"), "latest"] }, at: node)

@@ -1,14 +1,16 @@
 import Files
 import Foundation
 
-/// Gives the nodes of a cluster public addresses without reaching the internet: the whole program moves into a network
-/// namespace of its own, in which those addresses are local.
+/// Gives the nodes of a cluster public IP addresses without reaching the internet.
+///
+/// The process restarts in its own network namespace, in which those addresses are local.
 package enum PublicAddresses {
-    /// Completes a sentence about a setting that needs them.
+    /// The clause that error messages append to a setting that needs public addresses.
     package static let requirement: String =
         "which needs the commands unshare and ip (Debian: iproute2), and permission to create a network namespace"
 
-    /// It is set inside the namespace. Names that begin with STARLING_ are settings.
+    /// The environment variable that is set inside the namespace. It avoids the prefix `STARLING_`, which is for
+    /// settings.
     private static let marker: String = "IN_STARLING_NAMESPACE"
     private static let setUp: String =
         "PATH=$PATH:/usr/sbin:/sbin; ip link set lo up && ip route add local 32.0.0.0/8 dev lo && export \(marker)=1"
@@ -16,8 +18,9 @@ package enum PublicAddresses {
     /// Whether this process is inside the namespace.
     package static var areAvailable: Bool { ProcessInfo.processInfo.environment[marker] != nil }
 
-    /// Starts this program again inside the namespace, with the same arguments. Returns only if it is already inside,
-    /// or if the namespace can't be created.
+    /// Re-executes this binary inside the namespace, with the same arguments.
+    ///
+    /// Returns only if the process is already inside, or if the namespace can't be created.
     package static func enter() {
         guard !areAvailable, let program = Bundle.main.executablePath else { return }
         let unshare: [String] = ["unshare", "--net"] + (geteuid() == 0 ? [] : ["--map-current-user", "--keep-caps"])

@@ -4,7 +4,7 @@ import NodeRPC
 import Primitives
 package import Scenarios
 
-/// Asks all nodes of a cluster how they stand, by methods of JSON-RPC that every client has.
+/// Polls the state of all nodes of a cluster, with JSON-RPC methods that every client has.
 package struct Surveyor: Sendable {
     private let clients: [RPCClient]
 
@@ -12,7 +12,7 @@ package struct Surveyor: Sendable {
         clients = status.nodes.compactMap(\.client)
     }
 
-    /// - Parameter status: says which nodes should answer.
+    /// - Parameter status: determines which nodes are expected to respond.
     package func survey(_ status: ControlReply) async -> Survey {
         let asked = zip(clients.indices, status.nodes).filter { !$1.isAway }.map(\.0)
         var survey = Survey()
@@ -29,7 +29,7 @@ package struct Surveyor: Sendable {
         return survey
     }
 
-    /// The blocks of some nodes at some heights, up to the first that a node doesn't tell.
+    /// Returns each node's block hashes at the given heights, up to the first block that the node doesn't return.
     func hashes(at heights: [Int: [UInt64]]) async -> [Int: [(UInt64, Hash32)]] {
         await each(Array(heights.keys)) { node in
             var found: [(UInt64, Hash32)] = []
@@ -55,13 +55,14 @@ package struct Surveyor: Sendable {
 }
 
 extension RPCClient {
-    /// Nil if the node doesn't answer.
+    /// Reads the node's head, finalized block, peer count and pool size; nil if it doesn't respond.
     ///
-    /// - Parameter withFinal: false for go-ethereum with Clique, where it has no final block, and logs each question for one.
+    /// - Parameter withFinal: whether to request the finalized block. Pass false for go-ethereum with Clique, which has
+    ///   none, and logs every request for it.
     func reading(withFinal: Bool) async -> Survey.Reading? {
         guard let pool = try? await call("txpool_status").json,
             let peers = try? await quantity(call("net_peerCount").string),
-            // Without finality, this is an error.
+            // A chain without finality returns an error here, which is ignored.
             case let final = try? await withFinal ? quantity(block("finalized")["number"]?.string) : nil,
             let height = try? await quantity(call("eth_blockNumber").string)
         else { return nil }

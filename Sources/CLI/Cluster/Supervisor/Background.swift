@@ -1,16 +1,16 @@
 import Files
 import Foundation
 
-/// A cluster that outlives the command that starts it.
+/// Runs a cluster in the background, so that it outlives the command that starts it.
 ///
-/// The command starts the program again in a new session, and passes its output on. When the nodes are up, the cluster writes a
-/// zero byte, which no text has, and from then on to a file in its folder.
+/// The command starts the binary again in a new session, and forwards its output. When the nodes are up, the cluster
+/// writes a zero byte as a signal, and redirects its further output to `cluster.log` in its directory.
 package enum Background {
-    /// Starts a cluster, and waits until its nodes are up or it has ended.
+    /// Starts a cluster, and waits until its nodes are up or it has exited.
     ///
     /// - Parameters:
     ///   - words: its command line, with the program's name first.
-    ///   - stop: whether the user wants to give up; the cluster is ended then.
+    ///   - stop: whether the user has interrupted the command, in which case the cluster is stopped.
     /// - Returns: the exit status for this process.
     package static func start(_ executable: String, _ words: [String], stop: () -> Bool) throws(ClusterError) -> Int32 {
         var ends: [Int32] = [-1, -1]
@@ -43,7 +43,8 @@ package enum Background {
         -> ChildProcess
     {
         defer { close(output) }
-        // The child needs the original environment. Variables that set options have since been removed, to hide them from the nodes.
+        // The child needs the original environment. The environment variables that set options have since been removed
+        // from this process, to hide them from the nodes.
         let original: Data = (try? FileHandle(forReadingAtPath: "/proc/self/environ")?.readToEnd()) ?? Data()
         do {
             return try ChildProcess(
@@ -54,7 +55,7 @@ package enum Background {
         }
     }
 
-    /// Lets the command that has started this process end.
+    /// Redirects the output to `cluster.log`, and signals the command that started this process to exit.
     static func leaveTerminal(folder: String, command: String) throws(ClusterError) {
         let path = folder + "/cluster.log"
         let log = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
@@ -67,23 +68,23 @@ package enum Background {
         dup2(log, STDOUT_FILENO)
     }
 
-    /// Ends a cluster as Ctrl-C does, and waits for that. The cluster kills nodes that take too long.
+    /// Stops a cluster as Ctrl-C does, and waits for its exit. The cluster kills nodes that take too long.
     ///
-    /// - Parameter waiting: called now and then, after two seconds.
+    /// - Parameter waiting: called repeatedly once the wait exceeds two seconds.
     package static func end(_ cluster: ControlClient, waiting: () -> Void) throws(ClusterError) {
         guard let process = cluster.process, kill(process, SIGTERM) == 0 else {
             throw .control(
                 "the cluster's process is in another PID namespace or has exited; stop it where it was started")
         }
         let began = ContinuousClock.now
-        // proc(5): a process that has ended has no program, even if its parent hasn't noticed.
+        // proc(5): `exe` disappears when a process exits, even before its parent has reaped it.
         while access("/proc/\(process)/exe", F_OK) == 0 || hasThreads(process) {
             if began.duration(to: .now) > .seconds(2) { waiting() }
             Thread.sleep(forTimeInterval: 0.02)
         }
     }
 
-    /// The first thread of a Swift program may end before the others.
+    /// Whether a process has threads besides its main thread, which may exit before the others in a Swift program.
     private static func hasThreads(_ process: pid_t) -> Bool {
         ((try? FileManager.default.contentsOfDirectory(atPath: "/proc/\(process)/task"))?.count ?? 0) > 1
     }

@@ -2,7 +2,8 @@ package import Files
 import Foundation
 
 extension ChildProcess.Termination: CustomStringConvertible {
-    /// Whether this is how a node terminates after a request to stop. A node that has only just started has no signal handler yet.
+    /// Whether this is how a node terminates after a request to stop. A node that has only just started has no signal
+    /// handler yet.
     var isOrderly: Bool { self == .exit(0) || self == .signal(SIGTERM) }
 
     /// Whether the node failed by itself: with an error status, or by a signal that users don't send to stop a

@@ -46,7 +46,8 @@ struct ClusterGoal {
                 if isOver { throw .untilBlock(block, seconds: timeout, why: why("heights are", heights, absent)) }
                 return false
             }
-            // A stored block says nothing about this run, so a resumed chain must grow if a block is due in time.
+            // A stored block proves nothing about this run, so a resumed chain must also grow, provided that a block is
+            // due well before the timeout.
             let isBlockDue =
                 layout.record.blockTime > 0 && 2 * Double(layout.record.blockTime) < timeout
                 && !latest.contains { $0?.snapshot.skipsEmptyBlocks == true }

@@ -25,9 +25,11 @@ struct ClusterMember {
     private var quickEnds = 0
     /// When a dead node is started again, with `--restart`.
     private var retryAt: Date?
-    /// What faults have done to the process.
+    /// The process state that the faults last required, such as paused or wiped.
     private var life = NodeFault.Life.running
-    /// Whether it hasn't responded since its settings changed. If it dies, the cluster stays up so that they can be restored.
+    /// Whether the node hasn't responded since its settings changed.
+    ///
+    /// If it dies meanwhile, the cluster keeps running, so that the previous settings can be restored.
     var hasUntestedSettings: Bool = false
 
     init(isRemoved: Bool = false) { if isRemoved { state = .stopped } }
@@ -75,7 +77,7 @@ struct ClusterMember {
         state = .stopping(since: now)
     }
 
-    /// Kills, pauses, resumes or starts the process, as its faults have changed.
+    /// Kills, pauses, resumes or restarts the process, or wipes its data, as the faults require.
     mutating func suffer(_ wanted: NodeFault.Life, datadir: String) async throws(ClusterError) {
         // A node that starts while it should be paused is paused as soon as it has a process.
         if wanted == .paused, state == .starting { process?.suspend() }

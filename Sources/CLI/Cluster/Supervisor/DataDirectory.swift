@@ -1,7 +1,7 @@
 import EthService
 import Foundation
 
-/// The files of a node that a cluster must know about.
+/// Locates the files in a node's data directory that a cluster deletes.
 package enum DataDirectory {
     /// Returns the paths of the files with a validator's signed height.
     package static func signedHeights(in datadir: String) -> [String] {

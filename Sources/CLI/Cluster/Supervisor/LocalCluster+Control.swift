@@ -5,7 +5,7 @@ import Links
 import Primitives
 
 extension LocalCluster {
-    /// Carries out a request of another terminal. If it is refused for one node, it has no effect on any.
+    /// Handles a control request. If it is refused for one node, it has no effect on any.
     mutating func reply(to request: ControlRequest, at now: Date) async -> ControlReply {
         var reply = ControlReply(refusal: nil, folder: layout.root, nodes: [])
         do {
@@ -68,7 +68,9 @@ extension LocalCluster {
         try writeFiles()
     }
 
-    /// Rolls back what a killed `add`, `remove` or `restart` has left unproven, and starts the node if the command had stopped it.
+    /// Rolls back the unproven settings that a killed `add`, `remove` or `restart` command has left.
+    ///
+    /// If the command had stopped the node, the node is started again.
     mutating func revertAbandonedChange() async throws(ClusterError) {
         guard let (index, fallback) = layout.fallbacks.first, !layout.folder.isChanging else { return }
         if case .stopping = members[index].state { return }
@@ -103,7 +105,7 @@ extension LocalCluster {
         view.say("Request: \(request.command.rawValue) \(indices.map(Roster.name).joined(separator: ", ")).")
     }
 
-    /// The reason why a command can't be carried out for a node; nil if it can, or if it has no effect.
+    /// The reason why a command is refused for a node; nil if it is allowed, or has no effect.
     private func refusal(of command: ControlRequest.Command, _ index: Int) -> String? {
         let (name, member) = (layout.nodes[index].name, members[index])
         guard !layout.nodes[index].isRemoved else { return "\(name) was removed" }

@@ -4,7 +4,7 @@ import Links
 import NodeRPC
 import Primitives
 
-/// Starts the nodes of a cluster, monitors them, carries out requests of other terminals, and stops them.
+/// The supervisor of a cluster: it starts and monitors the nodes, handles control requests, and stops the nodes.
 public struct LocalCluster {
     let options: ClusterOptions
     var layout: ClusterLayout
@@ -17,16 +17,16 @@ public struct LocalCluster {
     var health: ClusterHealth
     private var isIntroduced = false
     private var goal: ClusterGoal
-    /// The options whose condition wasn't observed before the cluster stopped; nil if there are none.
+    /// The `--until-block` and `--until-peered` options, if the cluster was stopped before their condition was met.
     package private(set) var unmetGoal: String?
     /// The address of the dashboard; nil if no port was free.
     private(set) var pageURL: String?
     /// The values in the last manifest. It is written again only after a change.
     private var written: (pids: [Int32?], enrs: [String]) = ([], [])
 
-    /// Creates the cluster's folder. `run` starts the nodes.
+    /// Creates the cluster's directory. `run` starts the nodes.
     ///
-    /// - Throws: if the options, the folder or the ports can't be used, or if there isn't enough memory.
+    /// - Throws: if the options, the directory or the ports can't be used, or if there isn't enough memory.
     public init(_ options: ClusterOptions) throws(ClusterError) {
         self.options = options
         try Laboratory.check(options)
@@ -48,14 +48,15 @@ public struct LocalCluster {
         view.showsPropagation = !layout.record.isProofOfStake
     }
 
-    /// Runs the cluster until the condition of the options is met, `stop` returns true, or an error occurs. All nodes
-    /// have ended when it returns.
+    /// Runs the cluster until its `ClusterGoal` is met, `stop` returns true, or an error occurs.
+    ///
+    /// All nodes have exited when it returns.
     public mutating func run(stop: @Sendable @escaping () -> Bool) async throws(ClusterError) {
         try await run(ControlServer(), stop: stop)
         leave(failed: false)
     }
 
-    /// The same, for a caller that sends requests itself. The folder stays.
+    /// Runs the cluster for a caller that sends control requests itself. The directory is never removed.
     mutating func run(_ control: ControlServer?, stop: @Sendable @escaping () -> Bool) async throws(ClusterError) {
         // If the reader closes the output, `Console` detects it.
         signal(SIGPIPE, SIG_IGN)
@@ -86,8 +87,9 @@ public struct LocalCluster {
     private var timeout: Double { options.timeout ?? max(120, Double(layout.nodes.count) * 4) }
     /// The seconds that a node has to stop. Many nodes need more time, because they share the processors.
     private var grace: Double { max(15, Double(layout.nodes.count) * 0.5) }
-    /// The maximum number of nodes that are starting at the same time. It grows with those that run, which compete with them for
-    /// the processors.
+    /// The maximum number of nodes that start concurrently.
+    ///
+    /// It grows with the number of running nodes, so that those don't crowd the starting ones out of the processors.
     private var maxStarting: Int { max(Self.firstWave, members.count { $0.state == .running }) }
     private static let firstWave = 8 * ProcessInfo.processInfo.activeProcessorCount
 
@@ -207,7 +209,7 @@ public struct LocalCluster {
         if options.isDetached { try Background.leaveTerminal(folder: layout.root, command: options.command) }
     }
 
-    /// Writes the Prometheus targets, and has the manifest written again.
+    /// Writes the Prometheus files, and marks the manifest for rewriting.
     mutating func writeFiles() throws(ClusterError) {
         written = ([], [])
         if options.metrics { try introduction.prometheus.write() }
@@ -272,7 +274,7 @@ public struct LocalCluster {
         }
     }
 
-    /// Removes a temporary folder, unless the logs in it may be needed.
+    /// Removes a temporary directory, unless the logs in it may be needed.
     private func leave(failed: Bool) {
         let crashed = members.contains {
             if case .dead(let termination, _) = $0.state { termination.isCrash } else { false }

@@ -1,9 +1,10 @@
 import Foundation
 
-/// The memory of this machine.
+/// Checks that this machine has enough memory for a cluster.
 enum Machine {
-    /// The memory that a node needs in a mostly idle cluster, in bytes, with a margin. The pages of the program and its libraries,
-    /// which are most of its resident size, are shared.
+    /// The memory that a node needs in a mostly idle cluster, in bytes, with a margin.
+    ///
+    /// Most of a node's resident size is the binary and its libraries, which the nodes share.
     private static let memoryOfNode = 32 << 20
 
     /// A message if there isn't enough memory for this many nodes; nil if there is.

@@ -5,8 +5,9 @@ import Foundation
 import Networks
 import Primitives
 
-/// The data that scripts need to use the cluster. It is written to `manifest.json` in the cluster's folder, and to
-/// the file that `--json-file` names.
+/// The data that scripts need to use the cluster.
+///
+/// It is written to `manifest.json` in the cluster's directory, and to the file that `--json-file` names.
 struct Manifest: Encodable {
     struct Node: Encodable {
         let name: String
@@ -17,13 +18,13 @@ struct Manifest: Encodable {
         let pid: Int32?
         let datadir: String
         let log: String
-        /// The address that the node seals with; missing if it isn't a signer.
+        /// The address of the node's validator key; missing if it has none.
         let signer: String?
         /// The URL of the node's metrics; missing without `--metrics`.
         let metrics: String?
         /// The address of the node's BitTorrent client and DHT node; missing if it has none.
         let torrent: String?
-        /// The Unix sockets for programs that serve a capability, by `NAME/VERSION/COUNT`.
+        /// The Unix sockets for external plugins, by the capability's `NAME/VERSION/COUNT`.
         let sidecars: [String: String]
     }
 
@@ -36,9 +37,9 @@ struct Manifest: Encodable {
     let chainId: UInt64
     let networkId: UInt64
     let genesis: String
-    /// The address of the cluster's page, with the key to stop and start nodes there; missing if it has none.
+    /// The dashboard's URL, including the access key; missing if the cluster has no dashboard.
     let page: String?
-    /// The address below which `/v1/state` is, with the same key.
+    /// The base URL of the disruptoor API (`/v1/state`), including the same access key.
     let disruptoor: String?
     let nodes: [Node]
     let accounts: [Account]
@@ -73,8 +74,9 @@ struct Manifest: Encodable {
 
     var text: String { (try? data).map { String(decoding: $0, as: UTF8.self) } ?? "" }
 
-    /// Writes the file atomically, so that a waiting script never reads an incomplete one. Only its user may read it: who has the key of
-    /// the page can stop nodes.
+    /// Writes the file atomically, so that a waiting script never reads an incomplete one.
+    ///
+    /// Only the owner may read it, because the dashboard's access key allows stopping nodes.
     func write(to path: String) throws(ClusterError) {
         do {
             try AtomicFile.write(data, to: path, mode: 0o600)

@@ -7,7 +7,7 @@ import Foundation
 /// outlives its cluster, even if the cluster is killed.
 final class NodeProcess: Sendable {
     let log: String
-    /// The size of the log before this process, whose earlier runs wrote to it too.
+    /// The size of the log when this process started. Earlier runs of the node wrote to the same file.
     private let logStart: UInt64
     private let child: ChildProcess
     private let lifeline = Pipe()
@@ -33,7 +33,7 @@ final class NodeProcess: Sendable {
         }
     }
 
-    /// The node stops when the pipe closes, and must not remain as a zombie.
+    /// Reaps a process that is still running, so that it doesn't become a zombie when the closed pipe stops it.
     deinit {
         guard termination == nil else { return }
         Thread.detachNewThread { [child] in child.wait() }
@@ -67,8 +67,7 @@ final class NodeProcess: Sendable {
         return text.lastIndex(of: ")").map { text[$0...].dropFirst(2).hasPrefix("T") } ?? false
     }
 
-    /// The most useful line at the end of the log: the last error message about an option if there is one, otherwise
-    /// the last line.
+    /// The last `Error: ` line among the log's final four lines, or otherwise the final line.
     var lastLine: String {
         guard let file = FileHandle(forReadingAtPath: log) else { return "no message" }
         defer { try? file.close() }

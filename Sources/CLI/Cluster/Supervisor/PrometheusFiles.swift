@@ -10,7 +10,7 @@ import StarlingAssets
 struct PrometheusFiles {
     /// A shell command that starts a Prometheus for this cluster.
     ///
-    /// It uses a folder in the cluster's folder and another port than 9090, because Debian's Prometheus service uses
+    /// It stores its data in the cluster's directory and listens on port 9091, because Debian's Prometheus service uses
     /// the defaults.
     let command: String
     let configurationPath: String
@@ -19,7 +19,7 @@ struct PrometheusFiles {
     let targets: String
     private let root: String
 
-    /// In the same folder, and in Testnet/monitoring.
+    /// The name of the alert rules file, both in the cluster's directory and in Testnet/monitoring.
     private static let alerts = "starling-alerts.yml"
 
     init(root: String, nodes: [(name: String, port: UInt16)], host: IPAddress = .loopback) {

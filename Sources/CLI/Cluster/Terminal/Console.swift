@@ -16,7 +16,7 @@ package enum Console {
     /// Whether the reader of the output, a pipe or a terminal, has closed it.
     static var isGone: Bool { gone.withLock { $0 } }
 
-    /// The current size of the terminal; nil if the output gets plain lines, as a pipe or a terminal with TERM=dumb.
+    /// The current size of the terminal; nil if the output is a pipe, or a terminal with TERM=dumb.
     static var size: Size? {
         guard OutputDescriptor.standardOutput.isScreen else { return nil }
         var size = winsize()
@@ -31,8 +31,7 @@ package enum Console {
         gone.withLock { $0 = true }
     }
 
-    /// Prints a line, or several. On a terminal, they are wrapped between words. Hidden characters, which logs may contain, are
-    /// written as numbers.
+    /// Prints one or more lines, word-wrapped on a terminal. Invisible characters, which logs may contain, are escaped.
     static func say(_ line: String) {
         write(
             line.visibleLines.split(separator: "\n", omittingEmptySubsequences: false)

@@ -15,7 +15,7 @@ struct Introduction {
 
     private var now: UInt64 { UInt64(max(0, Date().timeIntervalSince1970)) }
 
-    /// The lines that precede the start of the nodes.
+    /// The lines that are printed before the nodes start.
     var opening: [String] {
         let nodes = layout.presentNodes
         var lines = [
@@ -70,7 +70,7 @@ struct Introduction {
                 "", "Send transactions:     \(options.command) load",
                 "All keys, URLs, ENRs:  \(options.command) cluster info", "",
             ]
-        // The table has three more lines, and the typed command and the cursor have one each.
+        // The 5 is for the status table's summary, header and footer, the command that the user typed, and the cursor.
         let used =
             (opening + head + tail).flatMap { Console.wrapped($0, width: size.width) }.count + layout.presentNodes.count
             + 5

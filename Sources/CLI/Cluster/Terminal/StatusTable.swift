@@ -5,6 +5,8 @@ import Primitives
 struct StatusTable {
     /// The row of one node.
     struct Row {
+        /// A coarse `NodeState`, in order of urgency. `silent` is not responding; `away` is paused or stopped on
+        /// purpose.
         enum Level: Int, Comparable {
             case dead, silent, away, starting, up
 
@@ -108,7 +110,8 @@ struct StatusTable {
         return low == high ? "\(low)" : "\(low)-\(high)"
     }
 
-    /// The most relevant rows: nodes that aren't running, then those with a condition, then those with a low head, then those with few peers.
+    /// The most relevant rows: nodes that aren't running, then those with a condition, then those with a low head, then
+    /// those with few peers.
     private func mostRelevant(_ count: Int) -> [Int] {
         let ranked = rows.indices.sorted { one, other in
             let (a, b) = (rows[one], rows[other])
@@ -169,7 +172,7 @@ struct StatusTable {
         cell.count >= width ? cell.prefix(width - 1) + " " : cell + String(repeating: " ", count: width - cell.count)
     }
 
-    /// Truncates a line to the width. Hidden characters, which logs may contain, are written as numbers.
+    /// Truncates a line to the width. Invisible characters, which logs may contain, are escaped.
     static func fit(_ line: String, _ width: Int) -> String {
         var line = line.visible
         while line.hasSuffix(" ") { line.removeLast() }

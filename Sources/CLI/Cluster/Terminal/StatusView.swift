@@ -1,8 +1,9 @@
 import Foundation
 
-/// The live table on a terminal. In a pipe, or with TERM=dumb, it is a line every few seconds.
+/// Shows the live status table on a terminal. For a pipe, or with TERM=dumb, it prints a line every few seconds
+/// instead.
 struct StatusView {
-    /// Whether it shows nothing.
+    /// Whether all output is suppressed.
     var isQuiet = false
     var showsPropagation: Bool = true
     private var linesDrawn = 0

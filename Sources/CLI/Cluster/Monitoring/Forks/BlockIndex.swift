@@ -1,7 +1,8 @@
 import Foundation
 
-/// The parent links of the nodes' recent heads and their ancestors, on all branches. Unlike a comparison of blocks by number,
-/// they can't be invalidated by a reorg between two requests.
+/// The parent links of the nodes' recent heads and their ancestors, on all branches.
+///
+/// Unlike a comparison of blocks by number, these links can't be invalidated by a reorg between two requests.
 struct BlockIndex {
     struct Head {
         let node: String
@@ -23,12 +24,13 @@ struct BlockIndex {
     private var entries: [String: Entry] = [:]
     private var hashes: [UInt64: [String]] = [:]
 
-    /// The number of ancestors of the first block that are tracked, for a stored cluster that was stopped during a fork.
+    /// The number of ancestors of the first block that are tracked, for a stored cluster that was stopped during a
+    /// fork.
     private static let initialDepth: UInt64 = 64
 
     func isLinked(_ hash: String) -> Bool { entries[hash]?.isLinked ?? false }
 
-    /// Links a head to the tracked blocks, or returns the hash of the next header that this needs.
+    /// Links a head to the tracked blocks. If a header is missing for that, returns its hash.
     mutating func link(_ head: String, number: UInt64) -> String? {
         guard number >= floor ?? 0 else { return nil }
         var path: [String] = []
@@ -66,7 +68,8 @@ struct BlockIndex {
         var waiting = heads.enumerated().filter { isLinked($1.hash) }
             .map { (place: $0, hash: $1.hash, number: entries[$1.hash]?.number ?? 0) }.sorted { $0.number < $1.number }
         guard var number = waiting.last?.number, let floor else { return nil }
-        // Descends from the highest head. These are the runs that begin above `number`, by the hash of their parent.
+        // The loop descends from the highest head. `children` has the runs that begin just above `number`, by parent
+        // hash.
         var children: [String: [Run]] = [:]
         while true {
             var level: [String: Run] = [:]
@@ -91,7 +94,7 @@ struct BlockIndex {
     }
 }
 
-/// A `ForkTree` under construction, whose nodes are indices into the list of heads.
+/// A run of blocks in a `ForkTree` under construction. `places` are indices into the list of heads.
 private struct Run {
     var number: UInt64
     var hash: String?

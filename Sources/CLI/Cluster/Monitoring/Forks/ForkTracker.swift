@@ -6,14 +6,16 @@ import Synchronization
 final class ForkTracker: Sendable {
     private struct State {
         var index: BlockIndex = BlockIndex()
-        /// The last linked head of each node, by name. It stands in while a newer one is being traced.
+        /// The last linked head of each node, by name. It is used while the ancestors of a newer head are being
+        /// fetched.
         var heads: [String: String] = [:]
         var isTracingGuest: Bool = false
     }
 
     private let state: Mutex<State> = Mutex(State())
 
-    /// A longer gap is closed over several polls, so that it doesn't delay a node's status.
+    /// The maximum number of header requests per poll. A longer gap takes several polls, so it doesn't delay a node's
+    /// status.
     private static let maxRequests: Int = 16
     /// The number of heights that `recentBlocks` covers.
     private static let recentHeights: UInt64 = 64
@@ -30,7 +32,7 @@ final class ForkTracker: Sendable {
         }
     }
 
-    /// Traces the head of another client, which `Observations` doesn't poll, in the background.
+    /// Fetches the ancestors of a guest's head in the background, because `Observations` doesn't poll guests.
     func trace(guest row: StatusTable.Row) {
         guard let height = row.height, !row.hash.isEmpty, let url = URL(string: row.url),
             state.withLock({ !$0.index.isLinked(row.hash) && !exchange(&$0.isTracingGuest, with: true) })

@@ -3,8 +3,8 @@ import Faults
 import Foundation
 import Primitives
 
-/// Assesses a cluster as a whole: whether its chain has stalled and why, and which running nodes don't follow the chain.
-/// The terminal, `starling cluster status` and the dashboard all show this one assessment.
+/// Assesses a cluster as a whole: whether its chain has stalled and why, and which running nodes don't follow the
+/// chain. The terminal, `starling cluster status` and the dashboard all show this one assessment.
 struct ClusterHealth {
     /// Why a node that responds doesn't count as up.
     enum Condition: String {
@@ -17,7 +17,8 @@ struct ClusterHealth {
         /// The rows with their conditions.
         var rows: [StatusTable.Row]
         var stall: ChainStall?
-        /// The groups of responding nodes that can reach each other. The main one, which has the most validators, is first.
+        /// The groups of responding nodes that can reach each other. The main one, which has the most validators, is
+        /// first.
         var components: [Set<Int>] = []
         var fork: ForkTree?
     }
@@ -31,8 +32,10 @@ struct ClusterHealth {
     var toleratedLag: UInt64 = 2
     var progress: ChainProgress = ChainProgress()
 
-    /// The seconds without a block after which the chain counts as stalled. Another consensus may have random block
-    /// intervals, as proof of work has, so it gets twice as many.
+    /// The seconds without a block after which the chain counts as stalled: 5 block times, and at least 10 s.
+    ///
+    /// A consensus other than Clique and QBFT gets 10 block times, because its intervals may be random, as in proof of
+    /// work.
     var stallThreshold: Double {
         let intervals: Double = if case .other = consensus { 10 } else { 5 }
         return blockTime == 0 ? .infinity : max(10, intervals * Double(blockTime))
@@ -73,8 +76,9 @@ struct ClusterHealth {
         return result
     }
 
-    /// The nodes that neither a fault nor a node that is down separates from `main`. Peer counts don't matter here: while nodes
-    /// start, they are 0 for a moment, and their polls differ in age.
+    /// The nodes that can reach `main` despite the faults and the nodes that are down.
+    ///
+    /// Peer counts are ignored: they are briefly 0 while nodes start, and the polls that report them differ in age.
     private func reachable(from main: Set<Int>, _ rows: [StatusTable.Row], _ links: Reachability) -> Set<Int> {
         let present: [Int] = rows.indices.filter { rows[$0].height != nil || rows[$0].level == .starting }
         return links.components(of: present).first { !$0.isDisjoint(with: main) } ?? []
@@ -92,7 +96,8 @@ struct ClusterHealth {
 }
 
 extension ClusterHealth {
-    /// - Parameter pollInterval: the seconds between two requests to one node, by which its reported head may be outdated.
+    /// - Parameter pollInterval: the seconds between two requests to one node, by which its reported head may be
+    ///   outdated.
     init(_ layout: ClusterLayout, hasGeth: Bool, pollInterval: Double) {
         self.init(
             consensus: ConsensusName(title: layout.record.consensusName), blockTime: layout.record.blockTime,
