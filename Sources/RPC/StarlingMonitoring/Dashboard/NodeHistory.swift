@@ -9,7 +9,7 @@ package import StarlingJSONRPC
 import Storage
 import Synchronization
 
-/// Samples of a node over the last hour, which the page plots.
+/// Samples of a node over the last hour, which the dashboard plots.
 package final class NodeHistory: Sendable {
     struct Sample: Sendable {
         /// Unix time.
@@ -27,7 +27,8 @@ package final class NodeHistory: Sendable {
 
     private static let interval = Duration.seconds(10)
     private static let capacity = 360
-    /// Maximum number of new blocks whose transactions are counted. More come only while the node catches up.
+    /// The maximum number of new blocks per sample. With more, as during a sync, none of their transactions are
+    /// counted.
     private static let maxCountedBlocks: UInt64 = 64
 
     private let samples = Mutex<Deque<Sample>>([])
@@ -38,7 +39,7 @@ package final class NodeHistory: Sendable {
     /// Takes a sample every ten seconds until the task is cancelled.
     package func record(_ context: RPCContext) async {
         while !Task.isCancelled {
-            // A node that can't be asked now leaves a gap.
+            // A failed sample leaves a gap.
             if let sample = try? await sample(context) {
                 samples.withLock { samples in
                     if samples.count >= Self.capacity { samples.removeFirst() }

@@ -3,12 +3,12 @@ import NIOHTTP1
 import StarlingAssets
 package import StarlingHTTP
 
-/// The page for people, from the files of the folder Page. Each is served as it is; there is nothing to build.
+/// Serves the dashboard's files, which are embedded from the `Page` directory. There is no build step.
 package enum PageFiles {
     private static let types = ["css": "text/css", "js": "text/javascript", "svg": "image/svg+xml"]
 
-    /// The page loads only from the server that it is from, no script or style can be written into it, and no other page can
-    /// embed it.
+    /// The security headers: the dashboard loads only from its own origin, allows no inline scripts or styles, and
+    /// can't be framed.
     private static let headers: HTTPHeaders = [
         "Cache-Control": "no-store", "X-Content-Type-Options": "nosniff", "Referrer-Policy": "no-referrer",
         "Content-Security-Policy":
@@ -16,7 +16,7 @@ package enum PageFiles {
             + "form-action 'none'; frame-ancestors 'none'",
     ]
 
-    /// What is at a path such as `/page/style.css`; nil if nothing is.
+    /// Returns the file at a path such as `/page/style.css`; nil if there is none.
     package static func response(for path: String) -> HTTPResponse? {
         guard path.hasPrefix("/page/"), let type = path.split(separator: ".").last.flatMap({ types[String($0)] }),
             let content = EmbeddedFiles.content(of: "Page/" + path.dropFirst("/page/".count))
@@ -24,12 +24,12 @@ package enum PageFiles {
         return response(content, type: type)
     }
 
-    /// The page itself.
+    /// Returns the dashboard's HTML document.
     ///
     /// - Parameters:
-    ///   - server: `node`, `cluster`, or `locked` for a node that needs a token, which its scripts read.
-    ///   - title: the title until scripts set another, escaped.
-    ///   - html: what browsers without scripts show, and programs such as curl.
+    ///   - server: `node`, `cluster`, or `locked` for a node that requires a token. The dashboard's scripts read it.
+    ///   - title: the HTML-escaped title, which is shown until the scripts set another.
+    ///   - html: the content for browsers without JavaScript, and for tools such as curl.
     package static func page(servedBy server: String, title: String, withoutScripts html: String) -> HTTPResponse {
         let frame = String(decoding: EmbeddedFiles.content(of: "Page/index.html") ?? [], as: UTF8.self)
         let text = frame.replacing(#"data-serves="node""#, with: #"data-serves="\#(server)""#)

@@ -3,7 +3,7 @@ import NodeNIO
 package import StarlingJSONRPC
 
 extension RPCMethod {
-    /// What the page needs beside the methods that others use too.
+    /// The methods that exist only for the dashboard.
     package static let page: [RPCMethod] = [
         RPCMethod(
             "starling_history", ["count?"],

@@ -4,11 +4,11 @@ import SansIO
 package import StarlingHTTP
 import StarlingJSONRPC
 
-/// Serves the page on loopback without a node of its own, for programs that run several.
+/// Serves the dashboard on loopback for a process that supervises several nodes, such as a cluster.
 ///
-/// Requests of other origins are refused, so no other page in a browser can reach the program behind it.
+/// Cross-origin requests are refused, so no other website can reach the supervisor through a browser.
 package actor PageServer {
-    /// A request that isn't for the page itself.
+    /// A request for anything other than the dashboard's static files.
     package struct Request: Sendable {
         package let path: String
         /// The JSON of a POST or PUT; nil for a GET.
@@ -17,14 +17,14 @@ package actor PageServer {
         package var expectedTag: String?
     }
 
-    /// What the program answers.
+    /// The handler's response to a `Request`.
     package enum Answer: Sendable {
         case json([UInt8])
-        /// With another status than 200, or an `ETag`.
+        /// JSON with a status code and an optional `ETag`.
         case detailed(status: Int, json: [UInt8], tag: String?)
-        /// It won't be done, for this reason.
+        /// A refusal with its reason, sent with status 409.
         case refused(String)
-        /// There is nothing at this path.
+        /// An unknown path, sent as status 404.
         case unknown
     }
 
@@ -37,10 +37,10 @@ package actor PageServer {
         (self.port, self.answer) = (port, answer)
     }
 
-    /// Opens the port.
+    /// Starts listening.
     ///
-    /// - Returns: its number.
-    /// - Throws: why it can't be opened.
+    /// - Returns: the port number.
+    /// - Throws: if the port can't be opened.
     package func start() async throws(RPCServerError) -> Int {
         let options = RPCOptions()
         let hosts = HostCheck(options.allowedHosts)
@@ -60,7 +60,7 @@ package actor PageServer {
         }
     }
 
-    /// Closes the port, and answers the requests that have arrived.
+    /// Stops listening, and responds to the requests that have already arrived.
     package func stop() async {
         await listener?.close()
         listener = nil
@@ -79,9 +79,10 @@ package actor PageServer {
             if let file = PageFiles.response(for: request.path) { return .respond(file) }
             return .answer { _ in response(await answer(Request(path: request.path, body: nil))) }
         case .POST, .PUT:
-            // Browsers name the origin in each POST, so one without it and without a type is a script's.
+            // Browsers send `Origin` with every POST, so a request without it and without `Content-Type` isn't from
+            // one.
             let isBare = request["Content-Type"] == nil && request["Origin"] == nil
-            // Other origins can't send this type without a preflight (Fetch standard), which is refused below.
+            // Other origins can't send `application/json` without a CORS preflight, which is refused below.
             guard isBare || request.isJSON,
                 CrossOrigin(allowedOrigins: []).refusal(of: request) == nil
             else {

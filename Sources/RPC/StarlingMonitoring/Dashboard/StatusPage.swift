@@ -11,15 +11,15 @@ package import StarlingJSONRPC
 import Storage
 import Sync
 
-/// What `GET /` shows where no scripts run, as in text browsers and curl: the node at a glance.
+/// A summary of the node, which `GET /` shows to clients without JavaScript, such as text browsers and curl.
 package struct StatusPage: Sendable {
     let profile: NodeProfile
     let node: NodeSnapshot
     let chain: ChainSnapshot
     let health: HealthCheck
-    /// The host and port that the browser has asked for.
+    /// The host and port of the request.
     let authority: String
-    /// The names of the enabled methods. The page shows nothing that they wouldn't answer.
+    /// The names of the enabled JSON-RPC methods. Details of `admin_nodeInfo` and `admin_peers` need that method.
     let methods: [String]
     let servesMetrics: Bool
     /// Unix time.
@@ -116,7 +116,7 @@ package struct StatusPage: Sendable {
             + "\(rows.joined(separator: "\n"))\n</table></div>\(footer)</section>"
     }
 
-    /// Part of the text comes from peers.
+    /// Escapes HTML and invisible characters, because some of the text comes from peers.
     private func escape(_ text: String) -> String {
         var escaped = ""
         for character in text.visible.unicodeScalars {

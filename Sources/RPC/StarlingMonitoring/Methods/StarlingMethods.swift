@@ -15,7 +15,7 @@ import Storage
 extension RPCMethod {
     /// Maximum number of blocks in a response.
     private static let maxArrivals: UInt64 = 1024
-    /// Maximum number of decisions in a response.
+    /// Maximum number of peer events in a response.
     private static let maxDecisions: UInt64 = 2048
 
     package static let starling: [RPCMethod] = [
@@ -58,7 +58,7 @@ extension RPCMethod {
                 + "`reason`, `blockNumber` and `replacedBy` are null where they don't apply (docs/guides/transactions.md)."
         ) { (context, arguments) async throws(RPCError) in
             let hash: Hash32 = try arguments.hash(0)
-            // The pool first: a transaction leaves it when it is already in the chain.
+            // The pool is read first, because a transaction leaves the pool only after its block is in the chain.
             let unmined: TransactionStatus? = await context.node.status(of: hash)
             return try await context.read { (chain) throws(RPCError) in
                 .transactionStatus(try chain.transaction(hash).map { .mined(block: $0.block.number) } ?? unmined)

@@ -8,8 +8,9 @@ struct ExpositionText: Sendable {
     private(set) var families: [MetricFamily] = []
     private var names: Set<String> = []
 
-    /// Appends a metric with all its samples: the format wants them in one group. A metric without samples is left out,
-    /// and so is a second one of the same name, which a capability could have.
+    /// Appends a metric with all its samples, which the format requires to be contiguous.
+    ///
+    /// A metric without samples is omitted. So is a second one with the same name, which a capability could define.
     mutating func add(_ kind: MetricFamily.Kind, _ name: String, _ help: String, _ samples: [MetricFamily.Sample]) {
         guard !samples.isEmpty, names.insert(name).inserted else { return }
         families.append(MetricFamily(kind: kind, name: name, help: help, samples: samples))

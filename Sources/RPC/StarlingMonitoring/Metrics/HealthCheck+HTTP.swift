@@ -10,12 +10,12 @@ import Sync
 
 // The query and the response of `GET /health`.
 extension HealthCheck {
-    /// A query with an unknown parameter or value, and a sentence that says which.
+    /// An unknown query parameter or an invalid value, with the error message.
     struct InvalidQuery: Error {
         let text: String
     }
 
-    /// Creates the check of a node that has RPC servers, which know whether a consensus client is calling.
+    /// Creates the health check, with the consensus client's activity and any database damage taken from `access`.
     package init(_ node: NodeSnapshot, _ chain: ChainSnapshot, of access: any NodeAccess, now: Instant) {
         self.init(node, chain, now: now)
         forkchoiceAge = access.clients.forkchoiceAge
@@ -37,7 +37,8 @@ extension HealthCheck {
 }
 
 extension HealthCheck.Thresholds {
-    /// Replaces the defaults with the parameters of a query: `min_peers` and `max_stalled`, numbers, and `max_head_age`, in seconds.
+    /// Overrides the thresholds with query parameters: the counts `min_peers` and `max_stalled`, and `max_head_age` in
+    /// seconds.
     mutating func apply(_ parameters: [(name: String, value: String)]) throws(HealthCheck.InvalidQuery) {
         for (name, value) in parameters {
             switch name {

@@ -12,7 +12,7 @@ package struct MetricFamily: Sendable {
         package let labels: [(name: String, value: String)]
         /// The number as text, so that large integers stay exact.
         package let value: String
-        /// Follows the metric's name.
+        /// The suffix of the metric's name, such as `_bucket`.
         package let suffix: String
 
         init(_ value: some BinaryInteger, _ labels: [(name: String, value: String)] = [], suffix: String = "") {
@@ -26,7 +26,7 @@ package struct MetricFamily: Sendable {
 
     package let kind: Kind
     package let name: String
-    /// A sentence.
+    /// The description for the `# HELP` line.
     package let help: String
     package let samples: [Sample]
 }

@@ -1,7 +1,7 @@
 import StarlingHTTP
 package import StarlingJSONRPC
 
-/// Reads what a node counts, for programs that pass it on.
+/// Reads a node's metrics without HTTP, for exporting them to another metrics backend.
 package struct MetricsReader: Sendable {
     private let routes: MonitoringRoutes
 
@@ -14,6 +14,6 @@ package struct MetricsReader: Sendable {
     /// The metrics of `GET /metrics`; nil unless the node is running.
     package func read() async -> [MetricFamily]? { await routes.metrics()?.families }
 
-    /// Must be called at the end.
+    /// Stops the reader's worker threads. It must be called after the last `read`.
     package func close() async { await routes.threads.stop() }
 }

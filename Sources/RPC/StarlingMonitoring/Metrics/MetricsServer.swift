@@ -4,10 +4,10 @@ import SansIO
 package import StarlingHTTP
 package import StarlingJSONRPC
 
-/// Metrics and the health check on a port of their own, which may be open to others where JSON-RPC isn't.
+/// Serves the metrics and the health check on a separate port, which can be exposed without exposing JSON-RPC.
 ///
-/// Any `Host` is accepted: containers reach each other by names that the node doesn't know. A web page whose name resolves to this
-/// machine (DNS rebinding) could read no more than `MonitoringRoutes` tell.
+/// Any `Host` header is accepted, because containers reach each other by names that the node doesn't know. With DNS
+/// rebinding, a website could read no more than `MonitoringRoutes` reveals.
 package struct MetricsServer: Sendable {
     /// The URL of the metrics.
     package let url: String
@@ -17,7 +17,8 @@ package struct MetricsServer: Sendable {
     /// - Parameters:
     ///   - host: the address to listen on.
     ///   - port: the TCP port to listen on; 0 for any free one.
-    ///   - onPause: called when the process has no file descriptors left, so that no connection is accepted for a while.
+    ///   - onPause: called when the process has no file descriptors left, so that no connection is accepted for a
+    ///     while.
     package static func open(
         _ node: any NodeAccess, host: String, port: Int, logger: Logger, onPause: @escaping @Sendable () -> Void = {}
     ) async throws(RPCServerError) -> MetricsServer {
@@ -42,7 +43,7 @@ package struct MetricsServer: Sendable {
         }
     }
 
-    /// Closes the port, and answers the requests that have arrived.
+    /// Stops listening, and responds to the requests that have already arrived.
     package func close() async {
         await listener.close()
         await threads.stop()

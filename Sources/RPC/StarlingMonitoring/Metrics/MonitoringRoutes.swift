@@ -5,12 +5,13 @@ package import SansIO
 package import StarlingHTTP
 package import StarlingJSONRPC
 
-/// The HTTP routes for programs that watch a node: `/metrics` and `/health`.
+/// The HTTP routes for monitoring: `/metrics` and `/health`.
 ///
-/// They change nothing, and tell numbers and words of closed lists: no peer's address, no account, no key.
+/// They are read-only, and must reveal no peer's address, account or key. Metric labels come from fixed lists;
+/// `/health` also has the reasons for a failure as text, and the node's own external address.
 package struct MonitoringRoutes: Sendable {
     let node: any NodeAccess
-    /// Reads files, which an event loop may not.
+    /// The worker threads for reading files, which would block an event loop.
     let threads: CallThreads
     /// Unix time.
     let now: @Sendable () -> Instant
@@ -20,7 +21,7 @@ package struct MonitoringRoutes: Sendable {
         (self.node, self.threads, self.now, self.hasMetrics) = (node, threads, now, hasMetrics)
     }
 
-    /// Nil for other paths.
+    /// Returns how to handle a request; nil if its path isn't a monitoring route.
     package func plan(for request: HTTPRequest) -> HTTPPlan? {
         switch request.path {
         case "/health": .view(request) { await health(request) }
@@ -52,7 +53,7 @@ package struct MonitoringRoutes: Sendable {
         return usage ?? (ProcessUsage(), nil)
     }
 
-    /// 200 or 503, and the reasons.
+    /// Responds with status 200 if the node is healthy, and otherwise with 503 and the reasons.
     private func health(_ request: HTTPRequest) async -> HTTPResponse {
         guard let node = try? await node.snapshot(), let chain = node.chain else { return Self.notRunning }
         var health = HealthCheck(node, chain, of: self.node, now: now())

@@ -80,7 +80,7 @@ extension NodeMetrics {
         }
     }
 
-    /// Under the names that Prometheus' own client libraries use.
+    /// Adds the database metrics, and the process metrics under the names that Prometheus' client libraries use.
     func addProcess(_ text: inout ExpositionText) {
         if let seconds = process.processorSeconds {
             text.add(

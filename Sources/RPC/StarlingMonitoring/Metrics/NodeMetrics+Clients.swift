@@ -2,7 +2,7 @@ import SansIO
 import StarlingAssets
 import StarlingJSONRPC
 
-// Metrics of clients and of the program.
+// Metrics of JSON-RPC and Engine API clients, and of the build.
 extension NodeMetrics {
     func addProgram(_ text: inout ExpositionText) {
         let commit = EmbeddedFiles.commit.isEmpty ? "unknown" : EmbeddedFiles.commit
@@ -30,12 +30,13 @@ extension NodeMetrics {
 }
 
 extension NodeProfile {
-    /// The version in the client id, such as 0.1.0 in `starling/my-node/v0.1.0/linux-amd64/swift6`; empty if it has none.
+    /// The version in the client id, such as 0.1.0 in `starling/my-node/v0.1.0/linux-amd64/swift6`; empty if it has
+    /// none.
     var version: String {
         let parts = clientID.split(separator: "/").filter {
             $0.hasPrefix("v") && $0.dropFirst().first?.isNumber == true
         }
-        // The operator's own name for the node comes before it.
+        // The last match is the version, because the operator's name for the node precedes it.
         return parts.last.map { String($0.dropFirst()) } ?? ""
     }
 }

@@ -9,7 +9,7 @@ import SansIO
 import StarlingJSONRPC
 import Storage
 
-/// What `GET /metrics` tells.
+/// The data from which `GET /metrics` is rendered.
 struct NodeMetrics: Sendable {
     let profile: NodeProfile
     let node: NodeSnapshot

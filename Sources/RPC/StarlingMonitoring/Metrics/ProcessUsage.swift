@@ -1,14 +1,14 @@
 import Files
 import StarlingLibC
 
-/// The resources of this process, as Prometheus' own client libraries report them. What the system doesn't tell is nil.
+/// The resource usage of this process, as Prometheus' client libraries report it. Unavailable values are nil.
 struct ProcessUsage: Sendable {
     var processorSeconds: Double?
     var residentBytes: UInt64?
     var virtualBytes: UInt64?
     var openDescriptors: Int?
     var maxDescriptors: Int?
-    /// Since the Unix epoch.
+    /// The start time of the process, in seconds since the Unix epoch.
     var startSeconds: Double?
     var threads: Int?
 
@@ -48,7 +48,7 @@ struct ProcessUsage: Sendable {
         defer { closedir(folder) }
         var count = 0
         while readdir(folder) != nil { count += 1 }
-        // Without `.`, `..` and the descriptor of the folder itself.
+        // Excludes `.`, `..` and the descriptor of the directory itself.
         return max(0, count - 3)
     }
 

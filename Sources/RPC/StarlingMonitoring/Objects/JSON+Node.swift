@@ -28,7 +28,7 @@ extension JSON {
         let contact = node.contact
         let eth: JSON = [
             "network": number(profile.networkID),
-            // A number in go-ethereum too, however large.
+            // A JSON number of any size, as in go-ethereum.
             "difficulty": .number(head.totalDifficulty.description), "genesis": .data(profile.genesisHash),
             "config": config(profile.config), "head": .data(head.hash),
         ]
@@ -66,13 +66,13 @@ extension JSON {
     /// One element of admin_peers.
     ///
     /// - Parameters:
-    ///   - chain: what is known of the peer's chain; nil if it has no session of one.
-    ///   - sockets: has this end of the connection, and its transport.
-    ///   - way: how it came about, if neither node could dial.
+    ///   - chain: the status of the peer's chain; nil if the peer has no `eth` session.
+    ///   - sockets: provides the connection's endpoints and transport.
+    ///   - way: the NAT traversal method that established the connection; nil for a direct dial.
     static func peer(_ status: PeerStatus, _ chain: ChainPeerStatus?, sockets: SocketSnapshot, way: Way? = nil) -> JSON
     {
         let peer = status.peer
-        // As in go-ethereum: the port of the connection, even if the peer has dialed.
+        // As in go-ethereum, the URL has the connection's remote port, even for an inbound peer.
         let enode = EnodeURL(publicKey: peer.publicKey, host: .address(peer.endpoint.ip), tcpPort: peer.endpoint.port)
         let eth = eth(status, chain)
         var members = [
@@ -103,7 +103,7 @@ extension JSON {
         return .object(members)
     }
 
-    /// The member `protocols.eth` of a peer: the version of eth in use and the newest block that it has told of.
+    /// The member `protocols.eth` of a peer: the negotiated `eth` version, and the newest block that it has announced.
     private static func eth(_ status: PeerStatus, _ chain: ChainPeerStatus?) -> [Member] {
         var members: [Member] = []
         if let version = status.capabilities.filter({ $0.name == "eth" }).map(\.version).max() {

@@ -30,7 +30,7 @@ extension JSON {
         return .object(members)
     }
 
-    /// One element of starling_peerBans.
+    /// One element of starling_peerRefusals.
     static func refusal(_ entry: RefusalLog.Entry) -> JSON {
         [
             "id": .optional(entry.id) { .string($0.hex) }, "address": .optional(entry.address) { .string("\($0)") },
@@ -39,6 +39,7 @@ extension JSON {
         ]
     }
 
+    /// An automatic ban in starling_peerBans.
     static func ban(_ ban: PeerBan) -> JSON {
         var members: [Member] = []
         switch ban.subject {

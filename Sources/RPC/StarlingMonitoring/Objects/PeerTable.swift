@@ -156,7 +156,9 @@ package enum PeerTable {
         return words.isEmpty ? "-" : words.joined(separator: ", ")
     }
 
-    /// For example `3 requestTimeout 24 -> 14 (80 s ago)`: number, points added, points left, and the time of the last
+    /// Formats a peer's offences, such as `3 requestTimeout 24 -> 14 (80 s ago)`.
+    ///
+    /// The fields are the count, the offence, the points added, the points left after decay, and the time of the last
     /// one.
     private static func offences(_ peer: JSON, now: Double) -> String {
         let parts = (peer["reputation"]?["offences"]?.array ?? []).map { part in
@@ -178,11 +180,11 @@ package enum PeerTable {
     }
 }
 
-/// Why a response isn't a table.
+/// The reason why a response can't be formatted.
 package enum PeerTableError: Error, Hashable, Sendable {
-    /// The response is an error; its message.
+    /// The response is a JSON-RPC error with this message.
     case refused(String)
-    /// It is no JSON-RPC response with a list.
+    /// The response isn't JSON, or its result isn't an array.
     case noAnswer
 }
 
@@ -205,7 +207,7 @@ extension PeerTable {
 
     private static func short(_ json: JSON?) -> String { json?.string.map { cut($0, 8) } ?? "-" }
 
-    /// Names come from peers, and are printed on a terminal.
+    /// Truncates a string and escapes its invisible characters, because text from peers is printed on a terminal.
     private static func cut(_ text: String, _ count: Int) -> String { String(text.prefix(count)).visible }
 
     private static func time(_ seconds: Double) -> String {
