@@ -4,7 +4,8 @@ import Primitives
 import StarlingEthRPC
 package import StarlingJSONRPC
 
-// The methods that sign. A node has the keys of test accounts only, and a development chain can also impersonate accounts.
+// The methods that sign. A node has the keys of test accounts only, and a development chain can also impersonate
+// accounts.
 extension RPCMethod {
     package static let ethAccounts: [RPCMethod] =
         [
@@ -48,7 +49,7 @@ extension RPCMethod {
             name, ["address", "data"],
             "Signs EIP-712 typed data, given as an object or a JSON string, with one of `eth_accounts`."
         ) { (context, arguments) async throws(RPCError) in
-            // Most nodes have no keys, so they don't hash what anybody sends.
+            // The key is looked up first, so that a node without keys doesn't hash untrusted input.
             let key = try context.key(of: try arguments.address(0))
             let hash = try arguments.value(1) { (value) throws(ArgumentError) in
                 guard let text = value.string else { return try TypedData(value).hash() }
@@ -78,7 +79,7 @@ extension RPCMethod {
 }
 
 extension RPCContext {
-    /// - Throws: go-ethereum's words for an account whose key the node doesn't have.
+    /// - Throws: "unknown account", as in go-ethereum, if the node doesn't have the key.
     func key(of address: Address) throws(RPCError) -> PrivateKey {
         guard let key = node.profile.accounts?[address] else { throw .failed("unknown account") }
         return key
@@ -91,6 +92,6 @@ extension RPCContext {
 }
 
 extension Signature {
-    /// r, s and v, as wallets give them: v is 27 or 28.
+    /// The signature in the format of wallets: r, s and v, where v is 27 or 28.
     var walletBytes: [UInt8] { bytes.dropLast() + [27 + recoveryID] }
 }

@@ -53,10 +53,12 @@ struct OutgoingTransaction {
 
     /// Fills in the missing fields, and signs the transaction.
     ///
-    /// - Throws: for a field that the transaction can't have; the failure of the gas estimation if the request has no gas limit.
+    /// - Throws: for a field that the transaction can't have; the failure of the gas estimation if the request has no
+    ///   gas limit.
     func signed() async throws(RPCError) -> Transaction {
         let (config, sender): (ChainConfig, Address) = (context.node.profile.config, request.sender)
-        // The pool is read before the state. In the other order, a block between the reads would hide its transactions from both.
+        // The pool is read before the state. In the other order, a block between the reads would hide its transactions
+        // from both.
         let pooled = request.nonce == nil ? try await context.pooledNonce(of: sender) ?? 0 : 0
         let (mined, head): (UInt64, Header) = try await context.read { (chain) throws(RPCError) in
             (try chain.account(sender, at: .latest).nonce, try chain.head().header)

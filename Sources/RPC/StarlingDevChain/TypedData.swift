@@ -2,7 +2,7 @@ import EthCrypto
 import Primitives
 import StarlingJSONRPC
 
-/// Data with types that a wallet shows to its user before it signs them (EIP-712).
+/// EIP-712 typed structured data.
 struct TypedData {
     private struct Member {
         let name: String
@@ -15,9 +15,10 @@ struct TypedData {
     private let primaryType: String
     private let domain: JSON
     private let message: JSON
-    /// The hashes of the types that have come up (`encodeType`): an array may have many elements of one.
+    /// The cached hashes of `encodeType`, because an array may have many elements of one type.
     private var typeHashes: [String: Hash32] = [:]
-    /// The bytes that may still be encoded. Small input can describe much work, such as many types that each refer to all others.
+    /// The bytes that may still be encoded. Small input can describe much work, such as many types that each refer to
+    /// all others.
     private var remainingBytes: Int = 32 << 20
 
     init(_ json: JSON) throws(ArgumentError) {
@@ -43,7 +44,7 @@ struct TypedData {
         (domain, message) = (json["domain"] ?? .object([]), json["message"] ?? .object([]))
     }
 
-    /// What is signed.
+    /// Returns the hash to sign.
     consuming func hash() throws(ArgumentError) -> Hash32 {
         var bytes: [UInt8] = [0x19, 0x01]
         bytes += try hash(of: domain, as: Self.domain).bytes
@@ -51,7 +52,7 @@ struct TypedData {
         return Keccak256.hash(bytes)
     }
 
-    /// `hashStruct`.
+    /// EIP-712's `hashStruct`.
     private mutating func hash(of value: JSON, as type: String) throws(ArgumentError) -> Hash32 {
         guard let members = types[type] else { throw ArgumentError("unknown type \(type)") }
         var bytes: [UInt8] = try typeHash(of: type).bytes
@@ -81,7 +82,7 @@ struct TypedData {
         guard remainingBytes >= 0 else { throw ArgumentError("the encoded types and values exceed 32 MiB") }
     }
 
-    /// `encodeType`: the type, then those that it refers to by their names.
+    /// EIP-712's `encodeType`: the type, followed by the types that it references, sorted by name.
     private func description(of type: String) -> String {
         var found: Set<String> = []
         var open = [type]
@@ -107,7 +108,7 @@ struct TypedData {
             return Keccak256.hash(bytes).bytes
         }
         if types[type] != nil {
-            // What is left out counts as zero, as in MetaMask's version 4.
+            // A missing struct is encoded as zero, as in MetaMask's `eth_signTypedData_v4`.
             return value == .null ? Hash32.zero.bytes : try hash(of: value, as: type).bytes
         }
         switch type {

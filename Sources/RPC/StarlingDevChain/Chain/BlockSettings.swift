@@ -4,7 +4,7 @@ import Primitives
 import StarlingJSONRPC
 import Storage
 
-/// What the user of a development chain has chosen for its next blocks. A snapshot includes it.
+/// The user's settings for the next blocks of a development chain. Snapshots include them.
 struct BlockSettings: Sendable {
     var clock: DevelopmentClock
     /// The account that receives the fees.
@@ -13,7 +13,7 @@ struct BlockSettings: Sendable {
     var limits: ChosenLimits = ChosenLimits()
     /// The `PREVRANDAO` of the next block.
     var randomness: Hash32?
-    /// In wei. It can only be set before London.
+    /// The minimum gas price in wei. It can only be set before London.
     var minGasPrice: UInt256 = .zero
 
     init(after head: ChainHead, coinbase: Address, startsAtHead: Bool, now: Int64) {
@@ -25,13 +25,13 @@ struct BlockSettings: Sendable {
 
     /// The next block, without transactions.
     func plan(after head: ChainHead, now: Int64) -> MiningPlan {
-        // By default, contracts read the same random values in each run that has the same blocks.
+        // `PREVRANDAO` defaults to the parent's hash, so runs with the same blocks get the same random values.
         MiningPlan(
             timestamp: clock.timestamp(after: head.timestamp, now: now), coinbase: coinbase,
             randomness: randomness ?? head.hash, limits: limits)
     }
 
-    /// The next block as a call sees it.
+    /// The header fields of the next block, for calls that execute in it.
     func fields(after head: ChainHead, config: ChainConfig, now: Int64) -> BlockOverrides {
         let plan: MiningPlan = plan(after: head, now: now)
         var block: BlockOverrides = BlockOverrides(after: head, time: plan.timestamp, config: config)
@@ -41,16 +41,16 @@ struct BlockSettings: Sendable {
         return block
     }
 
-    /// Clears what applied only to the block that was mined.
+    /// Clears the settings that applied only to the block that was just mined.
     mutating func mined(_ block: ChainHead, now: Int64) {
         clock.passed(block.timestamp, now: now)
         (limits.baseFee, randomness) = (nil, nil)
     }
 
-    /// Refuses a transaction that offers too little.
+    /// Throws if a transaction's fee caps are too low.
     ///
-    /// - Parameter next: the block that must include it; nil if it may wait for a cheaper one. With automine it can't, because prices
-    ///   only fall when blocks are mined.
+    /// - Parameter next: the block that must include the transaction; nil if it may wait for a lower base fee. With
+    ///   automine it can't wait, because fees only fall when blocks are mined.
     func checkFees(of transaction: Transaction, in next: BlockOverrides?, config: ChainConfig) throws(RPCError) {
         let price: UInt256 = transaction.maxFeePerGas
         guard price >= minGasPrice else {

@@ -8,9 +8,11 @@ import Storage
 
 // Automine, interval mining, and mining on request.
 extension DevelopmentChain {
-    /// The most blocks of one request. Each takes about 3 KB of memory or disk.
+    /// The maximum number of blocks per request. Each takes about 3 KB of memory or disk.
     private static let maxBlocks: UInt64 = 1_000_000
-    /// The lengths of an `EmptyBlockRun`. Fewer blocks are mined one by one, and more in several runs, which bounds the state in memory.
+    /// The allowed lengths of an `EmptyBlockRun`.
+    ///
+    /// Fewer blocks are mined one by one. More are split into several runs, which bounds the state held in memory.
     private static let runLengths: ClosedRange<UInt64> = 16...512
 
     /// Changes when blocks are mined. Turning automine on mines the transactions that are waiting.
@@ -57,11 +59,11 @@ extension DevelopmentChain {
         return []
     }
 
-    /// Mines blocks with the pool's transactions, even if they are empty.
+    /// Mines `count` blocks with the pool's transactions. The blocks may be empty.
     ///
     /// - Parameters:
     ///   - interval: the seconds from each of these blocks to the next; nil or 0 to follow the clock.
-    ///   - timestamp: that of the first block; nil for the one that is due.
+    ///   - timestamp: the first block's timestamp; nil to follow the clock.
     ///   - delaysFirst: whether the time also advances by `interval` before the first block, as in anvil.
     func mine(
         _ count: UInt64 = 1, interval: UInt64? = nil, at timestamp: UInt64? = nil, delaysFirst: Bool = false
@@ -77,6 +79,7 @@ extension DevelopmentChain {
         var clock: DevelopmentClock = settings.clock
         if let timestamp { try clock.choose(timestamp, after: head.timestamp) }
         if delaysFirst, let chosen { try clock.advance(by: chosen, after: head.timestamp, now: Self.now) }
+        // The inner limit prevents an overflow, and still lets an excessive span fail the check below.
         let span: UInt64 = min(step, 2 * DevelopmentClock.latest / max(1, count - 1)) * (count - 1)
         try DevelopmentClock.check(clock.timestamp(after: head.timestamp, now: Self.now) + span)
         settings.clock = clock
@@ -104,7 +107,8 @@ extension DevelopmentChain {
             == config.fork(number: head.number, time: head.timestamp)
     }
 
-    /// Whether the blocks after the head will be empty. Waiting transactions may become executable as long as prices fall.
+    /// Whether the blocks after the head will be empty. While fees fall, underpriced transactions may become
+    /// executable.
     private func staysEmpty() async throws(RPCError) -> Bool {
         guard head.header.transactionsRoot == .emptyTrieRoot else { return false }
         if nextBlock.baseFee == head.header.baseFeePerGas, head.header.excessBlobGas ?? 0 == 0 { return true }

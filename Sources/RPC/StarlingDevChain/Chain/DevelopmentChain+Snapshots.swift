@@ -5,9 +5,9 @@ package import Primitives
 package import StarlingJSONRPC
 import Storage
 
-// Snapshots, and the other ways back to an earlier block.
+// Snapshots, rewinds and resets.
 extension DevelopmentChain {
-    /// Each snapshot retains the data that has changed since.
+    /// The maximum number of snapshots. Each retains the old version of all data that has changed since it was taken.
     private static let maxSnapshots: Int = 10_000
 
     /// Saves the chain, the pool and the settings. Returns the id for `revert`.

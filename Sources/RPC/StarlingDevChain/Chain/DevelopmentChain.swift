@@ -33,7 +33,8 @@ package actor DevelopmentChain: DevelopmentControl {
         /// The system time at which it was taken.
         let time: Int64
         let head: BlockID
-        /// A block that is both in the snapshot and in the chain: the snapshot's head, unless the chain was rewound below that.
+        /// A block that is both in the snapshot and in the chain: the snapshot's head, unless the chain was rewound
+        /// below that.
         var ancestor: BlockID
     }
 
@@ -77,7 +78,8 @@ package actor DevelopmentChain: DevelopmentControl {
         defaultCoinbase = configuration.producer ?? .zero
         self.startsAtHead = startsAtHead
         settings = BlockSettings(after: head, coinbase: defaultCoinbase, startsAtHead: startsAtHead, now: Self.now)
-        // After an earlier release's deep rewind, the node's first job repairs the state. An empty change waits for that job.
+        // If an earlier release rewound deeply, the state lags behind the head, and the node's first job repairs it. An
+        // empty change waits for that job.
         if try store.stateHead()?.block.hash != head.hash { _ = try await node.change(.amend([])) }
     }
 
@@ -109,7 +111,7 @@ package actor DevelopmentChain: DevelopmentControl {
         }
     }
 
-    /// Tells the pool the gas limit and base fee of the next block, if they have changed.
+    /// Passes the next block's gas limit and base fee to the pool, if they have changed.
     func updatePool() async throws(RPCError) {
         guard settings.limits != poolLimits else { return }
         try await node.setLimits(settings.limits)
@@ -156,10 +158,11 @@ package actor DevelopmentChain: DevelopmentControl {
 
     // MARK: Transactions
 
-    /// Adds a transaction to the pool. With automine it is in a block when this returns, unless it waits for an earlier nonce.
+    /// Adds a transaction to the pool. With automine it is in a block when this returns, unless it waits for an earlier
+    /// nonce.
     ///
-    /// - Parameter sender: nil for the account that has signed it.
-    /// - Throws: the pool's reason, as the client gets it.
+    /// - Parameter sender: the impersonated sender; nil to recover the sender from the signature.
+    /// - Throws: the JSON-RPC error for a transaction that is underpriced, refused by the pool, or can't be executed.
     package func submit(_ transaction: PooledTransaction, from sender: Address? = nil) async throws(RPCError) -> Hash32
     {
         await lock()

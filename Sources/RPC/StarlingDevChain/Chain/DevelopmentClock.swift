@@ -1,11 +1,12 @@
 import StarlingJSONRPC
 
-/// The time of a development chain: the system time, shifted by its user.
+/// The clock of a development chain: the system time plus an offset that the user controls.
 ///
-/// Timestamps must increase, so a burst of blocks runs ahead of this clock, which then catches up at one second per second. Changes
-/// that are relative to the chain's time therefore first move the clock to the head's timestamp.
+/// Timestamps must increase, so a burst of blocks runs ahead of this clock, which then catches up at one second per
+/// second. Changes that are relative to the chain's time therefore first move the clock to the head's timestamp.
 ///
-/// In all methods, `parent` is the head's timestamp, and `now` is the system time, both in seconds since the Unix epoch.
+/// In all methods, `parent` is the head's timestamp, and `now` is the system time, both in seconds since the Unix
+/// epoch.
 struct DevelopmentClock: Sendable {
     /// The highest timestamp that a header may have (`HeaderRule.timestampRange`).
     static let latest: UInt64 = 1 << 48
@@ -76,9 +77,10 @@ struct DevelopmentClock: Sendable {
         interval = seconds
     }
 
-    /// Notes that a block was mined.
+    /// Records that a block was mined.
     ///
-    /// - Parameter isChosen: whether the user has determined its timestamp by other means than `choose`.
+    /// - Parameter isChosen: whether the user determined the block's timestamp without `choose`, such as with a mining
+    ///   call's interval. The clock then continues from that timestamp.
     mutating func passed(_ timestamp: UInt64, isChosen: Bool = false, now: Int64) {
         if isChosen || next != nil {
             offset = Int64(timestamp) - now
@@ -87,7 +89,7 @@ struct DevelopmentClock: Sendable {
         (next, increase) = (nil, 0)
     }
 
-    /// Discounts time in which the chain's clock wasn't running: that between a snapshot and the revert to it.
+    /// Sets the clock back by the time between a snapshot and the revert to it.
     mutating func discount(_ seconds: Int64) { offset -= seconds }
 
     /// Moves the clock forward to a timestamp, unless it is already past it.

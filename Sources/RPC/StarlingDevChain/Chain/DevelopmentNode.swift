@@ -9,14 +9,14 @@ import Primitives
 import StarlingJSONRPC
 import Storage
 
-/// The node that a `DevelopmentChain` controls: its pool and its database, with errors in the form that clients get.
+/// Access to the pool and database of the node that a `DevelopmentChain` controls. Errors are thrown as `RPCError`.
 struct DevelopmentNode: Sendable {
     let service: NodeService
     let store: ChainStore
 
     // MARK: Pool
 
-    /// - Parameter sender: nil for the account that has signed the transaction.
+    /// - Parameter sender: the impersonated sender; nil to recover the sender from the signature.
     func submit(_ transaction: PooledTransaction, from sender: Address?) async throws(RPCError) -> Hash32 {
         do throws(SubmissionError) {
             guard let sender else { return try await service.submit(transaction) }
@@ -46,7 +46,7 @@ struct DevelopmentNode: Sendable {
         }
     }
 
-    /// Whether a transaction has the right nonce, even if it offers too little for now.
+    /// Whether the pool has a transaction without a nonce gap, even if it is currently underpriced.
     func hasReadyTransactions() async throws(RPCError) -> Bool { try await readPool { $0.readyCount > 0 } }
 
     /// Removes transactions from the pool, and returns whether there were any.
@@ -66,7 +66,8 @@ struct DevelopmentNode: Sendable {
 
     /// Adds transactions that were in the pool before. Those that have become invalid are left out.
     func resubmit(_ entries: [PoolEntry]) async {
-        // A sender's transactions go back by nonce, because the pool has less capacity for those that wait for an earlier one.
+        // Each sender's transactions are resubmitted in nonce order, because the pool has less capacity for queued
+        // ones.
         var bySender: [Address: [PoolEntry]] = Dictionary(grouping: entries, by: \.sender).mapValues { own in
             own.sorted { $0.transaction.nonce > $1.transaction.nonce }
         }
@@ -103,7 +104,9 @@ struct DevelopmentNode: Sendable {
         do throws(StorageError) { return try body(store) } catch { throw .internalError("\(error)") }
     }
 
-    /// The canonical blocks after `ancestor` that have logs, by ascending number. If they exceed `RewindLog.maxBytes`, the oldest ones.
+    /// The canonical blocks after `ancestor` that have logs, by ascending number.
+    ///
+    /// If they exceed `RewindLog.maxBytes`, only the oldest are returned.
     func blocksWithLogs(after ancestor: UInt64) throws(RPCError) -> [RewindLog.RemovedBlock] {
         try read { (store) throws(StorageError) in
             var blocks: [RewindLog.RemovedBlock] = []

@@ -9,13 +9,13 @@ import Synchronization
 
 /// Writes a line for each mined transaction and each `console.log` message.
 ///
-/// Lines are written on a queue of their own, and dropped if too many are waiting: test fixtures often connect the node's output to a pipe
-/// that they never read, and that mustn't stall the chain.
+/// Lines are written on a queue of their own, and dropped if too many are waiting: test fixtures often connect the
+/// node's output to a pipe that they never read, and that mustn't stall the chain.
 final class TransactionLog: Sendable {
     private static let maxWaiting: Int = 10_000
-    /// The most bytes of a revert reason or of revert data in a line.
+    /// The maximum bytes of a revert reason or of revert data in a line.
     private static let maxReasonBytes: Int = 200
-    /// The most bytes of a `console.log` message.
+    /// The maximum bytes of a `console.log` message.
     private static let maxMessageBytes: Int = 8192
 
     private let enabled: Atomic<Bool> = Atomic(true)
@@ -82,7 +82,7 @@ final class TransactionLog: Sendable {
         text.utf8.count <= maxBytes ? text : String(decoding: text.utf8.prefix(maxBytes), as: UTF8.self) + "…"
     }
 
-    /// Control characters in a contract's text mustn't break the line or reach the terminal.
+    /// Replaces control characters with spaces, so that a contract's text can't break the line or control the terminal.
     private static func printable(_ text: String) -> String {
         String(
             String.UnicodeScalarView(text.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : $0 }))

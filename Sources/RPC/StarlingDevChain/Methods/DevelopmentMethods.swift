@@ -1,7 +1,8 @@
 import Primitives
 package import StarlingJSONRPC
 
-// The methods that test suites expect of anvil, Hardhat and Ganache. Only a development chain has them; other nodes refuse them by name.
+// The methods that test suites expect of anvil, Hardhat and Ganache. Only a development chain serves them; other nodes
+// return an error that names the method.
 extension RPCMethod {
     package static let development: [RPCMethod] = Array(
         [time, mining, nextBlock, pool, history, state, metadata].joined())
@@ -9,7 +10,7 @@ extension RPCMethod {
     /// The namespaces of these methods.
     package static let developmentNamespaces = Set(development.map { String($0.namespace) }).sorted()
 
-    /// One method under each of its names.
+    /// Creates one method for each of `names`, all with the same implementation.
     static func named(
         _ names: String..., parameters: [String], _ summary: String,
         _ body: @escaping @Sendable (DevelopmentChain, RPCArguments, RPCContext) async throws(RPCError) -> JSON
@@ -27,7 +28,7 @@ extension RPCMethod {
 }
 
 extension RPCArguments {
-    /// An amount, which may also be a JSON number.
+    /// Reads a 256-bit quantity, which may also be given as a JSON number.
     func amount(_ index: Int) throws(RPCError) -> UInt256 {
         try value(index) { (value) throws(ArgumentError) in
             try value.looseBigQuantity()

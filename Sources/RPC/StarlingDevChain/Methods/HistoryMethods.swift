@@ -24,7 +24,8 @@ extension RPCMethod {
 }
 
 extension RPCArguments {
-    /// Throws if the options of a reset name a chain or block to fork. For a plain reset, viem sends `forking` with null members.
+    /// Throws if the options of a reset name a chain or block to fork. For a plain reset, viem sends `forking` with
+    /// null members.
     fileprivate func refuseForking(_ index: Int) throws(RPCError) {
         guard let options = self[index] else { return }
         for object in [options, options["forking"] ?? .null] where object != .null {

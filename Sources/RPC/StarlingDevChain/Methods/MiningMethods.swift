@@ -68,7 +68,7 @@ extension RPCMethod {
         return true
     }
 
-    /// - Parameter unit: in milliseconds.
+    /// - Parameter unit: the milliseconds per unit of `count`.
     private static func setMiningInterval(
         _ count: UInt64, unit: UInt64, _ chain: DevelopmentChain
     ) async throws(RPCError) -> JSON {
@@ -79,7 +79,7 @@ extension RPCMethod {
 }
 
 extension RPCArguments {
-    /// A timestamp, or an object with `blocks` and `timestamp`, as in Ganache.
+    /// Reads the argument of `evm_mine`: a timestamp, or an object with `blocks` and `timestamp` as in Ganache.
     fileprivate func blocksToMine(_ index: Int) throws(RPCError) -> (count: UInt64, timestamp: UInt64?) {
         guard case .object? = self[index] else { return (1, try optionalCount(index)) }
         return try value(index) { (value) throws(ArgumentError) in

@@ -23,7 +23,7 @@ extension RPCMethod {
             "Sets the base fee of the next block. Later blocks continue from it by the rules of EIP-1559."
         ) { (chain, arguments, _) async throws(RPCError) in
             let fee: UInt256 = try arguments.amount(0)
-            // Leaves room for the arithmetic of later base fees.
+            // The limit prevents an overflow when later base fees are computed.
             guard fee <= UInt256(UInt64.max) &* UInt256(UInt64.max) else {
                 throw .invalidArgument(0, "the base fee must be below 2^128")
             }

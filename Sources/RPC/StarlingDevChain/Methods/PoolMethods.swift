@@ -2,7 +2,7 @@ import Gossip
 import Primitives
 import StarlingJSONRPC
 
-// Transactions without a signature, and removal from the pool.
+// Impersonation, and removal of transactions from the pool.
 extension RPCMethod {
     static let pool: [RPCMethod] =
         list(
