@@ -17,7 +17,7 @@ package struct BoundedMap<Key: Hashable & Sendable, Value: Sendable>: Sendable {
     /// The number of entries held; a key that is in both generations counts twice.
     var count: Int { young.count + old.count }
 
-    /// Drops the old generation: what hasn't been written since the call before this one.
+    /// Drops the old generation, and with it every key that wasn't written since the previous call.
     mutating func age() { (old, young) = (young, [:]) }
 
     package subscript(_ key: Key) -> Value? {

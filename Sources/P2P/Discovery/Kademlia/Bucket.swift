@@ -5,8 +5,7 @@ import Primitives
 ///
 /// Entries are stored as columns, so that `closest` reads and copies only what it needs.
 struct Bucket: Sendable {
-    /// A node that becomes an entry once another one is removed, and the versions of the protocol that it is said to
-    /// speak.
+    /// A node that may become an entry when one is removed, and the protocol versions that it is reported to support.
     struct Replacement: Sendable {
         let contact: NodeContact
         let versions: DiscoveryVersions
@@ -16,13 +15,14 @@ struct Bucket: Sendable {
     private(set) var contacts: [NodeContact] = []
     /// The first 64 bits of each entry's id, contiguous for the scan of `closest`.
     private(set) var prefixes: [UInt64] = []
-    /// Bit i is set if entry i speaks the version, as far as is known.
+    /// Bit i is set if entry i is believed to support the version.
     private(set) var known = ByVersion<UInt16>(0)
-    /// Bit i is set if entry i has answered in the version, at its present endpoint.
+    /// Bit i is set if entry i has responded in the version, at its current endpoint.
     private(set) var live = ByVersion<UInt16>(0)
+    /// The number of passed liveness checks for each entry. A failed check divides it by three.
     private var checks: [ByVersion<UInt32>] = []
-    /// The replacements, newest first. Their addresses count towards the limits, so that they can become entries at any
-    /// time.
+    /// The replacements, newest first. Their addresses count towards the subnet limits, so that they can become entries
+    /// at any time.
     private(set) var replacements: [Replacement] = []
     var subnets: SubnetCounter
 
@@ -30,7 +30,7 @@ struct Bucket: Sendable {
 
     var count: Int { contacts.count }
 
-    /// Bit i is set if entry i has answered in any version.
+    /// Bit i is set if entry i has responded in any version.
     var liveMask: UInt16 { live.v4 | live.v5 }
 
     var entries: [TableEntry] { contacts.indices.map { self[$0] } }
@@ -48,30 +48,30 @@ struct Bucket: Sendable {
 
     func isLive(_ index: Int) -> Bool { liveMask >> index & 1 == 1 }
 
-    /// The versions that the entry speaks, as far as is known.
+    /// The versions that the entry is believed to support.
     func versions(_ index: Int) -> DiscoveryVersions { Self.versions(known, index) }
 
     mutating func setContact(_ index: Int, _ contact: NodeContact) { contacts[index] = contact }
 
-    /// Notes that the entry is said to speak these versions.
+    /// Adds to the versions that the entry is believed to support.
     mutating func setKnown(_ index: Int, _ versions: DiscoveryVersions) {
         for version in versions.all { known[version] |= 1 << index }
     }
 
-    /// The entry has another endpoint, at which it hasn't answered yet.
+    /// Marks the entry as not live in any version, because its endpoint has changed.
     mutating func setUnverified(_ index: Int) {
         for version in DiscoveryVersion.allCases { live[version] &= ~(1 << index) }
     }
 
-    /// The entry has answered a check in this version.
+    /// Records a passed liveness check.
     mutating func checkSucceeded(_ index: Int, _ version: DiscoveryVersion) {
         known[version] |= 1 << index
         live[version] |= 1 << index
         checks[index][version] = min(checks[index][version] + 1, 1_000_000)
     }
 
-    /// The entry hasn't answered a check in this version: it may no longer speak it. Returns false if it speaks none
-    /// then.
+    /// Records a failed liveness check. When the count of passed checks reaches zero, the version counts as
+    /// unsupported. Returns whether the entry still has a supported version.
     mutating func checkFailed(_ index: Int, _ version: DiscoveryVersion) -> Bool {
         checks[index][version] /= 3
         if checks[index][version] == 0 {
@@ -106,13 +106,13 @@ struct Bucket: Sendable {
         return masks.v5 >> index & 1 == 1 ? v4.union(.v5) : v4
     }
 
-    /// The mask without the bit of a removed entry: the later ones move down.
+    /// Returns the mask without the bit at `index`. The higher bits move down by one.
     private static func removing(_ index: Int, from mask: UInt16) -> UInt16 {
         let below = mask & (1 << index - 1)
         return below | (mask >> 1 & ~(1 << index - 1))
     }
 
-    /// Adds a replacement; returns the oldest one if it was dropped for it.
+    /// Adds a replacement. If that exceeds the limit, drops the oldest one and returns it.
     mutating func pushReplacement(_ replacement: Replacement, limit: Int) -> NodeContact? {
         replacements.insert(replacement, at: 0)
         return replacements.count > limit ? replacements.removeLast().contact : nil

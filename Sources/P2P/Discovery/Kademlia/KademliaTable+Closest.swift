@@ -2,7 +2,7 @@ public import NodeRecord
 public import Primitives
 
 extension KademliaTable {
-    /// The entries nearest to `target` that speak a version of the protocol, nearest first, whether live or not.
+    /// The entries nearest to `target` that support a protocol version, nearest first, whether live or not.
     ///
     /// - Complexity: usually the entries of one bucket; at worst O(entries * count).
     public func closest(to target: NodeID, count: Int, by version: DiscoveryVersion = .v4) -> [NodeContact] {

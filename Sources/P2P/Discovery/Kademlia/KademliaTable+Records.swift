@@ -3,14 +3,15 @@ import Primitives
 import SansIO
 
 extension KademliaTable {
-    /// The table's contact of the node, which may have its record, if it is at the same endpoint; otherwise `contact`.
+    /// Returns the table's contact for the node, which may include its record, if the endpoints match; otherwise
+    /// `contact`.
     func known(_ contact: NodeContact) -> NodeContact {
         guard let entry = self[contact.id]?.contact, entry.udpEndpoint == contact.udpEndpoint else { return contact }
         return entry
     }
 
-    /// The records of nodes at the requested distances, at most 16 (discv5-wire.md, "FINDNODE Request"). A node whose
-    /// record doesn't name the endpoint at which it answers is left out: others wouldn't reach it.
+    /// The records of live nodes at the requested distances, at most 16 (discv5-wire.md, "FINDNODE Request"). A node is
+    /// left out if its record doesn't contain the endpoint at which it responds, because others couldn't reach it.
     func records(for request: RecordRequest, own: NodeRecord, random: inout NodeRandom) -> [NodeRecord] {
         var records: [NodeRecord] = []
         var seen: Set<Int> = []

@@ -13,7 +13,7 @@ extension KademliaTable {
         revalidation.pop(now: now, random: &random).flatMap { self[$0]?.contact }
     }
 
-    /// Reports that the node has answered at `endpoint`. Ignored if the entry has another endpoint by now.
+    /// Records a passed liveness check at `endpoint`. Ignored if the entry's endpoint has changed since.
     ///
     /// - Complexity: O(bucket).
     public mutating func checkSucceeded(
@@ -27,8 +27,8 @@ extension KademliaTable {
         markLive(bucket, index, DiscoveryVersions(version), now: now, random: &random)
     }
 
-    /// Reports that the node has not answered at `endpoint`. If the entry was removed for it, returns the replacement
-    /// that became an entry, which is not verified yet.
+    /// Records a failed liveness check at `endpoint`. If that removes the entry, returns the replacement that was
+    /// promoted, which is not verified yet.
     ///
     /// - Complexity: O(bucket).
     @discardableResult

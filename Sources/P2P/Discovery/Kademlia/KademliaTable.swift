@@ -4,14 +4,15 @@ public import SansIO
 
 /// The table of known nodes, by distance from this node, with the structure and limits of go-ethereum's `table.go`.
 ///
-/// Half of all nodes are at distance 256, a quarter at 255 and so on: so 17 buckets of 16 are enough, the first of
-/// which holds all distances up to 240. A node is unverified at first; liveness checks of random members of two lists,
-/// a fast one for unverified nodes and a slow one for the others, keep the table up to date. A full bucket keeps its
-/// entries as long as they answer, because old nodes are likely to stay, and so that new nodes can't evict them. New
-/// nodes become replacements of the bucket instead.
+/// Half of all nodes are at distance 256, a quarter at 255 and so on. So 17 buckets of 16 are enough, the first of
+/// which holds all distances up to 240. An entry is *live* (or *verified*) once it has responded at its current
+/// endpoint. Periodic liveness checks keep the table up to date (`RevalidationSchedule`). A full bucket keeps its
+/// entries as long as they respond, because old nodes are likely to stay, and so that new nodes can't evict them. New
+/// nodes go to the bucket's replacement list instead.
 ///
-/// A node may speak both versions of the protocol; liveness is counted for each, and only a node that has answered in a
-/// version is relayed in it.
+/// A node may support both protocol versions. Liveness is tracked for each version, and a node is *relayed* (included
+/// in FINDNODE responses) over the versions in which it is live. Only if no entry is live does `closestLive` return
+/// others.
 ///
 /// The table sends nothing. Its owner adds nodes, pings those that `popCheck` returns, and reports the results.
 public struct KademliaTable: Sendable {
@@ -23,7 +24,7 @@ public struct KademliaTable: Sendable {
     public static let maxReplacements = 10
     /// The maximum distance in the first bucket.
     static let firstBucketDistance = 240
-    /// The maximum number of addresses of one /24 subnet in a bucket and in the table, including replacements.
+    /// The maximum number of addresses of one `Subnet` in a bucket and in the table, including replacements.
     static let bucketSubnetLimit = 2
     static let tableSubnetLimit = 10
 
@@ -36,7 +37,7 @@ public struct KademliaTable: Sendable {
     var revalidation = RevalidationSchedule()
     /// The number of entries, without replacements.
     public private(set) var count = 0
-    /// The number of entries that have answered at their present endpoint.
+    /// The number of entries that have responded at their current endpoint.
     public private(set) var liveCount = 0
 
     /// An empty table of the node `localID`.
@@ -47,8 +48,7 @@ public struct KademliaTable: Sendable {
 
     /// The origin of a contact: a third party or the node itself.
     public enum Source: Sendable {
-        /// Relayed by another node. Can neither change the endpoint of a known node nor replace its record by an older
-        /// one.
+        /// Relayed by another node. It updates an existing entry only if it comes with a newer record.
         case found
         /// The node has sent a packet from this endpoint.
         case firstHand
@@ -62,17 +62,17 @@ public struct KademliaTable: Sendable {
         case replacement
         /// The entry has a new endpoint, and must be verified again.
         case moved
-        /// The node is an entry already; at most its record or TCP port has changed.
+        /// The node is already an entry; at most its record or TCP port has changed.
         case known
-        /// This node itself, an unusable address, or too many addresses of one /24 subnet.
+        /// The contact is this node or an excluded one, its address is unusable, or its subnet has reached a limit.
         case refused
     }
 
     /// Adds a contact, or updates the entry of its node.
     ///
     /// - Parameters:
-    ///   - isLive: the node has just answered at this endpoint.
-    ///   - versions: the versions of the protocol in which it has answered, or which it is said to speak.
+    ///   - isLive: whether the node has just responded at this endpoint.
+    ///   - versions: the protocol versions in which the node has responded, or which it is reported to support.
     /// - Complexity: O(bucket).
     @discardableResult
     public mutating func add(
@@ -112,7 +112,7 @@ public struct KademliaTable: Sendable {
         buckets.indices.contains(index) ? buckets[index].replacements.map(\.contact) : []
     }
 
-    /// The versions of the protocol that an entry speaks, as far as is known. Complexity: O(bucket).
+    /// The protocol versions that an entry is believed to support. Complexity: O(bucket).
     func versions(of id: NodeID) -> DiscoveryVersions {
         let bucket = bucketIndex(of: id)
         return buckets[bucket].index(of: id).map { buckets[bucket].versions($0) } ?? []
@@ -132,7 +132,7 @@ public struct KademliaTable: Sendable {
         buckets[bucket].setContact(index, contact)
     }
 
-    /// Removes an entry; returns the replacement that became an entry instead. Complexity: O(bucket).
+    /// Removes an entry, and returns the replacement that was promoted in its place. Complexity: O(bucket).
     @discardableResult
     mutating func remove(_ id: NodeID, now: Instant, random: inout NodeRandom) -> NodeContact? {
         let bucket = bucketIndex(of: id)
@@ -144,7 +144,7 @@ public struct KademliaTable: Sendable {
         release(entry.contact.ip, in: bucket)
         let waiting = buckets[bucket].replacements.indices
         guard !waiting.isEmpty else { return nil }
-        // A random one, so that an attacker who fills the list can't be sure to become the entry.
+        // The choice is random, so that an attacker who fills the replacement list can't be sure of a promotion.
         let promoted = buckets[bucket].takeReplacement(at: Int.random(in: waiting, using: &random))
         insert(promoted, isLive: false, in: bucket, now: now, random: &random)
         return promoted.contact
@@ -160,11 +160,12 @@ public struct KademliaTable: Sendable {
         revalidation.put(buckets[bucket].contacts[index].id, in: .slow, now: now, random: &random)
     }
 
-    /// Notes that an entry hasn't answered a check. Returns false if it speaks no version then.
+    /// Records a failed liveness check. Returns whether the entry still has a supported version.
     mutating func markFailed(_ bucket: Int, _ index: Int, _ version: DiscoveryVersion) -> Bool {
         let wasLive = buckets[bucket].isLive(index)
         let isKept = buckets[bucket].checkFailed(index, version)
-        // The caller removes an entry that isn't kept, and then it is counted as what it was.
+        // This also covers an entry that the caller then removes: it is no longer live, so `remove` won't count it
+        // again.
         if wasLive, !buckets[bucket].isLive(index) { liveCount -= 1 }
         return isKept
     }
@@ -188,9 +189,10 @@ extension KademliaTable {
         }
     }
 
-    /// Counts the address of a node that becomes an entry; false if that would exceed the limits.
+    /// Counts a new entry's address towards the subnet limits. Returns false if that would exceed them.
     ///
-    /// If the node is a replacement, its address is counted already, so that is released first.
+    /// If the node is a replacement, its earlier address is released first, and on success it leaves the replacement
+    /// list.
     private mutating func reserve(_ ip: IPAddress, for id: NodeID, in bucket: Int) -> Bool {
         let waiting = buckets[bucket].replacements.firstIndex { $0.contact.id == id }
         let former = waiting.map { buckets[bucket].replacements[$0].contact.ip }

@@ -1,10 +1,11 @@
 import Primitives
 import SansIO
 
-/// The schedule of liveness checks: a list of unverified nodes, checked often, and a list of verified ones.
+/// The schedule of liveness checks: a fast list for unverified nodes and those that failed their last check, and a slow
+/// list for the others.
 ///
-/// Each list has one time for its next check, of a random member, so that the time at which a given node is checked
-/// can't be predicted (go-ethereum's `table_reval.go`).
+/// Each list has a single timer, which checks a random member, so that the time at which a given node is checked can't
+/// be predicted (go-ethereum's `table_reval.go`).
 struct RevalidationSchedule: Sendable {
     enum List: Sendable { case fast, slow }
 
@@ -62,7 +63,7 @@ struct RevalidationSchedule: Sendable {
         slow.remove(id)
     }
 
-    /// A random member of a list that is due, whose next check is then scheduled; nil if no list is due.
+    /// Returns a random member of a list that is due, and reschedules that list; nil if no list is due.
     mutating func pop(now: Instant, random: inout NodeRandom) -> NodeID? {
         if let next = fast.next, next <= now {
             defer { fast.reschedule(now: now, random: &random) }

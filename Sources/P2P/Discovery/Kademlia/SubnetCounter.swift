@@ -2,8 +2,8 @@ import Primitives
 
 /// Counts addresses by `Subnet`, with at most `limit` of each.
 ///
-/// A node is eclipsed by filling its table with many identities on few machines (Marcus et al., 2018). Addresses of
-/// local networks are exempt, because many nodes in one subnet are normal there.
+/// The limit hinders eclipse attacks, which fill a table with many identities on few hosts (Marcus et al., 2018).
+/// Addresses of local networks are exempt, because many nodes in one subnet are normal there.
 struct SubnetCounter: Sendable {
     let limit: Int
     private var addresses = PrefixCounter<Subnet>()

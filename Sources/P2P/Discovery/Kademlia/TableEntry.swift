@@ -6,9 +6,10 @@ public struct TableEntry: Hashable, Sendable {
     public let contact: NodeContact
     /// The protocol versions in which the node has responded at its current endpoint.
     public let liveVersions: DiscoveryVersions
-    /// The number of checks answered; a failed check divides it by three, and at zero the entry is removed.
+    /// The number of passed liveness checks, summed over the versions. A failed check divides its version's count by
+    /// three. The entry is removed when checks have brought every supported version's count to zero.
     public let livenessChecks: UInt32
 
-    /// Whether the node has responded at its current endpoint. Only such nodes are relayed to others.
+    /// Whether the node has responded at its current endpoint. Only live nodes are relayed, unless the table has none.
     public var isLive: Bool { !liveVersions.isEmpty }
 }

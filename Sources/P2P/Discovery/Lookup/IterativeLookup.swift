@@ -15,7 +15,7 @@ package struct IterativeLookup<Contact: LookupContact>: Sendable {
     package let target: Contact.Key
     /// The nearest nodes seen, nearest first.
     package private(set) var result: [Contact] = []
-    /// The number of queries after which it ends.
+    /// The number of queries after which the lookup ends.
     var queryLimit: Int = Self.maxQueries
     private var queried: Set<Contact.Key>
     private var inFlight: Set<Contact.Key> = []

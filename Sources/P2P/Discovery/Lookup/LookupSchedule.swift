@@ -3,26 +3,26 @@ import SansIO
 /// When to start lookups: immediately at the start, every half second while they find nodes for a sparse table, and
 /// with growing pauses after that.
 ///
-/// A small network is complete within seconds, and an idle node of a large one starts a lookup every 30 s. A node that
-/// needs peers runs one after the other (`CandidateSample.beginRefill`).
+/// A small network is fully discovered within seconds, and an idle node of a large one starts a lookup every 30 s. A
+/// node that needs peers runs lookups back to back (`CandidateSample.beginRefill`).
 struct LookupSchedule: Sendable {
     static let shortest = Duration.milliseconds(500)
     static let longest = Duration.seconds(30)
-    /// With fewer live nodes than this in the table, each new one starts another lookup soon.
+    /// The table is *sparse* while it has fewer live nodes than this. Each new node then starts another lookup soon.
     static let sparseCount = 32
     /// The minimum pause before a lookup that the owner requests.
     static let demandInterval = Duration.seconds(1)
-    /// The lookup of this node's own id is repeated after a random time between half of this and all of it
+    /// A *refresh*, the lookup of this node's own ID, is repeated after a random 50 to 100% of this interval
     /// (go-ethereum).
     static let refreshInterval = Duration.seconds(30 * 60)
-    /// The time between two pings of entry points that don't answer, while the table is sparse.
+    /// The interval between pings to unresponsive entry points (`Lookups.entryPoints`), while the table is sparse.
     static let entryInterval = Duration.seconds(5)
 
     /// The time of the next lookup.
     private(set) var next: Instant
-    /// The time from which the next lookup is one of this node's own id.
+    /// The time from which the next lookup is a refresh.
     private(set) var refresh: Instant
-    /// The time from which entry points that don't answer are pinged again, if the table is sparse.
+    /// The time from which unresponsive entry points are pinged again, if the table is sparse.
     private(set) var entry: Instant
     /// Whether the next lookup is only for dial candidates.
     private(set) var isHurried: Bool = false
@@ -62,7 +62,7 @@ struct LookupSchedule: Sendable {
         next = now + jittered(pause, &random)
     }
 
-    /// Continues like a node that has run for long, whose last lookup ends now.
+    /// Skips the startup phase: the schedule becomes that of a long-running node whose last lookup ends now.
     mutating func settle(now: Instant, random: inout NodeRandom) {
         _ = beginRefreshIfDue(now: now, random: &random)
         pause = Self.longest

@@ -3,14 +3,14 @@ import NodeRecord
 import Primitives
 import SansIO
 
-/// The lookups of this node, and the nodes that they start from. At a time there is one lookup for each version of the
-/// protocol, all of the same target.
+/// This node's lookups, and the nodes that they start from. One lookup per protocol version runs at a time, all with
+/// the same target.
 struct Lookups: Sendable {
     static let maxSeeds = 256
     static let maxSilent = 16
     /// The maximum number of silent entry points that are pinged at a time.
     static let maxEntryPings: Int = 3
-    /// How long a node that doesn't answer is remembered.
+    /// How long a node stays in `silent`.
     static let silentLifetime = Duration.seconds(24 * 3600)
 
     var schedule: LookupSchedule
@@ -22,7 +22,7 @@ struct Lookups: Sendable {
     private(set) var isInitialised = false
     private let bootnodes: [NodeContact]
     private var seeds: [NodeContact] = []
-    /// Nodes that have answered and no longer do.
+    /// Nodes that once responded and no longer do.
     private var silent: [(contact: NodeContact, since: Instant)] = []
     private var current: [Running] = []
     /// Whether a node was verified for the first time since the last lookup.
@@ -39,22 +39,22 @@ struct Lookups: Sendable {
         schedule = LookupSchedule(now: now)
     }
 
-    /// The nodes to start from when the table is empty, and at each refresh.
+    /// The *entry points*: bootnodes and seeds. Lookups start from them when the table is empty, and at each refresh.
     var entryPoints: [NodeContact] { bootnodes + seeds }
 
-    /// The nodes that may lead to other parts of the network: the entry points, and those that have stopped answering.
+    /// The nodes that may lead out of a network partition: the entry points, and nodes that have stopped responding.
     var waysOut: [NodeContact] { entryPoints + silent.map(\.contact) }
 
-    /// When to ping those that don't answer; nil if there are none, or if enough nodes are live.
+    /// When to ping the unresponsive nodes of `waysOut`; nil if `waysOut` is empty, or if the table isn't sparse.
     func entryDeadline(liveCount: Int) -> Instant? {
         let hasNone = bootnodes.isEmpty && seeds.isEmpty && silent.isEmpty
         return liveCount < LookupSchedule.sparseCount && !hasNone ? schedule.entry : nil
     }
 
-    /// While few nodes are live, returns some of the entry points and of the former nodes that don't answer.
+    /// Returns up to `maxEntryPings` nodes of `waysOut` that aren't live, if the table is sparse and a ping is due.
     ///
-    /// When a network has fallen apart, the nodes of each part soon know only each other, and their lookups end among them.
-    /// Afterwards nothing but these leads to the other part. A node of a large network knows enough others, so it doesn't
+    /// During a network partition, the nodes on each side soon know only each other, so lookups never leave that side.
+    /// Only these pings reconnect the sides afterwards. A node of a large network knows enough others, so it doesn't
     /// burden its bootnodes.
     mutating func takeEntryPointsToPing(_ table: KademliaTable, now: Instant, random: inout NodeRandom) -> [NodeContact]
     {
@@ -64,18 +64,18 @@ struct Lookups: Sendable {
         return Array(silent.shuffled(using: &random).prefix(Self.maxEntryPings))
     }
 
-    /// Reports that a node has stopped answering. Of too many, random ones are kept, so that nobody can displace the others by
-    /// nodes that come and go.
+    /// Records that a node has stopped responding. A full list evicts a random member, so that an attacker can't
+    /// reliably flush it with short-lived nodes.
     mutating func lost(_ contact: NodeContact, now: Instant, random: inout NodeRandom) {
         silent.removeAll { $0.contact.id == contact.id || now - $0.since > Self.silentLifetime }
         if silent.count == Self.maxSilent { silent.remove(at: Int.random(in: 0..<Self.maxSilent, using: &random)) }
         silent.append((contact, now))
     }
 
-    /// Reports that a node answers again.
+    /// Records that a node responds again.
     mutating func regained(_ id: NodeID) { silent.removeAll { $0.contact.id == id } }
 
-    /// Whether one of these nodes has this endpoint.
+    /// Whether a bootnode or seed has this endpoint.
     ///
     /// - Complexity: O(entry points), some hundreds at most.
     func isEntryPoint(_ endpoint: Endpoint) -> Bool {
@@ -102,7 +102,7 @@ struct Lookups: Sendable {
         schedule.seeded()
     }
 
-    /// Continues like those of a node that has run for long.
+    /// Skips the startup phase, as `LookupSchedule.settle` does.
     mutating func settle(now: Instant, random: inout NodeRandom) {
         isInitialised = true
         schedule.settle(now: now, random: &random)
@@ -118,9 +118,9 @@ struct Lookups: Sendable {
         }
     }
 
-    /// Begins the scheduled lookups. Hurried ones only sample the network, with three hops from random live entries. A complete
-    /// lookup finds few new nodes per query: it starts at the same entries as earlier ones, and its last queries all return
-    /// the target's neighbours.
+    /// Begins the scheduled lookups. Hurried ones (`LookupSchedule.isHurried`) only sample the network, with three hops
+    /// from random live entries. A complete lookup finds few new nodes per query: it starts at the same entries as
+    /// earlier ones, and its last queries all return the target's neighbours.
     mutating func beginScheduled(
         _ target: PublicKey, by versions: DiscoveryVersions, from table: KademliaTable, random: inout NodeRandom
     ) {

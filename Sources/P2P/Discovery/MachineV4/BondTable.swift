@@ -10,11 +10,12 @@ struct BondTable: Sendable {
     static let lifetime = Duration.seconds(24 * 3600)
     /// The time for which we assume that a peer has our proof: shorter, since the peer may forget earlier than we do.
     static let renewal = Duration.seconds(12 * 3600)
-    /// After this many failed queries in a row the peer may have lost our proof, and is pinged before the next query.
+    /// After more consecutive failed queries than this, the peer may have lost our proof, and is pinged before the next
+    /// query.
     static let failuresBeforePing: UInt8 = 5
 
     private var pongs: BoundedMap<PeerAddress, Instant>
-    /// Separate from the pongs, because anyone can fill it.
+    /// When we last answered each peer's ping. It is separate from `pongs`, because anyone can fill it.
     private var pings: BoundedMap<PeerAddress, Instant>
     private var failures: BoundedMap<PeerAddress, UInt8>
 
@@ -43,7 +44,7 @@ struct BondTable: Sendable {
         if failures[peer] != nil { failures[peer] = nil }
     }
 
-    /// - Returns: the number of queries in a row that failed.
+    /// - Returns: the number of consecutive failed queries.
     mutating func queryFailed(_ peer: PeerAddress, wasSilent: Bool) -> UInt8 {
         let count = min((failures[peer] ?? 0) + 1, 100)
         failures[peer] = count

@@ -73,8 +73,9 @@ extension DiscoveryV4 {
         }
     }
 
-    /// Whether a packet is not expired. Records the expiration, for the check of clocks. As in go-ethereum, an
-    /// expiration in the current second has passed, and so has one that doesn't fit in a signed integer.
+    /// Returns whether a packet is still valid, and records its expiration for detecting a wrong clock. As in
+    /// go-ethereum, an expiration in the current second has passed, and so has one that doesn't fit in a signed
+    /// integer.
     private mutating func checkExpiration(
         _ expiration: UInt64, of sender: Sender, as local: LocalNode, _ now: Instant
     ) -> Bool {
@@ -86,8 +87,8 @@ extension DiscoveryV4 {
         return true
     }
 
-    /// Whether the sender has proved its endpoint. Without the proof it gets only a pong, because a response to a
-    /// forged source address would flood the machine at that address.
+    /// Whether the sender has proved its endpoint. Queries without a proof are ignored, because responses to a forged
+    /// source address would flood the host at that address.
     private mutating func checkProof(of sender: Sender, _ now: Instant) -> Bool {
         guard bonds.hasProof(of: sender.address, now: now) else {
             outcomes.append(.dropped(.unproved))
@@ -96,10 +97,12 @@ extension DiscoveryV4 {
         return true
     }
 
-    /// Handles a ping. The source address of a stranger's ping may be that of a victim, and a pong is larger than a
-    /// ping: so a stranger gets a ping first, which isn't larger than its own, and the pong once it has proved its
-    /// endpoint. go-ethereum sends both at once. That is done here in local networks, which a forged datagram from the
-    /// internet doesn't reach.
+    /// Handles a ping.
+    ///
+    /// A *stranger* is a sender without an endpoint proof. Its source address may be a victim's, and a pong is larger
+    /// than a ping. So a stranger first gets a ping that is no larger than its own, and the pong only after it has
+    /// proved its endpoint. go-ethereum sends both at once; this node does so on local networks, which forged datagrams
+    /// from the internet don't reach.
     private mutating func received(
         _ ping: PacketV4.Ping, _ hash: Hash32, from sender: Sender, as local: LocalNode, now: Instant
     ) {
@@ -110,7 +113,7 @@ extension DiscoveryV4 {
         let isAnswered =
             hasProof || sender.endpoint.ip.isLAN || pings.admitEarlyAnswer(to: peer, timeout: replyTimeout, now: now)
         if isAnswered { answer(owed, of: peer, at: sender.endpoint, as: local, now: now) }
-        // Of the endpoint that the ping states only the TCP port is used.
+        // Only the TCP port is taken from the ping's `from` field.
         let contact = NodeContact(
             publicKey: sender.publicKey, id: sender.id, ip: sender.endpoint.ip, udpPort: sender.endpoint.port,
             tcpPort: ping.from.tcpPort)

@@ -8,7 +8,7 @@ extension DiscoveryV4 {
     /// unusable.
     ///
     /// - Parameters:
-    ///   - isReturn: whether the contact is pinged only because it has pinged us.
+    ///   - isReturn: whether this is a *return ping*, sent only because the contact has pinged us.
     ///   - maxByteCount: the size above which the ping isn't sent.
     @discardableResult
     mutating func ping(
@@ -20,7 +20,7 @@ extension DiscoveryV4 {
             return true
         }
         guard pings.count < pings.capacity, local.canReach(contact) else { return false }
-        // A stranger's ping has the mandatory fields only, so that it isn't larger than another node's.
+        // A ping to a stranger has only the mandatory fields, so that it is no larger than the stranger's own ping.
         let isStranger = !contact.ip.isLAN && !bonds.hasProof(of: peer, now: now)
         let packet = PacketV4.Ping(
             from: isStranger ? local.endpoint.asPort : local.endpoint.inPing,
@@ -28,7 +28,8 @@ extension DiscoveryV4 {
             expiration: expiration(local, now), enrSeq: isStranger ? nil : local.record.seq)
         var (datagram, hash) = seal(.ping(packet))
         if datagram.count > maxByteCount {
-            // Without endpoints, it fits in any valid ping. The peer has addressed this node, so it needs neither.
+            // Without endpoints it is no larger than any valid ping. The peer has reached this node, so it needs
+            // neither.
             let empty = EndpointV4(ip: nil, udpPort: 0, tcpPort: 0)
             (datagram, hash) = seal(
                 .ping(PacketV4.Ping(from: empty, to: empty, expiration: packet.expiration, enrSeq: nil)))
@@ -43,7 +44,7 @@ extension DiscoveryV4 {
         return true
     }
 
-    /// A ping wasn't answered in time: the node is unreachable, and so the queries that wait for the pong have failed.
+    /// Handles a ping timeout: reports the node as unreachable, and fails the queries that wait for its pong.
     mutating func pingFailed(_ ping: PendingPings.Ping) {
         outcomes.append(.unreachable(ping.contact))
         let peer = PeerAddress(ping.contact)
@@ -67,7 +68,7 @@ extension DiscoveryV4 {
         }
     }
 
-    /// A pong has arrived: continues the queries that wait for it, immediately if the peer has pinged us too.
+    /// Advances the queries that waited for this pong. Their requests are sent at once if the peer has pinged us too.
     mutating func pongArrived(from peer: PeerAddress, as local: LocalNode, now: Instant) {
         let isProved = bonds.isProved(to: peer, now: now)
         for index in queries.indices where queries[index].phase == .bonding && queries[index].peer == peer {
@@ -80,14 +81,15 @@ extension DiscoveryV4 {
         }
     }
 
-    /// The peer has pinged and been sent a pong: it has our proof as soon as that arrives.
+    /// Sends the requests that waited for the peer's ping. Our pong, which was just sent, gives the peer our endpoint
+    /// proof.
     mutating func pingArrived(from peer: PeerAddress, as local: LocalNode, now: Instant) {
         for index in queries.indices where queries[index].phase == .awaitingPing && queries[index].peer == peer {
             sendRequest(index, as: local, now: now)
         }
     }
 
-    /// The deadline of a query has been reached.
+    /// Handles a query whose deadline has passed.
     mutating func queryDue(_ index: Int, as local: LocalNode, now: Instant) {
         switch queries[index].phase {
         case .bonding: queries[index].deadline = .distantFuture
@@ -130,8 +132,8 @@ extension DiscoveryV4 {
 }
 
 extension LocalEndpoint {
-    /// The TCP port alone, as the `from` field of a ping. If it encodes in fewer bytes than usual, the UDP port makes up
-    /// for that: earlier releases ignore a stranger's ping that is shorter than their own.
+    /// A minimal `from` field for a ping, with only the TCP port. If that port encodes in fewer bytes than usual, the
+    /// UDP port is added as padding, because earlier releases ignore a stranger's ping that is shorter than their own.
     fileprivate var asPort: EndpointV4 { EndpointV4(ip: nil, udpPort: tcpPort < 256 ? udpPort : 0, tcpPort: tcpPort) }
 
     /// The endpoint in the `from` field of our pings, of which peers use only the TCP port.

@@ -4,8 +4,8 @@ import SansIO
 
 /// The discv4 side of `NodeDiscovery`: packets, endpoint proofs and queries (discv4.md, EIP-868).
 ///
-/// It knows neither the table nor the lookups. Each call passes the local node and the time; what the call has led to
-/// is in `takeOutcomes` afterwards, in order.
+/// It knows neither the table nor the lookups. Each call takes the local node and the time, and queues its results for
+/// `takeOutcomes`, in order.
 ///
 /// It differs from go-ethereum in order to be fast in small networks, without breaking the protocol for any peer: a
 /// query is sent as soon as the peer has pinged, instead of always after 500 ms, and repeated after 200 ms; a
@@ -13,9 +13,8 @@ import SansIO
 struct DiscoveryV4: Sendable {
     /// The seconds for which a sent packet is valid.
     static let expiration: UInt64 = 20
-    /// The maximum number of pending pings; above it, the pings in return to pings of others are omitted. It is what
-    /// the rate limit admits of pings from strangers within `replyTimeout`, so that a flood of them doesn't keep others
-    /// out.
+    /// The maximum number of pending pings; further ones aren't sent. It covers the pings from strangers that the rate
+    /// limit admits within `replyTimeout`, so that a flood of them doesn't crowd out other pings.
     static let maxPings = 1024
     static let maxExpirations = 16
 

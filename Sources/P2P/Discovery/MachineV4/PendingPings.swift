@@ -11,15 +11,15 @@ struct PendingPings: Sendable {
         let sentAt: Instant
         /// Whether it was sent only because the peer had pinged.
         var isReturn: Bool
-        /// A ping of the peer that is answered once the peer has proved its endpoint.
+        /// The peer's own ping, whose pong is deferred until the peer has proved its endpoint.
         var owed: Owed?
-        /// Whether a ping of the peer was answered before that.
+        /// Whether a ping from the peer was answered before its proof (`admitEarlyAnswer`).
         var hasAnswered = false
-        /// The number of admitted pongs with its hash.
+        /// The number of pongs with this ping's hash that have bypassed the rate limits.
         var opened = 0
     }
 
-    /// What the answer to a ping needs to know of it.
+    /// The data from a received ping that its pong needs.
     struct Owed: Sendable {
         let hash: Hash32
         let to: EndpointV4
@@ -54,10 +54,10 @@ struct PendingPings: Sendable {
         return true
     }
 
-    /// Marks a pending ping as wanted by this node too.
+    /// Turns a pending return ping into a regular one, because this node now has its own reason to ping the peer.
     mutating func join(_ peer: PeerAddress) { pings[peer]?.ping.isReturn = false }
 
-    /// Notes a ping of the peer that is to be answered after the pong; of several the last one.
+    /// Stores the peer's ping, to answer it after the peer's pong. It replaces an earlier stored ping.
     mutating func owe(_ peer: PeerAddress, _ owed: Owed) { pings[peer]?.ping.owed = owed }
 
     mutating func insert(_ ping: Ping, deadline: Instant) {
@@ -81,7 +81,8 @@ struct PendingPings: Sendable {
         return now - ping.sentAt <= times.window ? measured(ping, now: now) : nil
     }
 
-    /// Measures a ping's round trip, unless the peer has provoked the ping: anyone could supply all samples in that way.
+    /// Measures a ping's round trip. Return pings are skipped, because an attacker could use them to supply all
+    /// samples.
     @discardableResult
     private mutating func measured(_ ping: Ping, now: Instant) -> Ping {
         if !ping.isReturn { times.add(now - ping.sentAt, of: ping.contact.ip) }
@@ -98,10 +99,11 @@ struct PendingPings: Sendable {
         return ping
     }
 
-    /// Whether a ping of this peer is to be answered although it has no proof: this node has contacted it, so it may be
-    /// the peer that waits for a proof. Only the first such ping is, and then the peer has another `timeout` for its pong.
+    /// Returns whether to answer a peer's ping before its endpoint proof. That is allowed if this node pinged first,
+    /// because the peer may itself be waiting for a proof. Only the first such ping is answered, and the peer then has
+    /// another `timeout` for its pong.
     mutating func admitEarlyAnswer(to peer: PeerAddress, timeout: Duration, now: Instant) -> Bool {
-        // Such a ping may also be the late reaction to one of this node's.
+        // The peer's ping may also be a late reaction to a ping of ours that has timed out.
         if let ping = overdue[peer] { measured(ping, now: now) }
         guard let (serial, ping) = pings[peer], !ping.isReturn, !ping.hasAnswered else { return false }
         pings[peer]?.ping.hasAnswered = true
@@ -116,7 +118,7 @@ struct PendingPings: Sendable {
             hashes[ping.hash] = nil
         }
         deadlines.set(serial, to: nil)
-        // Tables don't shrink by themselves after a burst.
+        // Dictionaries don't release their storage after a burst.
         if pings.isEmpty, pings.capacity > 8 { (pings, peers, hashes, deadlines) = ([:], [:], [:], DeadlineHeap()) }
     }
 }

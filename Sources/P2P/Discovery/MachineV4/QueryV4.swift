@@ -26,12 +26,12 @@ struct QueryV4: Sendable {
     /// The number of datagrams of the response, and of nodes in them.
     var replies = 0
     var nodes = 0
-    /// The number of admitted datagrams that may be responses.
+    /// The number of possible responses that have bypassed the rate limits.
     var opened = 0
 
-    /// The maximum number of datagrams admitted per query: anyone who forges the peer's address can send packets that
-    /// look like `Neighbors`. Enough for the true ones to be among them, and few enough to be cheap for all queries
-    /// together.
+    /// The maximum number of datagrams admitted per query, because anyone who forges the peer's address can send
+    /// packets that look like `Neighbors`. It is high enough to include the genuine ones, and low enough to keep the
+    /// total cost small.
     static let maxOpened = 64
 
     var peer: PeerAddress { PeerAddress(contact) }

@@ -4,14 +4,14 @@ import SansIO
 
 /// The pending requests, by their request ids.
 ///
-/// Without a session, the first request to a peer demands the handshake, and the later ones wait until the peer has
-/// sent a message in the session: a packet that arrives before the handshake would be lost.
+/// Without a session, the first request to a peer triggers the handshake. Later ones wait until the peer has sent a
+/// message in the session, because a packet that arrives before the handshake would be lost.
 struct CallTableV5: Sendable {
     private var calls: [UInt64: CallV5] = [:]
     private var deadlines = DeadlineHeap<UInt64>()
     private var nonces: [[UInt8]: UInt64] = [:]
     private var pings: [PeerV5: UInt64] = [:]
-    /// The requests that wait for the first message of a peer in a session, in order. Without an entry nothing has to
+    /// The requests that wait for each peer's first message in a session, in order. Requests to other peers needn't
     /// wait.
     private var waiting: [PeerV5: [UInt64]] = [:]
     private(set) var recordQueryCount = 0
@@ -22,15 +22,15 @@ struct CallTableV5: Sendable {
     var count: Int { calls.count }
     var pingCount: Int { pings.count }
     var deadline: Instant? { deadlines.next }
-    /// The time for each packet of a response, and for the WHOAREYOU packet before it: go-ethereum's `respTimeoutV5`, or
-    /// more on a slow link.
+    /// The timeout for each packet of a response, and for the WHOAREYOU packet before it: go-ethereum's
+    /// `respTimeoutV5`, or more on a slow link.
     var timeout: Duration { times.timeout(.milliseconds(700)) }
 
     subscript(_ id: UInt64) -> CallV5? { calls[id] }
 
     func hasPing(to peer: PeerV5) -> Bool { pings[peer] != nil }
 
-    /// Marks a pending ping as wanted by this node too.
+    /// Turns a pending return ping into a regular one, because this node now has its own reason to ping the peer.
     mutating func joinPing(to peer: PeerV5) { if let id = pings[peer] { calls[id]?.isReturn = false } }
 
     mutating func insert(_ call: CallV5, id: UInt64) {
@@ -39,13 +39,14 @@ struct CallTableV5: Sendable {
         if call.isForRecord { recordQueryCount += 1 }
     }
 
-    /// Whether a request has to wait for an earlier one; if so it will.
+    /// Queues the request if a handshake with the peer is in progress. Returns whether it was queued.
     mutating func waits(_ id: UInt64, for peer: PeerV5) -> Bool { waiting[peer]?.append(id) != nil }
 
-    /// The requests that follow wait until `confirm`.
+    /// Makes later requests to the peer wait until `takeWaiting`.
     mutating func holdBack(after peer: PeerV5) { if waiting[peer] == nil { waiting[peer] = [] } }
 
-    /// The peer has sent a message in a session, or doesn't answer: returns the requests that have waited.
+    /// Removes and returns the queued requests. Call it when the peer has sent a message in the session, or has timed
+    /// out.
     mutating func takeWaiting(for peer: PeerV5) -> [UInt64] {
         (waiting.removeValue(forKey: peer) ?? []).filter { calls[$0] != nil }
     }

@@ -17,7 +17,7 @@ struct CallV5: Sendable {
     let message: MessageV5
     /// Whether the peer is pinged only because it has contacted us.
     var isReturn = false
-    /// The nonce of the packet that was sent last: a WHOAREYOU packet names it.
+    /// The nonce of the packet that was sent last, which a WHOAREYOU packet echoes.
     var nonce: [UInt8] = []
     /// When that packet was sent.
     var sentAt: Instant = .distantFuture
@@ -25,8 +25,9 @@ struct CallV5: Sendable {
     var hasShakenHands = false
     /// The number of NODES packets to expect; 0 before the first one.
     var total = 0
+    /// The number of NODES packets received.
     var received = 0
-    /// The ids of the nodes in them.
+    /// The IDs of the nodes in those packets.
     var nodes: Set<NodeID> = []
 
     var peer: PeerV5 { PeerV5(contact) }

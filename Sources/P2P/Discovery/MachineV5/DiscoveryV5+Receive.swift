@@ -39,8 +39,8 @@ extension DiscoveryV5 {
         return .dropped
     }
 
-    /// Answers the last packet, which can't be decrypted, with WHOAREYOU. While that packet is valid it is repeated, as in
-    /// go-ethereum: the sender may have sent several messages at once.
+    /// Sends WHOAREYOU in response to the packet in `reader`, which can't be decrypted. A pending challenge is resent
+    /// instead of replaced, as in go-ethereum, because the sender may have sent several messages at once.
     private mutating func challenge(
         _ peer: PeerV5, limiter: inout IngressLimiter, now: Instant
     ) -> DatagramReceipt {
@@ -49,7 +49,7 @@ extension DiscoveryV5 {
             outcomes.append(.send(pending.datagram, to: peer.endpoint))
             return .handled
         }
-        // With sequence number 0 the peer sends its record, so nothing about it has to be kept until then.
+        // Sequence number 0 makes the peer send its record, so no record has to be stored before the handshake.
         let answer = PacketV5(
             .whoareyou(idNonce: random.bytes(16), recordSeq: 0), nonce: reader.nonce,
             maskingIV: random.bytes(PacketV5.maskingIVByteCount))
@@ -87,7 +87,7 @@ extension DiscoveryV5 {
         return receipt
     }
 
-    /// Handles the message of the last packet, which was decrypted.
+    /// Handles the message that `reader` has just decrypted.
     private mutating func handleMessage(
         from peer: PeerV5, as local: LocalNode, limiter: inout IngressLimiter, now: Instant
     ) -> DatagramReceipt {
@@ -142,7 +142,7 @@ extension DiscoveryV5 {
         send(response.fitsPacket ? response : empty, to: request.peer, as: local)
     }
 
-    // MARK: Responses of peers
+    // MARK: Responses from peers
 
     private mutating func response(
         _ message: MessageV5, from peer: PeerV5, as local: LocalNode, now: Instant
@@ -182,8 +182,8 @@ extension DiscoveryV5 {
         outcomes.append(.recordQueryEnded(call.contact, record?.id == call.contact.id ? record : nil))
     }
 
-    /// Takes the valid records from a NODES packet: at most 16 in all packets, at the requested distances, each node
-    /// once. What else the peer has sent is skipped.
+    /// Reports the valid records of a NODES packet that are at the requested distances. It skips duplicates, and
+    /// accepts at most 16 per response.
     private mutating func nodesArrived(
         _ records: [[UInt8]], at distances: [Int], for id: UInt64, as local: LocalNode
     ) {

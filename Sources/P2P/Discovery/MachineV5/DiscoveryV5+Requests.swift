@@ -3,7 +3,7 @@ import NodeRecord
 import Primitives
 import SansIO
 
-/// Requests that this node sends, and the handshakes that it answers for them.
+/// Outbound requests, and the initiator's side of the handshake.
 extension DiscoveryV5 {
     /// Pings a contact, unless a ping is pending; false if there are too many requests, or the address is unusable.
     @discardableResult
@@ -41,8 +41,8 @@ extension DiscoveryV5 {
         }
     }
 
-    /// The distances at which the nodes nearest to a target are, seen from a node that is asked for them: that of the
-    /// target, and the next two (go-ethereum's `lookupDistances`).
+    /// The three distances to request from node `id` in a lookup of `target`: the target's log distance from that node,
+    /// and the two nearest valid ones (go-ethereum's `lookupDistances`).
     static func distances(of target: NodeID, from id: NodeID) -> [Int] {
         let distance = target.logDistance(to: id)
         let others = (1...2).flatMap { [distance + $0, distance - $0] }
@@ -101,7 +101,7 @@ extension DiscoveryV5 {
         return nonce
     }
 
-    /// Answers the last packet, a WHOAREYOU packet, with a handshake, and repeats the request in it.
+    /// Answers the WHOAREYOU packet in `reader` with a handshake packet, which carries the request again.
     ///
     /// - Complexity: three multiplications on the curve (about 100 us), once for each request.
     mutating func challenged(

@@ -13,9 +13,10 @@ import SansIO
 ///     handshake and request -->      proves A's identity and endpoint; both have a session
 ///                     <--  response
 ///
-/// Only a node that has answered a WHOAREYOU packet gets more than that packet.
+/// Until a node has completed the handshake, its packets are answered only with WHOAREYOU.
 struct DiscoveryV5: Sendable {
-    /// The time for which a WHOAREYOU packet is repeated. Until another replaces it, a slow peer can still answer it.
+    /// How long the same WHOAREYOU packet is resent. A slow peer can still answer it later, until a new one replaces
+    /// it.
     static let handshakeTimeout = Duration.seconds(1)
     /// The maximum number of pending requests.
     static let maxCalls = 1024
@@ -23,8 +24,8 @@ struct DiscoveryV5: Sendable {
     static let maxNodesPackets = 5
     /// The maximum number of bytes of records in one NODES packet.
     static let maxRecordBytes = 1000
-    /// The number of handshake packets that are checked for one WHOAREYOU packet: strangers can send false ones with
-    /// the address of the peer.
+    /// The maximum number of handshake packets verified per WHOAREYOU packet. More than one is allowed, because an
+    /// attacker can send invalid ones from the peer's address.
     static let maxAttempts = 4
 
     let key: PrivateKey
@@ -32,14 +33,14 @@ struct DiscoveryV5: Sendable {
     /// Holds the packet that is being handled.
     var reader: PacketReaderV5
     var sessions = SessionTableV5()
-    /// The WHOAREYOU packets that were sent and not answered yet, of some 200 bytes each. Their number is that which
-    /// the rate limit admits within `handshakeTimeout`.
+    /// The unanswered WHOAREYOU packets, about 200 bytes each. The capacity is what the rate limit admits within
+    /// `handshakeTimeout`.
     var challenges = BoundedMap<PeerV5, Challenge>(capacity: 2048)
     var calls = CallTableV5()
     /// The number of requests in a row to which a node hasn't responded.
     var failures = BoundedMap<PeerV5, UInt8>(capacity: 1024)
-    /// Records that were checked lately, by their RLP: peers name the same nodes again and again. At most 1 MB, unless the
-    /// owner gives it another capacity.
+    /// A cache of verified records by their RLP, because peers relay the same nodes repeatedly. It takes at most 1 MB,
+    /// unless the owner sets another capacity.
     var records = BoundedMap<EncodedRecord, NodeRecord>(capacity: 512)
     var outcomes = Outbox<DiscoveryOutcome>()
 
@@ -53,7 +54,8 @@ struct DiscoveryV5: Sendable {
         var attempts = 0
     }
 
-    /// The RLP of a record as a key: an array would hash each byte by itself.
+    /// A record's RLP as a dictionary key. It hashes the bytes in one call, whereas an array would hash them one by
+    /// one.
     struct EncodedRecord: Hashable, Sendable {
         let bytes: [UInt8]
 
@@ -72,12 +74,12 @@ struct DiscoveryV5: Sendable {
     /// All outcomes since the last call, in order.
     mutating func takeOutcomes() -> [DiscoveryOutcome] { outcomes.drain() }
 
-    /// Handles requests without a response in time.
+    /// Handles requests that have timed out.
     mutating func deadlineReached(now: Instant) {
         while let call = calls.popExpired(now) {
             let waiting = calls.takeWaiting(for: call.peer)
             end(call, isAnswered: call.received > 0)
-            // The peer doesn't answer, so the requests that have waited for it have failed too.
+            // The peer isn't responding, so the requests queued behind the handshake fail too.
             for id in waiting { if let call = calls.remove(id) { end(call, isAnswered: false) } }
         }
     }
@@ -90,7 +92,8 @@ struct DiscoveryV5: Sendable {
         return record
     }
 
-    /// What the end of a request means, unless it was a ping or a query for a record that was answered.
+    /// The outcome of a request that has failed, or of a completed query for nodes. Other responses report their own
+    /// outcomes.
     func outcome(of call: CallV5, failures: UInt8) -> DiscoveryOutcome {
         switch call.kind {
         case .ping: .unreachable(call.contact)
@@ -100,8 +103,8 @@ struct DiscoveryV5: Sendable {
         }
     }
 
-    /// Ends a request. Unlike in discv4, a response without nodes is no failure: a node that knows nobody at three
-    /// distances may still be a good one.
+    /// Ends a request. Unlike in discv4, an empty response isn't a failure: a working node may know no nodes at the
+    /// three requested distances.
     mutating func end(_ call: CallV5, isAnswered: Bool) {
         var count: UInt8 = 0
         if isAnswered {

@@ -1,7 +1,7 @@
 import NodeRecord
 import Primitives
 
-/// A node at an endpoint: what has a session. Another port needs another handshake.
+/// A node at an endpoint, which identifies a session. A different port needs a new handshake.
 struct PeerV5: Hashable, Sendable {
     let id: NodeID
     let endpoint: Endpoint

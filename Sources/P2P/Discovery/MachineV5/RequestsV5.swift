@@ -1,10 +1,10 @@
 package import Primitives
 
-/// A FINDNODE of a peer: the distances at which it wants to know nodes, and what the response needs.
+/// A FINDNODE request from a peer.
 struct RecordRequest: Sendable {
     let peer: PeerV5
     let requestID: RequestIDV5
-    /// As the peer has sent them: there may be duplicates, and values above 256.
+    /// The distances as received. There may be duplicates, and values above 256.
     let distances: [Int]
 
     init(_ peer: PeerV5, _ requestID: RequestIDV5, _ distances: [Int]) {
@@ -14,7 +14,7 @@ struct RecordRequest: Sendable {
     }
 }
 
-/// A TALKREQ of a peer: a request of an application's protocol over discv5.
+/// A TALKREQ from a peer: an application protocol's request over discv5.
 package struct TalkRequestV5: Sendable, Hashable {
     let peer: PeerV5
     let requestID: RequestIDV5

@@ -1,10 +1,9 @@
 import Primitives
 
-/// The sessions with peers, of which the ones that weren't used for longest are forgotten. A forgotten session costs
-/// one handshake.
+/// The sessions with peers. The least recently used ones are evicted; an evicted session costs one handshake.
 ///
-/// It holds at most 2,048 sessions of less than 1 KB each. An address has a share of 16, so that one machine with many
-/// identities can't push out the sessions of others.
+/// It holds at most 2,048 sessions of less than 1 KB each. One address may have at most 16, so that a host with many
+/// identities can't evict the sessions of others.
 struct SessionTableV5: Sendable {
     static let capacity = 1024
     static let maxPerSource = 16

@@ -7,8 +7,8 @@ struct SessionV5: Sendable {
     /// Encrypts what this node sends.
     private let writingKey: [UInt8]
     private var readingKey: [UInt8]
-    /// The reading key of the previous session. If two nodes begin handshakes at the same time, each may take the
-    /// other's for the last one, and write with another key than the other node expects.
+    /// The reading key of the previous session. After simultaneous handshakes, the two nodes may disagree about which
+    /// session is the latest, so the peer may still encrypt with this key.
     private var formerReadingKey: [UInt8]?
     /// The peer as a contact; nil if its record has no address, because then nobody is to contact it.
     let contact: NodeContact?
@@ -21,7 +21,7 @@ struct SessionV5: Sendable {
         self.contact = contact
     }
 
-    /// This session, which also reads what the peer still writes with the keys of the former one.
+    /// Returns a copy of this session that can also decrypt messages of the former one.
     func following(_ former: SessionV5?) -> SessionV5 {
         var session = self
         session.formerReadingKey = former?.readingKey

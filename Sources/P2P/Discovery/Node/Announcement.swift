@@ -1,20 +1,20 @@
 import NodeRecord
 import Primitives
 
-/// Another endpoint at which a node of the table has answered, and the sequence number of its record in that
-/// answer.
+/// A second endpoint at which a table entry has responded, and the record sequence number in that response. See
+/// `NodeDiscovery.rivals`.
 struct Rival: Sendable {
     let contact: NodeContact
     let seq: UInt64?
     let version: DiscoveryVersion
 }
 
-/// The last announcement of a node.
+/// What was last *announced* about a node, that is, reported to the owner with `DiscoveryEffect.found`.
 struct Announcement: Hashable, Sendable {
     let endpoint: Endpoint
     let tcpPort: UInt16
     let seq: UInt64
-    /// Whether the node has stopped answering since.
+    /// Whether the node has stopped responding since.
     var isSilent = false
     /// Whether the owner has dropped the node since, so that its next response is announced again.
     var isDropped: Bool = false
@@ -29,7 +29,7 @@ struct Announcement: Hashable, Sendable {
         guard former != self, former.endpoint != endpoint || former.seq <= seq else { return nil }
     }
 
-    /// A node that has never responded, so that its first response counts as a return.
+    /// A placeholder for a node that has never responded, so that its first response emits `DiscoveryEffect.returned`.
     static func silent(_ contact: NodeContact) -> Announcement? {
         var announcement = Announcement(contact, after: nil)
         announcement?.isSilent = true

@@ -7,13 +7,13 @@ import SansIO
 /// Verifying a node and fetching its record takes up to six datagrams, and the owner dials only a few of the nodes that
 /// lookups return. So nodes wait here, and are drawn at the rate at which the owner needs candidates.
 ///
-/// Nodes that ping this one wait like relayed ones, and each node has one entry, so neither pinging nor repetition gets a
-/// node drawn sooner. Each network group is equally likely, as in the owner's choice of whom to dial.
+/// Nodes that ping this one wait like relayed ones, and each node has one entry, so neither pinging nor repetition gets
+/// a node drawn sooner. Each `NetworkGroup` is equally likely, as in the owner's choice of whom to dial.
 package struct CandidateSample: Sendable {
     struct Entry: Sendable {
         let contact: NodeContact
         let version: DiscoveryVersion
-        /// The sequence number of its record, if the node has already answered a ping and named one.
+        /// The sequence number of the node's record, if the node has already sent it in a pong.
         var seq: UInt64?
     }
 
@@ -22,10 +22,10 @@ package struct CandidateSample: Sendable {
     static let maxRound: Int = 12
     /// The time between rounds while the owner needs candidates. It is long enough for most verifications to finish.
     private static let demandInterval: Duration = .milliseconds(500)
-    /// Otherwise one node is drawn at this interval, so that the owner's candidates keep growing.
+    /// Without demand, one node is drawn at this interval, so that the owner's candidates keep growing.
     private static let idleInterval: Duration = .seconds(2)
 
-    /// Lookups refill a sample that is smaller than this, which lasts about five seconds.
+    /// Lookups refill the sample when it has fewer nodes than this, which is about five seconds of draws.
     private static let lowWatermark: Int = 128
     /// With fewer draws on demand than this, the network may be small, and scheduled lookups find all of it.
     private static let minDrawsForRefill: Int = 64

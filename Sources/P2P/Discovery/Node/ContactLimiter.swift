@@ -1,11 +1,11 @@
 import Primitives
 import SansIO
 
-/// Limits the packets that this node sends of its own accord to an address at which no node has answered yet.
+/// Rate-limits unsolicited packets to addresses at which no node has responded yet.
 ///
-/// Peers may name any number of nodes at the address of a victim, each of which would be contacted. So an address gets
-/// a few packets, and after that one every 15 seconds, until something answers there. Addresses of local networks are
-/// exempt: strangers on the internet aren't believed about them (`RelayRules`).
+/// Peers can relay any number of nodes at a victim's address, each of which would be contacted. So an address gets a
+/// few packets, and after that one every 15 seconds, until a node responds there. Addresses of local networks are
+/// exempt, because they aren't accepted from peers on the internet (`RelayRules`).
 struct ContactLimiter: Sendable {
     static let perAddress = (burst: 4.0, perSecond: 1.0 / 15)
     /// The number of addresses remembered: at least this many of the latest, at most twice as many.
@@ -31,7 +31,7 @@ struct ContactLimiter: Sendable {
         return isAdmitted
     }
 
-    /// A node has answered at this address.
+    /// Resets the limit of an address at which a node has responded.
     mutating func answered(at endpoint: Endpoint) {
         let source = DatagramSource(endpoint)
         if buckets[source] != nil { buckets[source] = nil }

@@ -1,7 +1,7 @@
 import Primitives
 
-/// The sender of datagrams, as limits count it: an IPv4 address, or a /64 of IPv6, all addresses of which one host
-/// controls. In local networks each port counts by itself.
+/// The key for per-sender limits: an IPv4 address, or an IPv6 /64, which a single host may control. On local networks
+/// each port counts separately.
 struct DatagramSource: Hashable, Sendable {
     private let high: UInt64
     private let port: UInt16

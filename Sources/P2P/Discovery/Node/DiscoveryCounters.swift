@@ -1,6 +1,6 @@
 /// Counters of `NodeDiscovery` since its start.
 package struct DiscoveryCounters: Hashable, Sendable {
-    /// Datagrams passed to `receive`, also those that are not discovery packets.
+    /// Datagrams passed to `receive`, including those that are not discovery packets.
     package var datagramsReceived: UInt64 = 0
     /// Datagrams sent.
     package var datagramsSent: UInt64 = 0
@@ -16,11 +16,11 @@ package struct DiscoveryCounters: Hashable, Sendable {
     package var expired: UInt64 = 0
     /// Responses without a matching request.
     package var unsolicited: UInt64 = 0
-    /// Requests of peers without an endpoint proof.
+    /// Requests from peers without an endpoint proof.
     package var unproved: UInt64 = 0
-    /// Requests that were answered with nodes or a record.
+    /// This node's queries for nodes or a record that succeeded.
     package var queriesAnswered: UInt64 = 0
-    /// Requests that weren't answered in time.
+    /// This node's queries for nodes or a record that failed. An empty discv4 response counts as a failure.
     package var queriesFailed: UInt64 = 0
     /// Pings without a pong in time.
     package var pingsFailed: UInt64 = 0

@@ -3,14 +3,14 @@ import NodeRecord
 import Primitives
 import SansIO
 
-/// The sides of the protocols that a node speaks, on one port.
+/// The state machines, or *sides*, of the protocol versions that a node runs on one port.
 struct DiscoverySides: Sendable {
     let versions: DiscoveryVersions
     var v4: DiscoveryV4
     /// Nil unless the node speaks discv5.
     var v5: DiscoveryV5?
 
-    /// - Parameter random: changes only if the node speaks discv5.
+    /// - Parameter random: advanced only if discv5 is enabled.
     init(_ versions: DiscoveryVersions, key: PrivateKey, sealV4: any PacketSealV4, random: inout NodeRandom) {
         self.versions = versions
         v4 = DiscoveryV4(key: key, seal: sealV4)
@@ -27,7 +27,8 @@ struct DiscoverySides: Sendable {
         _ datagram: ArraySlice<UInt8>, from source: Endpoint, as local: LocalNode, limiter: inout IngressLimiter,
         now: Instant
     ) -> DatagramReceipt {
-        // discv5 is first, because it can't mistake a packet of discv4 for its own, in simulations without hashes too.
+        // discv5 goes first, because it never mistakes a discv4 packet for its own, even in simulations that skip hash
+        // checks.
         let receipt = v5?.receive(datagram, from: source, as: local, limiter: &limiter, now: now) ?? .foreign
         guard case .foreign = receipt, versions.contains(.v4) else { return receipt }
         return v4.receive(datagram, from: source, as: local, limiter: &limiter, now: now)

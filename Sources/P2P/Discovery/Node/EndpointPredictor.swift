@@ -2,7 +2,8 @@ import NodeRecord
 import Primitives
 import SansIO
 
-/// Learns this node's own endpoint from the statements of peers in their pongs (go-ethereum's `netutil.IPTracker`).
+/// Learns this node's external endpoint from *statements*: the endpoints that peers report in their pongs
+/// (go-ethereum's `netutil.IPTracker`).
 ///
 /// Each host has one vote, and at least ten votes within five minutes must agree.
 struct EndpointPredictor: Sendable {
@@ -27,8 +28,7 @@ struct EndpointPredictor: Sendable {
         statements.append(Statement(host: host, endpoint: endpoint, at: now))
     }
 
-    /// The endpoint with most votes, the first to reach their number if several have as many; nil if it has fewer than
-    /// ten.
+    /// The endpoint with the most votes; nil if it has fewer than ten. In a tie, the first to reach that count wins.
     ///
     /// - Complexity: O(statements).
     func prediction(isV4: Bool) -> Endpoint? {

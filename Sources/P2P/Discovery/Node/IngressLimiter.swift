@@ -4,23 +4,24 @@ import SansIO
 /// Limits the work that others can cause: key recoveries, before the signer of a datagram is known, and responses, once
 /// it is known.
 ///
-/// The source of a datagram can be forged, so a flood with a forged address must not use up the limit of the node at
+/// The source of a datagram can be forged, so a flood from a forged address must not use up the limit of the node at
 /// that address. Expected responses bypass this limiter. Before the key recovery, each address has a share of the
-/// recoveries, and may exceed it by what others leave: so a flood with one address does no harm to it while there is
-/// capacity. After the recovery, a sender with a proved endpoint has its own bucket, which only packets with its
-/// signature are charged to.
+/// recoveries, and datagrams beyond that share draw on a common spare budget. So a flood doesn't lock out its forged
+/// address while that budget lasts. After the recovery, a sender with an endpoint proof has its own token bucket, to
+/// which only packets with its signature are charged.
 struct IngressLimiter: Sendable {
     /// To whom a request is charged.
     enum Payer: Hashable, Sendable {
         case proved(PeerAddress)
-        /// All senders without proof at one address together, since that is where our responses go.
+        /// All senders without an endpoint proof at one address. They share a bucket, because our responses go to that
+        /// address.
         case stranger(Endpoint)
     }
 
     /// Datagrams per address, and requests per payer. A peer in a lookup sends a few datagrams per second.
     static let perPayer = (burst: 100.0, perSecond: 20.0)
-    /// Key recoveries for datagrams within the share of their address, and as many for those beyond it. 2,000 per
-    /// second take less than a tenth of one core.
+    /// The budget of key recoveries for datagrams within their address's share, and also the size of the spare budget.
+    /// Together, 2,000 per second take less than a tenth of one core.
     static let recoveries = (burst: 2000.0, perSecond: 1000.0)
     /// The number of addresses and senders remembered while their buckets fill: at least this many of the latest, at most
     /// twice as many.
@@ -43,7 +44,7 @@ struct IngressLimiter: Sendable {
         aged = now
     }
 
-    /// Forgets buckets that have had the time to fill up, and so are like new ones.
+    /// Forgets buckets that have had time to refill, and so are equivalent to new ones.
     private mutating func age(_ now: Instant) {
         guard now - aged >= .seconds(Self.perPayer.burst / Self.perPayer.perSecond) else { return }
         shares.age()
@@ -61,7 +62,7 @@ struct IngressLimiter: Sendable {
         return isWithinShare && shared.take(now: now) || spare.take(now: now)
     }
 
-    /// Charges a packet that is no expected response to its payer; false if the limit is reached.
+    /// Charges a packet that isn't an expected response to its payer; false if the limit is reached.
     mutating func admitRequest(_ payer: Payer, now: Instant) -> Bool {
         let account: Account =
             switch payer {

@@ -2,9 +2,10 @@ import NodeRecord
 package import Primitives
 import SansIO
 
-/// The endpoint that this node advertises, of each family of addresses: forwarded by a router, learned from peers, or configured.
+/// The endpoint that this node advertises for each address family. In order of precedence, it comes from a port
+/// mapping, from peers' statements (`EndpointPredictor`), from a provisional address, or from the configuration.
 package struct LocalEndpoint: Sendable {
-    /// Where a router forwards the node's ports.
+    /// The external endpoint of a NAT port mapping.
     struct Forwarded: Sendable {
         let udp: Endpoint
         let tcpPort: UInt16
@@ -18,7 +19,8 @@ package struct LocalEndpoint: Sendable {
     private let learned: AddressFamilies
     let udpPort: UInt16
     let tcpPort: UInt16
-    /// The addresses of this machine. One statement is enough for these, since it can't direct anybody to another host.
+    /// The addresses of this host's interfaces. One statement is enough for these, since it can't redirect peers to
+    /// another host.
     package var interfaces: [IPAddress] = []
     /// Addresses with less evidence than ten statements. They replace only a configured address of a narrower scope.
     private var provisionalV4: IPAddress?
@@ -27,7 +29,7 @@ package struct LocalEndpoint: Sendable {
     private(set) var learnedV4: Endpoint?
     private(set) var learnedV6: Endpoint?
 
-    /// - Parameter addresses: at most one of each family; announced until peers have named another one.
+    /// - Parameter addresses: at most one per family. Each is advertised until peers report another one.
     init(addresses: [IPAddress], learning learned: AddressFamilies, udpPort: UInt16, tcpPort: UInt16) {
         v4 = addresses.first { $0.isV4 }
         v6 = addresses.first { !$0.isV4 }
@@ -36,7 +38,7 @@ package struct LocalEndpoint: Sendable {
         self.tcpPort = tcpPort
     }
 
-    /// The advertised address and port of discovery of one family.
+    /// The advertised IPv4 discovery endpoint.
     private var endpointV4: Endpoint? {
         forwardedV4?.udp ?? learnedV4 ?? (provisionalV4 ?? v4).map { Endpoint(ip: $0, port: udpPort) }
     }
@@ -44,10 +46,10 @@ package struct LocalEndpoint: Sendable {
         forwardedV6?.udp ?? learnedV6 ?? (provisionalV6 ?? v6).map { Endpoint(ip: $0, port: udpPort) }
     }
 
-    /// The advertised endpoint of discovery, if there is one.
+    /// The advertised discovery endpoint, preferably IPv4; nil if no address is known.
     var endpoint: Endpoint? { endpointV4 ?? endpointV6 }
 
-    /// Advertises where a router forwards the node's ports, whatever peers see.
+    /// Advertises the external endpoint of a port mapping, regardless of peers' statements.
     package mutating func setForwarded(udp: Endpoint, tcpPort: UInt16) {
         setForwarded(Forwarded(udp: udp, tcpPort: tcpPort), in: AddressFamilies(of: udp.ip))
     }
@@ -58,7 +60,7 @@ package struct LocalEndpoint: Sendable {
         if family == .v4 { forwardedV4 = forwarded } else { forwardedV6 = forwarded }
     }
 
-    /// Announces an address until peers have named another one.
+    /// Advertises an address until peers report another one.
     package mutating func assume(_ ip: IPAddress) {
         if ip.isV4 {
             (v4, learnedV4, provisionalV4) = (ip, nil, nil)
@@ -81,16 +83,16 @@ package struct LocalEndpoint: Sendable {
         return true
     }
 
-    /// What peers have stated so far may be of another network.
+    /// Discards the statements after a network change, and provisional addresses that aren't those of an interface.
     mutating func forgetStatements() {
         predictor = EndpointPredictor()
         if provisionalV4.map(interfaces.contains) == false { provisionalV4 = nil }
         if provisionalV6.map(interfaces.contains) == false { provisionalV6 = nil }
     }
 
-    /// Handles a peer's statement of our endpoint; true if the learned endpoint changed.
+    /// Handles a peer's statement of our endpoint. Returns whether a learned or provisional address changed.
     mutating func stated(_ stated: Endpoint, by host: IPAddress, now: Instant) -> Bool {
-        // A link-local IPv6 address is none without its interface, which no record names.
+        // A link-local IPv6 address is unusable without its zone, which a record can't contain.
         guard learned.contains(stated.ip), stated.ip.isV4 || !stated.ip.isLinkLocal else { return false }
         predictor.add(stated, by: host, now: now)
         let isNew =

@@ -3,7 +3,7 @@ import NodeRecord
 import Primitives
 import SansIO
 
-/// This node as it describes itself: its record, the endpoint in it, and the clock that others judge its packets by.
+/// The local node's record, its advertised endpoint, and the wall clock for packet expirations.
 struct LocalNode: Sendable {
     private var signed: LocalNodeRecord
     private(set) var endpoint: LocalEndpoint

@@ -16,12 +16,12 @@ extension NodeDiscovery {
         }
     }
 
-    /// The owner has dropped a node that it may want later. It is announced again when it next responds.
+    /// Makes a node's next response announce it again. Call it after dropping a node that may be needed later.
     package mutating func announceAgain(_ id: NodeID) {
         if announced[id] != nil { announced[id]?.isDropped = true }
     }
 
-    /// Fetches a node's record, after which the node is announced; without a free slot it is announced as it is.
+    /// Fetches a node's record, and then announces the node. If the queue is full, announces it without the new record.
     mutating func fetchRecord(_ contact: NodeContact, by version: DiscoveryVersion) {
         if !recordFetches.add(contact, by: version) { announce(contact, by: version) }
     }
@@ -37,8 +37,8 @@ extension NodeDiscovery {
 
     /// Handles the record that a node has sent, or the lack of a response.
     ///
-    /// The endpoint that answers pings is kept. go-ethereum switches to the record's address, and refuses the whole
-    /// record if that is a private one: then the fork id of nodes in containers stays unknown.
+    /// The endpoint that responds to pings is kept. go-ethereum switches to the record's address, and rejects the whole
+    /// record if that address is private, so it never learns the fork ID of nodes in containers.
     mutating func recordQueryEnded(_ contact: NodeContact, _ record: NodeRecord?, by version: DiscoveryVersion) {
         if record == nil { counters.queriesFailed += 1 } else { counters.queriesAnswered += 1 }
         recordFetches.ended(contact.id)

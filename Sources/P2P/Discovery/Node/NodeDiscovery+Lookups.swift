@@ -5,8 +5,8 @@ package import SansIO
 
 // Lookups, and verification of the nodes that they find.
 extension NodeDiscovery {
-    /// Starts the next lookups if they are due, one for each version of the protocol: from time to time of our own id,
-    /// otherwise of a random target.
+    /// Starts the next lookups if they are due, one per protocol version. The target is this node's ID for a refresh,
+    /// and otherwise random. Queued searches run between the scheduled lookups.
     mutating func beginLookup(_ now: Instant) {
         guard lookups.deadline <= now else { return }
         if lookups.schedule.next > now { return lookups.beginSearch(by: versions, from: table, random: &random) }
@@ -53,7 +53,7 @@ extension NodeDiscovery {
         if lookups.deadline < .distantFuture, sample?.beginRefill() == true { lookups.schedule.hurry(now: now) }
     }
 
-    /// Handles nodes that the peer at `relay` has relayed, as far as it may relay them.
+    /// Handles nodes that the peer at `relay` has relayed, except those that `RelayRules` forbids.
     mutating func learn(
         _ contacts: [NodeContact], from relay: IPAddress, by version: DiscoveryVersion, now: Instant
     ) {
@@ -76,7 +76,7 @@ extension NodeDiscovery {
         lookups.received(merged, by: version)
     }
 
-    /// Verifies nodes that somebody has named outside of discovery, like those that a peer at this address has relayed.
+    /// Verifies nodes that were learned outside of discovery, as if the peer at `namer` had relayed them.
     package mutating func learn(_ contacts: [NodeContact], from namer: IPAddress, now: Instant) {
         for version in versions.all { learn(contacts, from: namer, by: version, now: now) }
         startDueWork(now)
@@ -93,7 +93,7 @@ extension NodeDiscovery {
         }
     }
 
-    /// Checks whether a node of the table is still there, in one of the versions that it speaks.
+    /// Sends a liveness check to a table entry, in a random one of the versions that both nodes support.
     mutating func check(_ contact: NodeContact, now: Instant) {
         let spoken = table.versions(of: contact.id).intersection(versions).all
         guard let first = spoken.first else { return }
@@ -102,7 +102,7 @@ extension NodeDiscovery {
 }
 
 extension LocalNode {
-    /// Whether a relayed contact is valid and reachable, and the peer at `relay` may name it.
+    /// Whether a relayed contact is valid and reachable, and `RelayRules` allows it from the peer at `relay`.
     fileprivate func accepts(_ contact: NodeContact, from relay: IPAddress) -> Bool {
         RelayRules.mayName(contact.ip, port: contact.udpPort, from: relay) && reachable.contains(contact.ip)
             && (try? contact.publicKey.validated()) != nil

@@ -2,7 +2,7 @@ package import NodeRecord
 import Primitives
 package import SansIO
 
-// What follows from the outcomes of a protocol, for the table, the record and the owner.
+// Applies each `DiscoveryOutcome` to the table and the local record, and emits effects for the owner.
 extension NodeDiscovery {
     /// After this many failed queries in a row a node is removed from the table (go-ethereum's
     /// `maxFindnodeFailures`).
@@ -16,8 +16,8 @@ extension NodeDiscovery {
         handleOutcomes(now)
     }
 
-    /// Handles what the protocols have reported, in order. Called after each call of them, so that effects keep the
-    /// order in which they were caused.
+    /// Handles the pending outcomes, in order. Call it after every call to `sides`, so that effects keep their causal
+    /// order.
     mutating func handleOutcomes(_ now: Instant) {
         for (version, outcome) in sides.takeOutcomes() { handle(outcome, by: version, now: now) }
     }
@@ -93,7 +93,7 @@ extension NodeDiscovery {
         let promoted = table.checkFailed(
             contact.id, at: contact.udpEndpoint, by: version, now: now, random: &random)
         if let promoted { verify(promoted, now: now) }
-        // The owner may give the node up, so it has to hear of its return.
+        // The owner may give up on the node, so it must be notified if the node returns.
         if table[contact.id]?.isLive != true, let former = announced[contact.id], !former.isSilent,
             former.endpoint == contact.udpEndpoint
         {
@@ -102,15 +102,14 @@ extension NodeDiscovery {
         }
     }
 
-    /// A replacement has become an entry of the table.
+    /// Queues a ping to a replacement that was just promoted to an entry.
     private mutating func verify(_ promoted: NodeContact, now: Instant) {
         for version in table.versions(of: promoted.id).intersection(versions).all {
             verifications.add(promoted, by: version, now: now)
         }
     }
 
-    /// A node of the table hasn't answered at its endpoint. If it has answered at another one, that becomes its
-    /// endpoint.
+    /// Moves an unresponsive entry to its other endpoint in `rivals`, if it has one.
     ///
     /// - Returns: whether the endpoint has changed.
     private mutating func move(awayFrom contact: NodeContact, now: Instant) -> Bool {
@@ -125,7 +124,8 @@ extension NodeDiscovery {
         return true
     }
 
-    /// A contact alone doesn't change an endpoint: it can be a copy, sent by others from another source address.
+    /// Handles a ping from a node with an endpoint proof. A ping alone never changes an entry's endpoint, because an
+    /// attacker can replay it from another source address.
     private mutating func contacted(
         _ contact: NodeContact, seq: UInt64?, by version: DiscoveryVersion, now: Instant
     ) {
@@ -158,7 +158,7 @@ extension NodeDiscovery {
     }
 }
 
-// Requests of applications' protocols (TALKREQ), which only discv5 has.
+// TALKREQ: requests of application protocols, which only discv5 has.
 extension NodeDiscovery {
     /// Sends a request to a node. The effect `talkEnded` with the same ticket follows.
     package mutating func talk(

@@ -2,16 +2,16 @@ package import NodeRecord
 import Primitives
 package import SansIO
 
-// What the owner knows of the node's place in the network.
+// Network changes, NAT traversal and the advertised endpoint.
 extension NodeDiscovery {
 
-    /// The node may have another address now: it learns that anew, and looks for nodes.
+    /// Handles a network change: relearns this node's external address, and requests a lookup.
     package mutating func networkChanged(now: Instant) {
         changeEndpoint { $0.forgetStatements() }
         requestNodes(now: now)
     }
 
-    /// Pings a node in discv5 that pings this one at the same time, so that the NATs of both let the other one in.
+    /// Pings a node over discv5 for UDP hole punching. If that node pings this one at the same time, both NATs open.
     package mutating func meet(_ contact: NodeContact, now: Instant) {
         guard versions.contains(.v5) else { return }
         ping(contact, by: .v5, now: now)

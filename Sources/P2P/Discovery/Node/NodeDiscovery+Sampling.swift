@@ -5,7 +5,8 @@ import SansIO
 
 // Verification on demand, for owners that have set `sample`.
 extension NodeDiscovery {
-    /// The number of nodes that are live or wait in the sample. Lookups follow each other quickly only while it is small.
+    /// The number of live entries or of nodes in the sample, whichever is larger. Lookups are frequent only while it is
+    /// small.
     var knownCount: Int { max(table.liveCount, sample?.count ?? 0) }
 
     /// Adds a node to the sample, unless it was drawn or reported before. Returns whether it has to wait there.
@@ -18,7 +19,8 @@ extension NodeDiscovery {
     /// Draws the nodes that are due. Those that are live in the table need no further ping.
     mutating func drawCandidates(_ now: Instant) {
         while let contact = recordSearch.next(demand: sample?.demand ?? 0, now: now, random: &random) {
-            // A few are still reported, so that the owner notices a fork that it has missed.
+            // One unwanted node in 12 is still verified and reported, so that the owner notices a fork that it has
+            // missed.
             if Int.random(in: 0..<12, using: &random) == 0 { verifications.add(contact, by: .v5, now: now) }
             let target = PublicKey(random.bytes(PublicKey.byteCount)) ?? contact.publicKey
             sides.query(contact, for: .nodes(target: target), by: .v5, as: local, now: now)

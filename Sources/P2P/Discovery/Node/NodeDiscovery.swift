@@ -3,14 +3,13 @@ package import NodeRecord
 package import Primitives
 package import SansIO
 
-/// Finds nodes, and lets this node be found: the table, the lookups and the node's own record, whatever the protocol.
+/// The node discovery state machine: the table, the lookups and the node's own record, shared by discv4 and discv5.
 ///
-/// The owner passes datagrams to `receive`, calls `deadlineReached` at `deadline`, and calls `takeEffects` after each
-/// call. The first lookup starts at the first deadline, which is the time given to `init`.
+/// It performs no I/O. Its *owner* passes datagrams to `receive`, calls `deadlineReached` at `deadline`, and calls
+/// `takeEffects` after each call. The first lookup starts at the first deadline, which is the time given to `init`.
 ///
-/// It speaks through `DiscoveryV4` and `DiscoveryV5`, which hold what only one protocol needs. These sides are called
-/// with the local node and the time, and answer with `DiscoveryOutcome`s, which are handled in order after each call
-/// (`handleOutcomes`).
+/// `DiscoveryV4` and `DiscoveryV5` hold the state that is specific to one protocol. They are called with the local node
+/// and the time, and produce `DiscoveryOutcome`s, which are handled in order after each call (`handleOutcomes`).
 package struct NodeDiscovery: Sendable {
     /// Nodes relayed by others are pinged while fewer pings than this are pending.
     static let maxVerificationPings = 32
@@ -22,15 +21,15 @@ package struct NodeDiscovery: Sendable {
     package internal(set) var table: KademliaTable
     var lookups: Lookups
     var verifications = VerificationQueue()
-    /// Nodes of the table that have answered at another endpoint too, which becomes theirs only if they don't answer at
-    /// the old one any more. So an attacker who forwards our pings to a node, and its pongs to us, can't replace its
+    /// Table entries that have also responded at a second endpoint. An entry moves there only when its old endpoint
+    /// stops responding. So an attacker who proxies our pings to a node, and its pongs to us, can't replace its
     /// endpoint.
     var rivals = BoundedMap<NodeID, Rival>(capacity: 256)
     var recordFetches = RecordFetchQueue()
     /// What was last announced of each node (`DiscoveryEffect.found`).
     var announced = BoundedMap<NodeID, Announcement>(capacity: 8192)
     private var limiter: IngressLimiter
-    /// Limits first packets to addresses that peers have named.
+    /// Rate-limits packets to relayed addresses that haven't responded yet.
     var contacts = ContactLimiter()
     var random: NodeRandom
     var outbox = Outbox<DiscoveryEffect>()
@@ -39,7 +38,7 @@ package struct NodeDiscovery: Sendable {
     /// The time at which to call `deadlineReached` next.
     package private(set) var deadline: Instant?
     var sides: DiscoverySides
-    /// Whether relayed nodes for which the table has no place are verified too, because the owner wants to dial them.
+    /// Whether relayed nodes that don't fit in the table are verified too, because the owner wants to dial them.
     package var verifiesAll = true
     /// If set, new nodes are verified and reported only as the owner needs them; otherwise at once.
     package var sample: CandidateSample?
@@ -53,14 +52,14 @@ package struct NodeDiscovery: Sendable {
     ///   - versions: the versions of the protocol to speak.
     ///   - ip: the address to advertise; nil to learn it from peers.
     ///   - ip6: the IPv6 address to advertise besides an IPv4 address.
-    ///   - learned: the families whose address is learned from peers, until which the given one is advertised. By default
-    ///     both if `ip` is nil, otherwise none.
+    ///   - learned: the families whose address is learned from peers. The given address is advertised until then. The
+    ///     default is both families if `ip` is nil, and otherwise none.
     ///   - tcpPort: 0 for a node that doesn't listen.
     ///   - entries: further pairs of the record, as key and raw RLP item, such as `eth` with its fork id.
     ///   - previousSeq: the sequence number of the last record signed with this key, if known.
-    ///   - bootnodes: the nodes to start from. While few nodes are known, those that don't answer are pinged again and again.
-    ///   - excluded: nodes that never enter the table, and so are never named to others.
-    ///   - sealV4: how discv4 packets are signed; only a simulation passes another than the protocol's.
+    ///   - bootnodes: the nodes to start from. While the table is sparse, unresponsive ones are pinged periodically.
+    ///   - excluded: nodes that never enter the table, and so are never relayed to others.
+    ///   - sealV4: signs and verifies discv4 packets. Only simulations replace the standard signature.
     /// - Throws: as `NodeRecordDraft.signed`, if the entries are invalid or too large.
     package init(
         key: PrivateKey, versions: DiscoveryVersions = .v4, ip: IPAddress?, ip6: IPAddress? = nil,
@@ -113,9 +112,8 @@ package struct NodeDiscovery: Sendable {
     /// All effects since the last call, in order.
     package mutating func takeEffects() -> [DiscoveryEffect] { outbox.drain() }
 
-    /// Removes and returns the expirations (Unix time in seconds) of the packets received since the last call,
-    /// including expired ones, at most 16 of them, with the addresses of their senders: the only sign of a wrong clock
-    /// in discv4.
+    /// Removes and returns the expirations (Unix time in seconds) and sender addresses of up to 16 packets received
+    /// since the last call, including expired ones. In discv4 they are the only evidence of a wrong clock.
     package mutating func takeExpirations() -> [(expiration: UInt64, ip: IPAddress)] { sides.v4.takeExpirations() }
 
     /// Adds contacts to start from besides the bootnodes, for instance those stored by the previous run. Only the
@@ -125,8 +123,8 @@ package struct NodeDiscovery: Sendable {
         updateDeadline()
     }
 
-    /// Makes this a node that has run for long: the contacts have answered, and the next lookup is half a minute away. For
-    /// simulations of networks that are too large to form from bootnodes.
+    /// Skips bootstrapping: adds the contacts as live entries, and schedules the next lookup in about 30 s. It is for
+    /// simulated networks that are too large to form from bootnodes.
     package mutating func settle(with contacts: [NodeContact], now: Instant) {
         for contact in contacts {
             table.add(contact, from: .firstHand, isLive: true, by: versions, now: now, random: &random)

@@ -3,8 +3,8 @@ import Primitives
 
 /// A node at an IP address: the subject of an endpoint proof.
 ///
-/// The port isn't part of it, as in go-ethereum: the proof prevents responses to uninvolved machines. Several nodes at
-/// one address differ in their ids.
+/// The port isn't part of it, as in go-ethereum: the proof only has to prevent responses to uninvolved hosts. Several
+/// nodes at one address are distinguished by their IDs.
 struct PeerAddress: Hashable, Sendable {
     let id: NodeID
     let ip: IPAddress

@@ -1,6 +1,6 @@
 import Primitives
 
-/// What a node is asked for.
+/// The data that a query requests.
 enum QueryKind: Hashable, Sendable {
     /// The nodes nearest to the node id of a key. discv4 sends the key itself, discv5 distances. If `exactID` is set,
     /// the key only approximates it, and discv5 uses the ID.
@@ -9,10 +9,10 @@ enum QueryKind: Hashable, Sendable {
     case record
 }
 
-/// What became of a datagram.
+/// The result of handling a datagram.
 enum DatagramReceipt: Sendable {
     case handled
-    /// Ignored before its content was looked at.
+    /// A packet of the protocol that was discarded.
     case dropped
     /// Not a packet of the protocol.
     case foreign

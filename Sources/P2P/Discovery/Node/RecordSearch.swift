@@ -3,10 +3,10 @@ import SansIO
 
 /// Searches a large discv5 network for the few nodes that the owner wants.
 ///
-/// A discv5 response has whole records, so an unwanted node needs no ping. It is queried instead, for up to 16 further records.
-/// Each query goes to another node, drawn by network group.
+/// A discv5 response contains full records, so an unwanted node can be recognized without a ping. It is queried
+/// instead, for up to 16 further records. Each query goes to a different node, drawn as in `CandidateSample`.
 struct RecordSearch: Sendable {
-    /// Ten minutes at the full rate. After that the network is probably exhausted.
+    /// The initial budget of queries: about ten minutes at the full rate. After that the network is probably exhausted.
     private static let burst: Double = 15_000
     private static let queriesPerSecond: Double = 4
 

@@ -12,14 +12,14 @@ struct ResponseTimes: Sendable {
 
     /// `NodeConfiguration.timeoutScale`.
     var scale: Int = 1
-    /// One for each subnet, or for each address on a local network; the oldest first.
+    /// The latest round trip for each subnet, or for each address on a local network; the oldest first.
     private var samples: [(source: IPAddress, roundTrip: Duration)] = []
     private var median: Duration = .zero
 
     /// How long after a request its response still counts as a measurement, or as proof of an endpoint.
     var window: Duration { Self.maxRoundTrip * scale }
 
-    /// Adapts a timeout that allows for one round trip.
+    /// Returns the scaled `base` timeout, or 1.5 times the median round trip if that is longer.
     func timeout(_ base: Duration) -> Duration { max(base * scale, median * 3 / 2) }
 
     /// Adds a measurement, unless it is outside `window`.

@@ -4,13 +4,13 @@ import SansIO
 
 /// The nodes to verify by a ping.
 struct VerificationQueue: Sendable {
-    /// Within this time after a ping, a node isn't pinged again because it is relayed again with the same endpoint.
+    /// How long after a node was queued it is ignored if it is relayed again with the same endpoint.
     static let pause = Duration.seconds(600)
 
     struct Candidate: Sendable {
         let contact: NodeContact
         let version: DiscoveryVersion
-        /// Whether the operator has named it, or an earlier run has stored it.
+        /// Whether the node is a bootnode or seed (`Lookups.entryPoints`).
         let isEntryPoint: Bool
     }
 
@@ -25,8 +25,8 @@ struct VerificationQueue: Sendable {
     }
 
     private var candidates = BoundedQueue<Candidate>(maxCount: 256)
-    /// The nodes added recently. By node and endpoint, so that a false endpoint of a node doesn't prevent the
-    /// verification of its true one.
+    /// The nodes added recently. The key includes the endpoint, so that a false endpoint doesn't prevent the
+    /// verification of the true one.
     private var recent = BoundedMap<Sighting, Instant>(capacity: 4096)
 
     /// Adds a node, unless it was added recently or the queue is full.
@@ -38,15 +38,16 @@ struct VerificationQueue: Sendable {
         recent[Sighting(candidate)] = now
     }
 
-    /// The node couldn't be pinged now: it is added again as soon as it is relayed again.
+    /// Forgets a node that couldn't be pinged, so that it is queued as soon as it is relayed again.
     mutating func forget(_ candidate: Candidate) { recent[Sighting(candidate)] = nil }
 
-    /// Adds a node to start from, even if that was done recently.
+    /// Adds an entry point, even if it was added recently.
     mutating func addEntryPoint(_ contact: NodeContact, by version: DiscoveryVersion) {
         _ = candidates.append(Candidate(contact: contact, version: version, isEntryPoint: true))
     }
 
-    /// Adds a silent node at its address of the other family. For an entry point, that is repeated with each of its pings.
+    /// Queues an unresponsive dual-stack node at its address in the other IP family. An entry point is queued after
+    /// every failed ping, regardless of `pause`.
     mutating func addOtherFamily(
         of contact: NodeContact, _ reachable: AddressFamilies, _ lookups: Lookups, by version: DiscoveryVersion,
         now: Instant

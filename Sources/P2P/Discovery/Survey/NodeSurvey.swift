@@ -3,13 +3,13 @@ package import NodeRecord
 package import Primitives
 package import SansIO
 
-/// Examines nodes one by one, without a table of its own: for tools that ping a node, find one, or count a network.
+/// A discovery client without a table, for tools that ping a node, find a node, or crawl a network.
 ///
 /// The owner passes datagrams to `receive`, calls `deadlineReached` at `deadline`, and calls `takeEffects` after each
-/// call. A visited node is pinged and asked for its record; in a crawl, also for the nodes that it knows, which are
+/// call. A *visit* pings a node and requests its record. In a crawl it also requests the node's neighbours, which are
 /// visited next.
 package struct NodeSurvey: Sendable {
-    /// What the survey requests of its owner, and what it reports.
+    /// A request or report from the survey to its owner.
     package enum Effect: Sendable {
         /// Send a datagram.
         case send([UInt8], to: Endpoint)
@@ -21,17 +21,17 @@ package struct NodeSurvey: Sendable {
 
     /// The maximum number of visits at a time.
     private static let maxVisits = 256
-    /// The pause before a node is pinged again. Together with the time-out it is longer than a WHOAREYOU packet is valid (one
-    /// second): until then a node repeats that packet, which belongs to the ping that was given up.
+    /// The pause before a node is pinged again. Together with the timeout it exceeds the one second for which a node
+    /// resends its WHOAREYOU packet, which belongs to the abandoned ping.
     private static let retryPause = Duration.milliseconds(400)
     /// The maximum number of nodes that wait for a visit, some 50 MB.
     private static let maxWaiting = 65_536
     /// The maximum number of nodes that are visited, some 50 MB: peers can invent any number.
     private static let maxNodes = 1 << 20
-    /// The number of records whose signature isn't checked again: in a crawl some 50 peers name each node. At most 80 MB.
+    /// The capacity of the cache of verified records, at most 80 MB. In a crawl, about 50 peers relay each node.
     private static let knownRecords = 65_536
-    /// The number of distances at which a crawl asks each node for others: 253, 250 and 247. A node is in the buckets of some
-    /// 16 others for each distance, however large the network is.
+    /// The number of queries for nodes that a crawl sends to each node, with targets at distances 256, 253 and 250. For
+    /// each distance, a node is in the buckets of about 16 others, however large the network is.
     private static let queriesPerNode = 3
 
     private struct Progress: Sendable {
@@ -56,12 +56,13 @@ package struct NodeSurvey: Sendable {
     /// When to ping nodes again that haven't answered.
     private var retries = DeadlineHeap<NodeID>()
     private var search: (lookup: Lookup, target: PublicKey)?
+    /// Our endpoint as reported in the latest pong.
     private var stated: Endpoint?
 
     /// A survey in one version of the protocol.
     ///
     /// - Parameters:
-    ///   - isCrawling: whether the nodes that a node names are visited too.
+    ///   - isCrawling: whether the nodes that a visited node relays are visited too.
     ///   - maxAttempts: the number of pings after which a node counts as silent; nil for 2 in a crawl, which meets many
     ///     dead nodes, and otherwise 10.
     package init(
@@ -71,7 +72,7 @@ package struct NodeSurvey: Sendable {
         self.version = version
         self.isCrawling = isCrawling
         self.maxAttempts = maxAttempts ?? (isCrawling ? 2 : 10)
-        // Without an address in its record, nobody takes the survey for a node to contact.
+        // The record has no address, so that other nodes don't try to contact the survey.
         let endpoint = LocalEndpoint(addresses: [], learning: [], udpPort: udpPort, tcpPort: 0)
         local = try LocalNode(key: key, endpoint: endpoint, entries: [], previousSeq: nil, now: now)
         local.reachable = reachable
@@ -102,7 +103,7 @@ package struct NodeSurvey: Sendable {
         advance(now)
     }
 
-    /// Looks for a node, beginning with other ones, and visits it.
+    /// Looks up a node, starting from the nodes in `start`, and visits it.
     package mutating func find(_ target: PublicKey, from start: [NodeContact], now: Instant) {
         search = (Lookup(target: target.nodeID, localID: local.id, start: start), target)
         advance(now)
@@ -178,7 +179,7 @@ package struct NodeSurvey: Sendable {
         case .talkRequested(let request): sides.v5?.respond(to: request, with: [], as: local)
         case .contacted, .dropped, .talkEnded: return
         }
-        // Answers to others are sent at once.
+        // Responses to peers' requests are sent at once.
         if !sides.v4.outcomes.isEmpty || sides.v5?.outcomes.isEmpty == false { handleOutcomes(now) }
     }
 
@@ -220,7 +221,7 @@ package struct NodeSurvey: Sendable {
         if isCrawling { for contact in usable { add(contact) } }
     }
 
-    /// Asks a visited node for the nodes that it knows at another distance; ends the visit if that was done.
+    /// Queries a visited node for its neighbours at the next distance, or ends the visit if no query is left.
     private mutating func askForNodes(_ contact: NodeContact, now: Instant) {
         guard let progress = current[contact.id], progress.visit.latency != nil else { return }
         guard isCrawling, progress.queries < Self.queriesPerNode else { return end(contact.id) }

@@ -2,12 +2,13 @@ import EthCrypto
 import Primitives
 import SansIO
 
-/// Public keys to name in queries, by the first bits of their node ids.
+/// A stock of random public keys for use as FINDNODE targets, indexed by the leading bits of their node IDs.
 ///
-/// A query in discv4 names a key and not an id, and which key has a wanted id only shows by trying: at distance 247 that takes
-/// a thousand attempts. So the others are kept until their ids are wanted, and a query costs two or three in the long run.
+/// A discv4 query carries a key instead of an ID, and a key with a given ID prefix can only be found by trial: distance
+/// 247 takes about a thousand attempts. So the other keys are kept until their prefixes are needed, and a query costs
+/// two or three attempts on average.
 struct TargetStock: Sendable {
-    /// The number of bits that are told apart, for distances from 247.
+    /// The length of the indexed prefix, which suffices for distances of 247 and above.
     private static let bits = 10
     /// The maximum number of keys with the same first bits: 256 KB in all.
     private static let maxPerPrefix = 4
@@ -16,7 +17,7 @@ struct TargetStock: Sendable {
 
     /// Returns a key whose node id is at this distance (247 ... 256) from `id`; the same key isn't returned again.
     mutating func take(at distance: Int, from id: NodeID, random: inout NodeRandom) -> PublicKey {
-        // Seen from the first bit: those that both ids share, one in which they differ, and others.
+        // The prefix consists of the bits that both IDs share, one bit that differs, and `others` random bits.
         let others = Self.bits - 1 - (256 - distance)
         precondition((0..<Self.bits).contains(others), "the distance is below 247 or above 256")
         let own = Int(id.hash.prefix64 >> UInt64(64 - Self.bits))

@@ -1,11 +1,11 @@
 package import EthCrypto
 package import Primitives
 
-/// How datagrams are signed and hashed. The protocol's way is `SignatureSealV4`.
+/// The signing and hash checking of discv4 datagrams. `SignatureSealV4` is the standard implementation.
 ///
-/// Simulations have another one, which takes no time and proves nothing. So it isn't available outside of this package.
+/// Simulations use a fast one that authenticates nothing, so this protocol isn't public.
 package protocol PacketSealV4: Sendable {
-    /// The 65 bytes before the type and data of a packet that identify its sender.
+    /// Returns the 65 bytes that precede a packet's type and data, and identify its sender.
     func signature(of content: ArraySlice<UInt8>, by key: PrivateKey) -> [UInt8]
 
     /// The sender that these bytes identify; nil if they are invalid.

@@ -60,7 +60,7 @@ public enum PacketV4: Hashable, Sendable {
 
     /// Requests the nodes nearest to Keccak-256 of `target`.
     public struct FindNode: Hashable, Sendable {
-        /// Any 64 bytes; a random target is nobody's key.
+        /// Any 64 bytes; the target needn't be a valid public key.
         public var target: PublicKey
         /// The Unix time in seconds after which the packet is invalid.
         public var expiration: UInt64

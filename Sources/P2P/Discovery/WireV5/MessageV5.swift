@@ -22,7 +22,7 @@ public struct MessageV5: Hashable, Sendable {
 
     /// The maximum distance; higher ones in a request are ignored.
     static let maxDistance = 256
-    /// A request names each distance at most once, so more elements serve nobody.
+    /// There are only 257 distinct distances, so a longer list is rejected.
     private static let maxDistances = maxDistance + 1
     /// A packet has room for fewer than this number of records.
     private static let maxRecords = 32

@@ -4,11 +4,11 @@ public import RLP
 public enum PacketErrorV5: Error, Hashable, Sendable {
     /// Fewer than 63 bytes, or more than 1280.
     case wrongSize(Int)
-    /// Unmasked with this node's id, the header doesn't begin as one of discv5.
+    /// The header, unmasked with this node's ID, doesn't start with discv5's protocol ID and version.
     case otherProtocol
     /// The flag is unknown, or the authdata don't have the size and form of their flag.
     case malformedHeader
-    /// The plaintext of a message isn't the list of its type.
+    /// The plaintext doesn't have the RLP structure of its message type.
     case malformedMessage(RLPError)
     /// A message type that this node doesn't know.
     case unknownMessage(UInt8)

@@ -30,7 +30,7 @@ public struct PacketReaderV5: Sendable {
         let authdataStart = PacketV5.authdataStart
         packet.withUnsafeBytes { mask.begin(iv: UnsafeRawBufferPointer(rebasing: $0[..<PacketV5.maskingIVByteCount])) }
         unmask(PacketV5.maskingIVByteCount..<authdataStart)
-        // No slice may be left when the rest is unmasked, which would copy the packet.
+        // No slice may outlive this statement, or unmasking the rest would trigger a copy-on-write of the packet.
         guard let (flag, byteCount) = PacketV5.staticHeader(packet[PacketV5.maskingIVByteCount..<authdataStart]) else {
             throw .otherProtocol
         }
@@ -49,10 +49,10 @@ public struct PacketReaderV5: Sendable {
 
     /// The nonce of the packet that was read last, 12 bytes.
     public var nonce: [UInt8] { Array(packet[PacketV5.nonceRange]) }
-    /// Its masking-iv and unmasked header, which the message is authenticated with. Of a WHOAREYOU packet these are the
-    /// challenge-data.
+    /// The last packet's masking-iv and unmasked header: the associated data for AES-GCM. In a WHOAREYOU packet, this
+    /// is the challenge-data.
     public var head: [UInt8] { Array(packet[..<headByteCount]) }
-    /// Its encrypted message.
+    /// The last packet's encrypted message.
     public var message: [UInt8] { Array(packet[headByteCount...]) }
 
     /// Decrypts the message of the packet that was read last into `plaintext`.

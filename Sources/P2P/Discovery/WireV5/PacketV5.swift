@@ -36,13 +36,13 @@ public struct PacketV5: Hashable, Sendable {
     public let authdata: Authdata
     /// The nonce of the message, 12 bytes.
     public let nonce: [UInt8]
-    /// The masking-iv and the unmasked header: what the message is authenticated with. Of a WHOAREYOU packet these are
-    /// the challenge-data.
+    /// The masking-iv and the unmasked header: the associated data for AES-GCM. In a WHOAREYOU packet, this is the
+    /// challenge-data.
     public let head: [UInt8]
     /// The encrypted message; empty in a WHOAREYOU packet.
     public let message: [UInt8]
 
-    /// The head of a packet, to which `sealed` adds the message.
+    /// Creates a packet without a message. `masked(for:message:)` adds the message.
     public init(_ authdata: Authdata, nonce: [UInt8], maskingIV: [UInt8]) {
         let data = authdata.bytes
         self.authdata = authdata
@@ -63,7 +63,7 @@ public struct PacketV5: Hashable, Sendable {
         message = reader.message
     }
 
-    /// The flag and the size of the authdata, of an unmasked static header; nil if it isn't one of discv5.
+    /// Returns the flag and authdata size from an unmasked static header; nil if it isn't a discv5 header.
     static func staticHeader(_ header: ArraySlice<UInt8>) -> (flag: UInt8, authdataByteCount: Int)? {
         let start = header.startIndex
         // As in go-ethereum, later versions are accepted: their header has the same form.
@@ -85,7 +85,8 @@ public struct PacketV5: Hashable, Sendable {
         return datagram
     }
 
-    /// What masks the headers of packets to a node. It keeps middleboxes from recognising the protocol, and is no secret.
+    /// The AES-CTR mask for the headers of packets to a node. It keeps middleboxes from recognising the protocol, and
+    /// isn't secret.
     static func mask(for destination: NodeID) -> AESMask { AESMask(key: Array(destination.bytes.prefix(16))) }
 }
 

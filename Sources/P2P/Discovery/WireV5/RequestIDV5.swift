@@ -22,7 +22,7 @@ public struct RequestIDV5: Hashable, Sendable {
         count = UInt8(bytes.count)
     }
 
-    /// The number of which `init(_:)` has made the id; nil for an id of another length.
+    /// The number that was passed to `init(_:)`; nil if the ID doesn't have eight bytes.
     var number: UInt64? { count == 8 ? value : nil }
 
     /// The bytes on the wire.

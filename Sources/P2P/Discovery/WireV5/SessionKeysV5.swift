@@ -22,9 +22,9 @@ public struct SessionKeysV5: Hashable, Sendable {
     /// identity.
     ///
     /// - Parameters:
-    ///   - sender: the key of the node that has sent it, by its record.
+    ///   - sender: the initiator's public key, from its record.
     ///   - challenge: the challenge-data of the WHOAREYOU packet.
-    ///   - key: that of the recipient.
+    ///   - key: the recipient's private key.
     /// - Complexity: a signature check, a square root and a multiplication on the curve (about 70 us).
     public init?(accepting handshake: HandshakeV5, of sender: PublicKey, challenge: [UInt8], by key: PrivateKey) {
         let recipient = key.publicKey.nodeID
