@@ -1,7 +1,8 @@
 import Gossip
 import Topics
 
-/// `blocks/1` with one of its parts taken out, or gossipsub beside it. All send compact blocks.
+/// A variant in an ablation study: `blocks/1` with one feature disabled, or gossipsub as a baseline. All send compact
+/// blocks.
 package enum Ablation: String, CaseIterable, Sendable {
     case gossipsub
     case gossipsubAlike = "gossipsub-alike"
@@ -19,7 +20,7 @@ package enum Ablation: String, CaseIterable, Sendable {
     case noGrowingRounds = "no-growing-rounds"
     case noScores = "no-scores"
 
-    /// What this variant is, for the help of a command.
+    /// A description for the command-line help.
     package var summary: String {
         switch self {
         case .gossipsub: "gossipsub with its defaults"
@@ -70,7 +71,7 @@ package enum Ablation: String, CaseIterable, Sendable {
 }
 
 extension GossipSubParameters {
-    /// Takes the parameters that both protocols have from a mesh.
+    /// Copies the parameters that both protocols share from the limits of a `TopicMesh`.
     fileprivate mutating func adopt(_ limits: TopicLimits) {
         (degree, minDegree, maxDegree) = (limits.degree, limits.minDegree, limits.maxDegree)
         (outboundDegree, lazyDegree, gossipFactor) = (limits.outboundDegree, limits.lazyDegree, limits.lazyShare)

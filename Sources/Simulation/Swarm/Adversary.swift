@@ -1,11 +1,11 @@
 import SansIO
 
-/// The nodes of an attacker, which try to keep blocks from the others.
+/// The attacker's nodes, which try to withhold blocks from the honest ones.
 struct Adversary: Sendable {
     let attack: AttackScenario.Kind
     /// The nodes from this index on are the attacker's.
     let firstNode: Int
-    /// When a covert flash begins.
+    /// When the attacker's nodes stop sending, in an `AttackScenario.Kind.covertFlash`.
     let silentFrom: Instant
     private var announced: Set<UInt64> = []
 

@@ -2,15 +2,15 @@ import SansIO
 
 /// An attack on the propagation of blocks: a small network of honest nodes, with the attacker's nodes among them.
 ///
-/// All nodes are there from the start, and dial in turns. Honest nodes dial random nodes, so the attacker gets a share
-/// of these connections in proportion to its nodes. The attacker's nodes dial only honest ones, until these have no
-/// slot left.
+/// All nodes exist from the start, and dial in rounds. Honest nodes dial random nodes, so the attacker gets a share of
+/// these connections in proportion to its nodes. The attacker's nodes dial only honest ones, until those have no free
+/// slot.
 public struct AttackScenario: Sendable {
     /// The kinds of attack.
     public enum Kind: String, CaseIterable, Sendable {
         /// The attacker's nodes first relay as they should, then all stop at once.
         case covertFlash = "covert-flash"
-        /// The attacker's nodes are there from the start, also in the meshes, and relay nothing.
+        /// The attacker's nodes join the meshes from the start, and relay nothing.
         case coldBoot = "cold-boot"
         /// Like a cold boot, but the attacker's nodes also announce each block at once to all their peers, and never
         /// deliver it.
@@ -41,7 +41,8 @@ public struct AttackScenario: Sendable {
         network.warmUp = .seconds(5)
     }
 
-    /// The share of pairs of an honest node and a measured block for which the block arrived in time.
+    /// Runs the attack, and returns the share of (honest node, measured block) pairs for which the block arrived in
+    /// time.
     public func share(_ policy: RelayPolicy) -> Double {
         var scenario = network
         scenario.seed = seed
@@ -93,12 +94,12 @@ public struct AttackBudget: Sendable {
     /// The attempts in order: the number of the attacker's nodes per honest one, and the share of blocks that arrived
     /// in time, over all seeds.
     public let tried: [(ratio: Double, share: Double)]
-    /// The highest ratio at which the goal is reached; nil if there is none within the bounds.
+    /// The highest ratio found at which the delivery goal is met; nil if there is none within the bounds.
     public let holds: Double?
-    /// The lowest ratio at which it isn't; nil if there is none within the bounds.
+    /// The lowest ratio found at which the goal is missed; nil if there is none within the bounds.
     public let fails: Double?
 
-    /// Searches by bisection, to a precision of a tenth of the honest nodes.
+    /// Searches by bisection, to a precision of an eighth of the honest nodes.
     ///
     /// - Parameters:
     ///   - goal: the share of pairs of a block and an honest node that must be delivered in time, over all seeds.

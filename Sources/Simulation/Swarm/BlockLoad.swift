@@ -7,7 +7,7 @@ struct BlockLoad: Sendable {
     let transactionBytes: Int
     /// The share of a block's transactions that a node's pool has.
     let poolShare: Double
-    /// The share of the others that only the publisher has, which it therefore prefills.
+    /// The share of the remaining transactions that are *fresh*: only the publisher has them, so it prefills them.
     let freshShare: Double
     let seed: UInt64
 
@@ -16,12 +16,12 @@ struct BlockLoad: Sendable {
 
     var transactionCount: Int { max(1, (blockBytes - Self.headerBytes) / max(1, transactionBytes)) }
 
-    /// The bytes that every copy of a block has: all of a whole one, header and short ids of a compact one.
+    /// The minimum size of a block in a form: the full size if whole, or the header and short IDs if compact.
     func leastBytes(_ form: BlockForm) -> Int {
         form == .whole ? blockBytes : Self.headerBytes + WireSizes.shortID * transactionCount
     }
 
-    /// The number of parts of 64 bytes of a transaction in a `BlockRepair`.
+    /// The number of 64-byte parts per transaction in a `BlockRepair`.
     var partsPerTransaction: Int { (transactionBytes + 63) / 64 }
 
     /// The number of transactions at the start of each block that only the publisher has.
@@ -29,8 +29,8 @@ struct BlockLoad: Sendable {
         Int((Double(transactionCount) * (1 - poolShare) * freshShare).rounded())
     }
 
-    /// The indices of a block's transactions that a node's pool lacks, ascending: the publisher's own, and each other
-    /// one with equal probability. They are the same for every policy.
+    /// The indices of a block's transactions that a node's pool lacks, ascending. They include all fresh transactions,
+    /// and each other one with equal probability. They are the same for every policy.
     func missing(_ block: Int, at node: Int) -> [UInt16] {
         let fresh = freshCount
         var places = (0..<fresh).map { UInt16(truncatingIfNeeded: $0) }

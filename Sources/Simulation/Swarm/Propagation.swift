@@ -49,10 +49,10 @@ public struct Propagation: Sendable {
     /// The seconds from the production of a block to its arrival, for each block and each node that got it, except the
     /// producer.
     public let delays: Distribution
-    /// The least that `delays` could be on this graph: the shortest paths, with the latency of each link and one copy
-    /// of the block in this form on the sender's line. Validation, jitter and queues don't count.
+    /// The lower bound for `delays` on this graph: the shortest paths, where each hop costs the link's latency and the
+    /// upload of one copy of the block in this form. Validation, jitter and queues don't count.
     package let limit: Distribution
-    /// The same with the time of validation at each node that passes a block on.
+    /// As `limit`, plus the validation time at each node that forwards the block.
     package let validatedLimit: Distribution
     /// The share of pairs of a block and a node that were delivered.
     public let reached: Double

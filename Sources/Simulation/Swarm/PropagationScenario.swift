@@ -22,7 +22,8 @@ public struct PropagationScenario: Sendable {
     public var transactionBytes = 150
     /// The probability with which a node's pool has a transaction of a block, independent for each node.
     public var poolShare = 0.98
-    /// The share of the other transactions that only the publisher has. It knows that, and may prefill them.
+    /// The share of the transactions missing from a pool that only the publisher (the block's producer) has. It knows
+    /// which they are, and may prefill them.
     public var freshShare = 0.0
 
     /// The number of nodes that each node dials. On average a node has twice as many peers.
@@ -41,8 +42,8 @@ public struct PropagationScenario: Sendable {
         links.lines = AccessLine.world
         return links
     }()
-    /// Whether each message finds the congestion window of its connection closed again, as by default in Linux after an
-    /// idle time (RFC 5681, section 4.1). This slows large messages down.
+    /// Whether every message starts in TCP slow start, as it does by default on Linux after an idle period (RFC 5681,
+    /// section 4.1). This slows large messages down.
     public var slowStart = false
 
     /// The form in which blocks are sent; nil for the default of the policy.
@@ -61,7 +62,8 @@ public struct PropagationScenario: Sendable {
     /// The limits of `BlockGossip`.
     public var blockLimits = BlockGossipLimits()
     var gossipSub = GossipSubParameters()
-    /// The share of the nodes of `blocks/1` that pull. The others relay by the mesh alone, as earlier releases do.
+    /// The share of `blocks/1` nodes that *pull*: they announce blocks when they relay them, and request announced ones
+    /// at once (`TopicMesh.peerPulls`). The others relay over the mesh alone, as earlier releases do.
     package var pullShare = 1.0
     /// The fraction of the mesh nodes that have `st.piece/1`.
     package var piecesShare: Double = 1
@@ -78,7 +80,8 @@ public struct PropagationScenario: Sendable {
     /// Whether a mesh node has `st.piece/1`.
     func hasPieces(_ node: Int) -> Bool { Double(mix(~seed ^ mix(UInt64(node))) >> 32) < piecesShare * 0x1p32 }
 
-    /// Whether mesh nodes send payloads of this size in pieces: compact blocks as a chain does, whole ones as a topic.
+    /// Whether mesh nodes send blocks of this size in pieces. Compact blocks use a chain's threshold, and whole blocks
+    /// a topic's.
     func usesPieces(_ form: BlockForm) -> Bool {
         guard piecesShare > 0 else { return false }
         return form == .compact

@@ -14,10 +14,10 @@ protocol Relay: Sendable {
 
     mutating func received(_ message: Message, from peer: Int, _ context: inout RelayContext<Message>)
 
-    /// A block has arrived in an incomplete form. It needn't be requested, and is `received` once it is complete.
+    /// A block has arrived in an incomplete form. It needn't be requested, and `received` follows once it is complete.
     mutating func arriving(_ block: Int, from peer: Int, _ context: inout RelayContext<Message>)
 
-    /// A `complete` block has passed the checks that precede relaying.
+    /// A block that was reported with `RelayContext.complete` has passed the checks that precede relaying.
     mutating func validated(_ block: Int, _ context: inout RelayContext<Message>)
 
     /// The block has been executed, and is part of the node's chain.
@@ -33,7 +33,7 @@ extension Relay {
     mutating func arriving(_ block: Int, from peer: Int, _ context: inout RelayContext<Message>) {}
 }
 
-/// What a node knows at its start.
+/// A node's index, peers and parameters at its start.
 struct RelaySeat: Sendable {
     let index: Int
     /// The form in which this policy sends blocks.
@@ -44,7 +44,7 @@ struct RelaySeat: Sendable {
     let now: Instant
 }
 
-/// What a method may use, and where it appends its actions.
+/// The time and randomness for a `Relay` method, and the actions that it emits.
 struct RelayContext<Message: RelayMessage> {
     enum Action {
         case send(Message, to: Int)

@@ -2,13 +2,13 @@ import Faults
 import Links
 import SansIO
 
-/// Many nodes that consist of a relay policy only, without sessions, chain and encryption. Messages carry only numbers,
-/// but have modelled sizes. Links, distances and queues are those of the `Simulation` with whole nodes.
+/// A network of nodes that run only a relay policy, without sessions, chain or encryption. Messages carry only numbers,
+/// but have modelled sizes. Links, latencies and queues are modelled as in the `Simulation` of full nodes.
 ///
 /// The same seed gives the same run.
 struct RelaySwarm<Node: Relay> {
     enum Event {
-        /// A message has reached the far access link; with `isThrough`, it has passed the link.
+        /// A message has reached the receiver's access link or, with `isThrough`, has passed through it.
         case message(Node.Message, from: Int32, edge: PeerGraph.Edge, isThrough: Bool)
         case publish(Int)
         case validated(Int, node: Int32)
@@ -28,7 +28,7 @@ struct RelaySwarm<Node: Relay> {
     private var network: VirtualNetwork
     private var queue = EventQueue<Event>()
     private var context: RelayContext<Node.Message>
-    /// When the last message to each peer arrives: a connection keeps the order.
+    /// The arrival time of the last message on each connection, so that messages arrive in order.
     private var lastArrival: [[Instant]]
     private var deadlines: [Instant]
     /// The producer of each block.
@@ -69,7 +69,7 @@ struct RelaySwarm<Node: Relay> {
 
     /// The `PhysicalLimit` on this graph, in seconds, for each block and each node with a path, except the producer.
     ///
-    /// - Parameter relaying: the time that a node needs before it passes a block on.
+    /// - Parameter relaying: the time that a node needs before it forwards a block.
     func limit(_ form: BlockForm, relaying: Duration = .zero) -> Distribution {
         let (peers, bytes) = (graph.peers.map { $0.map { Int($0.target) } }, load.leastBytes(form))
         return Distribution(
@@ -167,7 +167,8 @@ struct RelaySwarm<Node: Relay> {
         queue.insert(.deadline(node: Int32(node)), at: moment)
     }
 
-    /// A false announcer announces a block to all its peers as soon as it has heard of it, before anyone else can.
+    /// In a `falseAnnouncements` attack, makes an attacker's node announce a block to all its peers on receipt, before
+    /// validation.
     private mutating func adversaryHears(_ message: Node.Message, at node: Int) {
         guard case .block(let block) = message.kind, adversary?.announces(block, at: node, now) == true else { return }
         for peer in graph.peers[node].indices { send(.announcement(of: block), from: node, to: peer) }

@@ -49,11 +49,11 @@ enum WireSizes {
 
     // MARK: blocks/1 (`BlocksMessage`)
 
-    /// 16 bytes.
+    /// A 16-byte message ID with its RLP prefix.
     static let topicMessageID = 17
     /// `[header, td, nonce, ids, [[index, transaction], …], [[], [], []], [lengths, parts]]`, without the list header
-    /// and the total difficulty, which the message adds to whole blocks too: six bytes for each transaction that isn't
-    /// prefilled, repair symbols of 4 and of 64 bytes.
+    /// and the total difficulty, which `newBlock` adds. Each transaction that isn't prefilled takes six bytes. Repair
+    /// symbols take 4 bytes for lengths, and 64 bytes for parts.
     static func compactBlock(_ load: BlockLoad, prefilled: Int, repair: RepairSize?) -> Int {
         let ids = shortID * (load.transactionCount - prefilled)
         let given = prefilled * (2 + 3 + load.transactionBytes)

@@ -2,8 +2,8 @@ public import Primitives
 
 /// A network of discv5 nodes, and a crawl of it that begins with one of them.
 ///
-/// The nodes run the real code of discv5 with real encryption, and the crawler is that of `starling discv5 crawl`. Tables are
-/// complete at the beginning; what nodes send to each other isn't simulated.
+/// The nodes run the production discv5 code with real encryption, and the crawler is that of `starling discv5 crawl`.
+/// Tables are already filled at the start, and only the crawler's traffic is simulated.
 public struct CrawlScenario: Sendable {
     /// The number of nodes.
     public var nodes = 50_000
@@ -17,7 +17,7 @@ public struct CrawlScenario: Sendable {
     /// 50,000 nodes, of which one in twenty is dead.
     public init() {}
 
-    /// Crawls the network, on all cores. The same scenario has the same result on any number of them.
+    /// Crawls the network, using all cores. The result doesn't depend on the number of cores.
     ///
     /// - Parameter progress: called after each virtual second, with the result so far.
     public func run(progress: (CrawlResult) -> Void = { _ in }) -> CrawlResult {
@@ -26,13 +26,13 @@ public struct CrawlScenario: Sendable {
     }
 }
 
-/// What a crawl has found, and what that took.
+/// The findings and the cost of a crawl.
 public struct CrawlResult: Hashable, Sendable {
     /// Datagrams in one direction.
     public struct Traffic: Hashable, Sendable {
-        /// Their number.
+        /// The number of datagrams.
         public internal(set) var datagrams = 0
-        /// Their bytes, without the headers of IP and UDP.
+        /// Their total size in bytes, without IP and UDP headers.
         public internal(set) var bytes = 0
 
         mutating func count(_ datagram: [UInt8]) {
@@ -49,11 +49,11 @@ public struct CrawlResult: Hashable, Sendable {
     public internal(set) var silent = 0
     /// The virtual time from the first datagram to the end of the last visit.
     public internal(set) var duration = Duration.zero
-    /// What the crawler has sent.
+    /// The crawler's outbound traffic.
     public internal(set) var sent = Traffic()
-    /// What it has received.
+    /// The crawler's inbound traffic.
     public internal(set) var received = Traffic()
-    /// The hash of all datagrams that the crawler has sent, with their times. Equal runs have the same.
+    /// The hash of all datagrams that the crawler has sent, with their times. Identical runs have the same hash.
     public internal(set) var trace = Hash32()
 
     init(alive: Int) { self.alive = alive }

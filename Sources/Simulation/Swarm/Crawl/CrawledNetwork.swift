@@ -7,7 +7,7 @@ import SansIO
 
 /// The nodes of a `CrawlScenario`, in the order of their ids.
 struct CrawledNetwork: Sendable {
-    /// What the record of a node on Ethereum's main network says of its forks (EIP-2124).
+    /// The `eth` entry of a mainnet node's record, with its fork ID (EIP-2124).
     private static let forkEntry: [UInt8] = [0xc7, 0xc6, 0x84, 0x07, 0xc9, 0x46, 0x2e, 0x80]
     private static let port: UInt16 = 30_303
 
@@ -17,7 +17,7 @@ struct CrawledNetwork: Sendable {
     private let population: Population
     private let seed: UInt64
 
-    /// Makes the nodes of a scenario. Nil stands for the dead ones, which only have a contact.
+    /// Creates the network and its nodes. Dead nodes are nil, and exist only in `contacts`.
     static func make(_ scenario: CrawlScenario, now: Instant) -> (CrawledNetwork, [CrawledNode?]) {
         let keys = Array(concurrently: scenario.nodes) { index in
             var random = Stream.key.random(scenario.seed, index)
@@ -46,7 +46,7 @@ struct CrawledNetwork: Sendable {
         return (network, nodes.map(\.1))
     }
 
-    /// Different public IPv4 addresses.
+    /// Returns distinct random public IPv4 addresses.
     private static func addresses(_ count: Int, _ random: inout NodeRandom) -> [IPAddress] {
         var known: Set<IPAddress> = []
         var addresses: [IPAddress] = []
@@ -69,7 +69,7 @@ struct CrawledNetwork: Sendable {
         return contacts[population.anyAlive(&random)]
     }
 
-    /// What randomness is for: each use has its own, so that nodes can be made and run in any order.
+    /// The random streams. Each purpose has its own, so that nodes can be created and run in any order.
     enum Stream: UInt64 {
         case key, network, node, table, start, crawler
 
@@ -80,7 +80,7 @@ struct CrawledNetwork: Sendable {
 }
 
 extension Array where Element: Sendable {
-    /// The results of `make` for 0 ..< `count`, in order, which all cores compute.
+    /// Creates an array of the results of `make` for 0 ..< `count`, computed in parallel.
     fileprivate init(concurrently count: Int, _ make: @Sendable (Int) -> Element) {
         self.init(unsafeUninitializedCapacity: count) { elements, initialized in
             // Each element is written once.

@@ -5,8 +5,8 @@ import Synchronization
 
 /// A node of a `SimulatedCrawl`, which runs on any thread.
 ///
-/// It does nothing by itself and hears only the crawler. So its answers depend on what it has received, and not on when they
-/// are computed.
+/// It has no timers, and receives only the crawler's datagrams. So its responses depend only on its input, and not on
+/// when they are computed.
 final class CrawledNode: Sendable {
     /// A datagram, and when it arrives at the node or leaves it.
     struct Datagram: Sendable {
@@ -32,10 +32,10 @@ final class CrawledNode: Sendable {
     /// Stores a datagram until `work` handles it.
     func receive(_ datagram: Datagram) { state.withLock { $0.received.append(datagram) } }
 
-    /// Handles what has been received, unless another thread has done so.
+    /// Handles the stored datagrams, unless another thread has done so.
     func work(in network: CrawledNetwork) { state.withLock { work(&$0, network) } }
 
-    /// Returns the answers to all that has been received.
+    /// Handles any stored datagrams, then removes and returns all responses.
     func takeAnswers(in network: CrawledNetwork) -> [Datagram] {
         state.withLock { state in
             work(&state, network)
@@ -46,7 +46,7 @@ final class CrawledNode: Sendable {
 
     private func work(_ state: inout State, _ network: CrawledNetwork) {
         for datagram in state.received {
-            // Nobody sees a table before the first request, and all tables at once would take gigabytes.
+            // The table is filled lazily, on the first datagram, because all tables at once would take gigabytes.
             if state.node.table.count == 0 { state.node.settle(with: network.neighbours(of: place), now: datagram.at) }
             state.node.receive(datagram.bytes[...], from: network.crawler, now: datagram.at)
             for case .send(let answer, network.crawler) in state.node.takeEffects() {

@@ -8,11 +8,12 @@ import SansIO
 
 /// The real `NodeSurvey` in a network of `CrawledNode`s, in virtual time.
 ///
-/// The crawler runs on the calling thread. The nodes that it has contacted work on other threads until their answers can arrive;
-/// what isn't done by then is done at once. So the result doesn't depend on the threads.
+/// The crawler runs on the calling thread. Contacted nodes compute their responses on other threads. If a response
+/// isn't ready at its earliest virtual arrival time, the calling thread computes it or waits. So the result doesn't
+/// depend on scheduling.
 struct SimulatedCrawl {
     private enum Event {
-        /// An answer of a node may arrive from now on.
+        /// The earliest time at which a node's response can arrive.
         case answer(from: Int)
         case arrival([UInt8], from: Int)
     }
@@ -24,7 +25,7 @@ struct SimulatedCrawl {
     /// Nil for nodes that are dead, and for those that the crawler has finished with.
     private var nodes: [CrawledNode?]
     private var survey: NodeSurvey
-    /// The links of the nodes, and then that of the crawler.
+    /// The nodes' links, followed by the crawler's.
     private var links: VirtualNetwork
     private var queue = EventQueue<Event>()
     private var result: CrawlResult

@@ -1,7 +1,7 @@
 import SansIO
 
-/// A ring (Stoica and others, 2001): every node knows the first node after each power of two from itself, and the 16
-/// nodes that follow it. A key belongs to the first node at or after it.
+/// Chord (Stoica et al., 2001): on a ring, every node knows its 16 successors, and the first node at or after each
+/// power-of-two offset (its fingers). A key belongs to the first node at or after it.
 ///
 /// The search is iterative. It approaches the key's predecessor, and then asks that node's successors.
 struct ChordOverlay: Overlay {

@@ -1,7 +1,7 @@
-/// A search with one query at a time, always to the nearest known node not asked yet. It ends when no known node is
-/// nearer than the nearest one that has responded. At dead nodes it goes back.
+/// A greedy search with one query at a time, always to the nearest known node that hasn't been queried. It backtracks
+/// at dead nodes, and ends when no known node is nearer than the nearest one that has responded.
 struct Descent {
-    /// The maximum number of queries, as in `Lookup`.
+    /// The query limit of `Lookup`. It is enforced as twice as many messages, so an unanswered query counts half.
     static let maxQuestions = 96
     /// The number of nodes in a response: the next hop, and alternatives in case it is dead.
     static let answerCount = 4
@@ -10,7 +10,7 @@ struct Descent {
     private var known: [(distance: UInt64, node: Int, depth: Int)] = []
     private var met: Set<Int>
     private(set) var outcome = SearchOutcome()
-    /// The nearest node that is alive.
+    /// The nearest node that has responded, or else the starting node.
     private(set) var nearest: (distance: UInt64, node: Int, depth: Int)
 
     /// - Parameters:

@@ -3,16 +3,16 @@ import NodeRecord
 import Primitives
 import SansIO
 
-/// Every node has a table like `KademliaTable`, filled with 16 random nodes per bucket, like the table of a node that
-/// has been running for long. The searches use the real `Lookup` of `Discovery`.
+/// Kademlia: every node has a table like that of a long-running `KademliaTable`, with up to 16 random nodes per bucket.
+/// The searches use the production `Lookup` of `Discovery`.
 struct KademliaOverlay: Overlay {
     private let population: Population
     private let contacts: [NodeContact]
     private let places: [NodeID: Int]
     private let tables: [[Int32]]
 
-    /// The prefix that a node in the lowest bucket shares with the table's owner: there are 17 buckets for 256 bits of
-    /// distance.
+    /// The length in bits of the prefix that a node in the lowest bucket shares with the table's owner. There are 17
+    /// buckets for 256 bits of distance.
     private static let lowestBucketBits = KademliaTable.bucketCount - 1
 
     init(_ population: Population, random: inout NodeRandom) {

@@ -1,7 +1,7 @@
 import SansIO
 
-/// Prefix routing (Rowstron and Druschel, 2001): every node knows one node for each longer prefix, digit by digit, and
-/// its 16 neighbours on the ring. A key belongs to the node with the numerically nearest id.
+/// Pastry's prefix routing (Rowstron and Druschel, 2001): every node knows its 16 neighbours on the ring, and one node
+/// for each prefix of its ID and each different next digit. A key belongs to the node with the numerically nearest ID.
 ///
 /// Each step goes to the numerically nearest known node, which is at least one digit nearer. The entries of the rows
 /// are random: Pastry's preference for nearby nodes isn't modelled.

@@ -18,7 +18,7 @@ struct Population: Sendable {
         self.init(scenario, ids: ids.sorted(), random: &random)
     }
 
-    /// - Parameter ids: different ones, ascending.
+    /// - Parameter ids: distinct IDs in ascending order.
     init(_ scenario: SearchScenario, ids: [UInt64], random: inout NodeRandom) {
         self.scenario = scenario
         self.ids = ids

@@ -77,7 +77,8 @@ public struct SearchResult: Sendable {
         return SearchResult(method, scenario, outcomes)
     }
 
-    /// Runs the searches with flooding among superpeers. A new case of `SearchMethod` would break users' `switch` statements.
+    /// Runs the searches with flooding among superpeers. This isn't a case of `SearchMethod`, because a new case would
+    /// break users' `switch` statements.
     package static func runWithSuperpeers(_ scenario: SearchScenario) -> SearchResult {
         var random: NodeRandom = NodeRandom(seed: scenario.seed, stream: randomStream)
         let population: Population = Population(scenario, random: &random)
@@ -109,7 +110,7 @@ public struct SearchResult: Sendable {
     }
 }
 
-/// Nodes with links of some kind, and a search along these links.
+/// An overlay network: the links between nodes, and a search algorithm over them.
 protocol Overlay {
     func search(_ key: UInt64, from start: Int, _ random: inout NodeRandom) -> SearchOutcome
 }
@@ -121,7 +122,7 @@ struct SearchOutcome: Hashable, Sendable {
     var bytes = 0
     var duration = Duration.zero
 
-    /// Counts a query, and its response unless the node is dead.
+    /// Counts a query, and a response with `count` nodes. Pass nil if there is no response.
     mutating func ask(naming count: Int?) {
         messages += 1
         bytes += WireSizes.findNode

@@ -1,7 +1,7 @@
 import SansIO
 
-/// A random graph with some 25 peers per node. Nothing shows where an item is, so the query is flooded, or walks at
-/// random.
+/// A random graph with about 25 peers per node. Nodes have no routing information, so a query is flooded or takes
+/// random walks.
 struct UnstructuredOverlay: Overlay {
     /// The maximum number of hops of a flooded query. Two hops reach some 600 nodes, three up to 14,000.
     static let timeToLive = 3
@@ -37,7 +37,8 @@ struct UnstructuredOverlay: Overlay {
         return floodHops.map { flood(from: start, hops: $0) } ?? walk(from: start, &random)
     }
 
-    /// All nodes within reach query all their peers. The first holder's response returns along the path of the query.
+    /// Floods a query for `hops` hops. Every holder responds along the query's path, and the first one determines the
+    /// duration.
     private func flood(from start: Int, hops: Int) -> SearchOutcome {
         var outcome = SearchOutcome()
         var reached: Set<Int> = [start]
@@ -92,7 +93,7 @@ struct UnstructuredOverlay: Overlay {
         return outcome
     }
 
-    /// Steps to a random living peer, or stays if there is none.
+    /// Steps to a random living peer, or stays in place if eight attempts find none.
     private func step(
         from node: Int, _ outcome: inout SearchOutcome, _ random: inout NodeRandom
     ) -> (node: Int, retries: Int) {

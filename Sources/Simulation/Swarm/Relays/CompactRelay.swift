@@ -7,8 +7,9 @@ import Topics
 /// Any policy with compact blocks instead of whole ones. The policy decides which peers get a block; the form is the
 /// same for all policies.
 ///
-/// `BlockAssembly`, which real nodes use, assembles the blocks, with indices in place of transactions. A node prefills
-/// the transactions that it had to get itself. The policy sees a block once it is complete.
+/// The production `BlockAssembly` assembles the blocks, with indices in place of transactions. A node prefills the
+/// transactions that its own pool lacked and that peers sent to it. The policy (`Spread`) sees a block once it is
+/// complete.
 struct CompactRelay<Spread: Relay>: Relay where Spread.Message: SpreadMessage {
     enum Message: RelayMessage {
         /// A message of the policy without a block.
@@ -133,7 +134,7 @@ struct CompactRelay<Spread: Relay>: Relay where Spread.Message: SpreadMessage {
         carryOut(&context)
     }
 
-    /// Carries out the assembly's actions.
+    /// Performs the assembly's actions.
     private mutating func carryOut(_ context: inout RelayContext<Message>) {
         for action in assembly.takeActions() {
             switch action {
@@ -150,7 +151,7 @@ struct CompactRelay<Spread: Relay>: Relay where Spread.Message: SpreadMessage {
         _ partial: PartialBlock<Form>, _ index: Int, _ context: inout RelayContext<Message>
     ) {
         let form = partial.forms[index]
-        // Counted by the first form, as real nodes do.
+        // The count comes from the first compact block that was matched against the pool, as in real nodes.
         let lackCount = partial.forms.first { $0.state != .new }?.lackCount ?? form.lackCount
         states[Self.block(partial.hash)] = State(brought: form.brought.sorted(), lackCount: lackCount)
         for sender in partial.senders(first: index) {
@@ -217,7 +218,7 @@ extension CompactRelay: PieceFallback where Spread == MeshRelay {
         call(&context) { $0.updateMesh(&$1, change) }
     }
 
-    /// As `BlockPayload`.
+    /// Returns the payload that `BlockPayload` would create; nil if the block isn't sent in pieces.
     func payload() -> ModelPayload? {
         let load: BlockLoad = seat.load
         let prefilled: Int = min(load.freshCount, limits.maxPrefilledBytes / max(1, load.transactionBytes))

@@ -1,9 +1,9 @@
 import SansIO
 import Topics
 
-/// Block propagation of `eth` before the merge (devp2p/caps/eth.md): whole to the square root of the peers once the
-/// header is checked, by hash to the others once the block is executed. A node that hears a hash and doesn't get the
-/// block requests header and body.
+/// Block propagation in `eth` before the merge (devp2p/caps/eth.md). A node sends the whole block to the square root of
+/// its peers once the header is checked, and announces the hash to the others once the block is executed. A node that
+/// receives only the hash requests the header and the body.
 struct EthRelay: Relay {
     enum Message: SpreadMessage {
         case newBlock(Int)
@@ -36,8 +36,8 @@ struct EthRelay: Relay {
         static func announcement(of block: Int) -> Self { .newBlockHashes(block) }
     }
 
-    /// How long an announced block may arrive without a request (go-ethereum's block fetcher: arriveTimeout), and the
-    /// timeout of a request (fetchTimeout).
+    /// How long to wait for an announced block before requesting it (go-ethereum's block fetcher: arriveTimeout), and
+    /// the timeout of a request (fetchTimeout).
     static let announceWait = Duration.milliseconds(500)
     static let fetchTimeout = Duration.seconds(5)
 

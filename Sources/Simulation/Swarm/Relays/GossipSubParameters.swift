@@ -18,7 +18,7 @@ struct GossipSubParameters: Sendable {
     var floodPublish = true
     /// How often a message is sent again to a peer that requests it.
     var retransmissions = 3
-    /// The number of announcements that a peer may send between two heartbeats, and of their ids.
+    /// The maximum numbers of IHAVE messages, and of message IDs in them, accepted from a peer between two heartbeats.
     var maxHaveMessages = 10
     var maxHaveLength = 5_000
 }

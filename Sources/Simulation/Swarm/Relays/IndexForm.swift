@@ -10,11 +10,12 @@ struct IndexForm<Message: Sendable>: AssemblyForm {
     /// The message that carried it.
     let message: Message
     let sender: Peer
-    /// Ascending.
+    /// The indices of the prefilled transactions, ascending.
     let prefilled: [UInt16]
     let repair: RepairSize?
     let load: BlockLoad
-    /// Decides whether decoding succeeds: with e extra symbols it fails with probability 2^-e.
+    /// A random value that decides whether the repair symbols decode: with e spare symbols, that fails with probability
+    /// 2^-e.
     let luck: UInt64
 
     var state = FormState.new

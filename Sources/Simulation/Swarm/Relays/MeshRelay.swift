@@ -53,7 +53,7 @@ struct MeshRelay: Relay {
     /// The peer from which each arriving block was requested, if it was.
     private var pulled: [Int: Int] = [:]
     private var hasStarted = false
-    /// One for each peer; none if this node doesn't pull.
+    /// One probe for each peer; empty if this node doesn't pull (`PropagationScenario.pullShare`).
     private var probes: [RoundTripProbe]
 
     init(_ seat: RelaySeat, random: inout NodeRandom) {

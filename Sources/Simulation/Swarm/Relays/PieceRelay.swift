@@ -6,7 +6,7 @@ import Topics
 
 /// A relay policy that `st.piece/1` accelerates, and that remains its fallback.
 protocol PieceFallback: Relay {
-    /// The policy's mesh, for `expect` and `stopExpecting`.
+    /// Applies a change to the policy's mesh, such as `expect` or `stopExpecting`, and performs the resulting actions.
     mutating func updateMesh(_ context: inout RelayContext<Message>, _ change: (inout TopicMesh) -> Void)
 
     /// Returns the payload for a block of this node; nil if it isn't sent in pieces.
@@ -135,7 +135,7 @@ struct PieceRelay<Fallback: PieceFallback>: Relay {
         _ block: Int, _ payload: ModelPayload, from source: ConnectionID?, _ context: inout RelayContext<Message>
     ) {
         payloads[block] = payload
-        // A real node drops a transfer after 30 seconds.
+        // A real node drops a transfer after 30 seconds. Three block intervals approximate that.
         if block >= 3 { exchange.end(MeshRelay.id(block - 3)) }
         let (id, now): (TopicMessageID, Instant) = (MeshRelay.id(block), context.now)
         let peers: [ConnectionID] = exchange.begin(

@@ -6,7 +6,8 @@ import SansIO
 
 /// One run of a `SlotScenario`, in steps of a second.
 struct SlotRun {
-    /// New ids that the attacker shows per second. More would change little, because candidates are drawn by network.
+    /// The number of new IDs that the attacker presents per second. More would change little, because dial candidates
+    /// are drawn by network group.
     private static let idsPerSecond = 5
     /// The time between two blocks, and between two new transactions of each hostile peer.
     private static let blockSeconds = 12
@@ -36,7 +37,7 @@ struct SlotRun {
         self.random = random
     }
 
-    /// With the limits of a whole node (`NodeCore`).
+    /// Returns a peer book with the `minDialed` of `NodeCore`, and otherwise the default limits.
     private static func book(_ random: inout NodeRandom, now: Instant) -> PeerBook {
         var limits = PeerLimits()
         limits.minDialed = 8
@@ -52,7 +53,7 @@ struct SlotRun {
         peers.isEmpty ? 0 : Double(peers.values.count { !hostile.contains($0) }) / Double(peers.count)
     }
 
-    /// Lets the node run for a while without an attacker, and starts it again with what it remembers.
+    /// Runs the node without an attacker for `earlierSeconds`, then restarts it with its stored peer records.
     mutating func restart() {
         isAttacked = false
         for second in 0..<Self.earlierSeconds { step(second) }
@@ -66,7 +67,7 @@ struct SlotRun {
     mutating func step(_ second: Int) {
         now = now + .seconds(1)
         if isAttacked { nameHostile(second) }
-        // The attacker's pings arrive before the first lookup has found anybody.
+        // The attacker's pings arrive before the first lookup has found any honest node.
         if !isAttacked || second >= 5 {
             for _ in 0..<scenario.foundPerSecond {
                 if let contact = honest.randomElement(using: &random) { book.addCandidate(contact, now: now) }
@@ -85,6 +86,7 @@ struct SlotRun {
         removeDisconnected()
     }
 
+    /// Adds the attacker's new node IDs to the dial candidates.
     private mutating func nameHostile(_ second: Int) {
         let isListed = scenario.attack == .nodeList
         guard !isListed || second == 0 else { return }
@@ -108,8 +110,8 @@ struct SlotRun {
         if book.connected(connection, now: now) == nil { peers[connection] = id }
     }
 
-    /// One honest peer brings each block first. All peers bring new transactions, of which the block includes some of honest
-    /// peers.
+    /// Credits peers once per block. One honest peer delivers the block first. All peers deliver new transactions, but
+    /// blocks include only some of those from honest peers.
     private mutating func credit(_ second: Int) {
         guard second % Self.blockSeconds == 0 else { return }
         let connections = peers.keys.sorted()

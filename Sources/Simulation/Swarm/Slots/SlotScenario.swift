@@ -1,11 +1,11 @@
 public import Links
 import SansIO
 
-/// A node that dials peers while an attacker offers it his own: who gets the slots for dialed peers?
+/// An eclipse attack on a node's outbound slots, in which an attacker offers its own nodes as dial candidates.
 ///
-/// The node has the real `PeerBook`. Discovery finds a few honest nodes per second, most of which have no free slot, as
-/// on the public network. The attacker's nodes are found first and always accept. They bring no blocks, and only
-/// transactions that no block includes, which cost nothing.
+/// The node runs the production `PeerBook`. Discovery finds a few honest nodes per second, most of which have no free
+/// slot, as on the public network. The attacker's nodes are found first and always accept. They deliver no blocks, and
+/// only transactions that are never included and so cost nothing.
 public struct SlotScenario: Sendable {
     /// How the attacker's nodes become known.
     public enum Attack: String, CaseIterable, Sendable {
@@ -13,15 +13,16 @@ public struct SlotScenario: Sendable {
         case oneSubnet = "one-subnet"
         /// Many ids at addresses in distinct /16s, and so in distinct /24s (Henningsen et al. 2019, arXiv 1908.10141).
         case manySubnets = "many-subnets"
-        /// A node list in DNS that names only the attacker's nodes, one at each address (Wang et al. 2026, arXiv
+        /// A DNS node list that contains only the attacker's nodes, one at each address (Wang et al. 2026, arXiv
         /// 2601.16560).
         case nodeList = "node-list"
         /// Many ids that ping the node, so that they are known before the first honest node is (the same paper).
         case unsolicited
-        /// The same after a restart, while the attacker takes the free slots of most honest nodes (the same paper).
+        /// As `unsolicited`, but after a restart, and while the attacker occupies most honest nodes' free slots (the
+        /// same paper).
         case slotHijack = "slot-hijack"
 
-        /// The number of addresses that the attackers of the papers had.
+        /// The number of addresses that the attacker had in the corresponding paper.
         public var budget: Int {
             switch self {
             case .oneSubnet, .manySubnets: 2
@@ -43,10 +44,10 @@ public struct SlotScenario: Sendable {
     /// The share of honest nodes with a free slot: fewer than a fifth of the public ones (Wang et al. 2026), and a
     /// twentieth while the attacker takes them.
     public var freeShare: Double
-    /// The time that the node has; the slots are counted in the second half of it.
+    /// The duration of a run. The slots are measured during its second half.
     public var duration = Duration.seconds(1_800)
 
-    /// A scenario with the budget of the paper.
+    /// Creates a scenario in which the attacker has `attack.budget` addresses.
     public init(_ attack: Attack) {
         self.attack = attack
         addresses = attack.budget
@@ -71,11 +72,12 @@ public struct SlotScenario: Sendable {
 public struct SlotBudget: Sendable {
     /// The attack.
     public let attack: SlotScenario.Attack
-    /// The share of honest nodes for each seed, with the budget of the paper.
+    /// The share of honest dialed peers for each seed, if the attacker has `attack.budget` addresses.
     public let shares: Distribution
     /// The highest number of addresses found at which at least half of the slots are honest with every seed.
     public let holds: Int
-    /// The lowest number found at which they aren't; nil if there is none up to the maximum.
+    /// The lowest number of addresses found at which the attack succeeds with some seed; nil if there is none up to the
+    /// maximum.
     public let fails: Int?
 
     /// Searches by doubling and bisection.
