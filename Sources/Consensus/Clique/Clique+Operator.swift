@@ -38,7 +38,7 @@ extension Clique {
         }
     }
 
-    /// - Returns: nil if a job answers the call.
+    /// - Returns: nil if a job responds to the call later.
     private mutating func answer(
         _ call: ConsensusCall, _ node: inout CapabilityContext<Self>
     ) throws(ConsensusCallError) -> ConsensusValue? {
@@ -66,13 +66,13 @@ extension Clique {
         return nil
     }
 
-    /// Adds a proposal, unless the chain wouldn't survive the vote with the signers of today.
+    /// Adds a proposal, unless the vote would halt the chain with the current signers (`FatalVote`).
     private func propose(
         _ proposal: CliqueProposal, _ call: ConsensusCall, _ node: inout CapabilityContext<Self>
     ) {
         let (rules, head, store) = (rules, chain.head, chain.store)
         node.run("read signers") {
-            // If they can't be read, the vote is checked again before it is cast.
+            // If the signers can't be read, the check is still repeated before the vote is cast.
             let signers = (try? rules.snapshot(at: head, chain: store))?.signers ?? []
             let obstacle = FatalVote.reason(against: proposal.subject, adds: proposal.authorizes, producers: signers)
             return JobResult(content: .checked(proposal, call, obstacle: obstacle))
@@ -135,7 +135,7 @@ extension Clique {
 }
 
 extension CliqueSnapshot {
-    /// go-ethereum's form.
+    /// The snapshot in go-ethereum's JSON format.
     fileprivate var value: ConsensusValue {
         var tally: [Address: (adds: Bool, count: Int)] = [:]
         for vote in votes { tally[vote.subject, default: (vote.authorizes, 0)].count += 1 }

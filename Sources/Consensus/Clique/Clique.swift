@@ -14,7 +14,7 @@ import Storage
 public struct Clique: ManifestSigner, ConsensusDriver {
     public typealias Message = NoMessages
 
-    /// A request by the program that runs the node.
+    /// A request from the application that runs the node.
     public enum Command: Sendable {
         /// Vote for this change in each block that this node signs, as long as the vote has an effect.
         case propose(CliqueProposal)
@@ -22,13 +22,13 @@ public struct Clique: ManifestSigner, ConsensusDriver {
         case discard(Address)
     }
 
-    /// The result of a job of this driver.
+    /// The result of one of this consensus engine's jobs.
     public struct JobResult: Sendable {
         enum Content: Sendable {
             /// The plan for the block after `head`; nil if this node may not sign that block.
             case planned(head: Hash32, Result<CliquePlan?, ConsensusError>)
             case answered(ConsensusCall, Result<ConsensusValue, ConsensusCallError>)
-            /// A proposal of the operator, and why the chain wouldn't survive it.
+            /// An operator's proposal, and why it would halt the chain; `obstacle` is nil if it wouldn't.
             case checked(CliqueProposal, ConsensusCall, obstacle: String?)
         }
 
@@ -36,7 +36,7 @@ public struct Clique: ManifestSigner, ConsensusDriver {
     }
 
     private enum State: Sendable {
-        /// Another signer makes the next block, or this node isn't a signer.
+        /// Another signer produces the next block, or this node isn't a signer.
         case waiting
         case planning
         case planned(CliquePlan)
@@ -47,6 +47,7 @@ public struct Clique: ManifestSigner, ConsensusDriver {
     public static let versions: [UInt64] = []
     /// The delay before the next attempt if a block couldn't be built or committed.
     private static let retryDelay = Duration.seconds(1)
+    /// The maximum extra delay of an out-of-turn block while transactions are pending.
     private static let maxLoadDelay: Duration = .seconds(5)
 
     public let rules: CliqueRules
@@ -62,7 +63,7 @@ public struct Clique: ManifestSigner, ConsensusDriver {
     /// How long this signer's last block took to build.
     private var buildTime: Duration = .zero
 
-    /// The consensus of a chain; nil if its config has no `clique`.
+    /// Creates the consensus engine for a chain; nil if `CliqueRules` doesn't accept its config.
     public init?(_ config: ChainConfig, key: PrivateKey? = nil, vanity: String = "starling") {
         guard let rules = CliqueRules(chainConfig: config) else { return nil }
         self.rules = rules
@@ -95,7 +96,7 @@ public struct Clique: ManifestSigner, ConsensusDriver {
         plan(&node)
     }
 
-    /// Starts the job that decides when this node may make the block after the head.
+    /// Starts the job that decides when this node may produce the block after the head.
     private mutating func plan(_ node: inout CapabilityContext<Self>) {
         state = .waiting
         node.deadline = nil
@@ -134,7 +135,8 @@ public struct Clique: ManifestSigner, ConsensusDriver {
         guard case .planning = state, head == chain.head.hash else { return }
         switch plan {
         case .success(var plan?):
-            // The block in turn takes about as long to build, to arrive and to import. An earlier rival would only be executed in vain.
+            // The in-turn block needs about one build time each to be built, to arrive and to be imported. An
+            // out-of-turn block that is sealed earlier would only be executed and then discarded.
             if plan.draft.difficulty == CliqueHeader.outOfTurnDifficulty, chain.hasTransactions {
                 plan.when = plan.when + min(buildTime * 3, Self.maxLoadDelay)
             }
@@ -184,7 +186,7 @@ public struct Clique: ManifestSigner, ConsensusDriver {
         }
     }
 
-    /// The plan stays valid until the head changes.
+    /// Retries the same plan after `retryDelay`. A plan stays valid until the head changes.
     private mutating func retry(_ plan: CliquePlan, _ node: inout CapabilityContext<Self>) {
         var plan = plan
         plan.when = node.unixTime + Self.retryDelay

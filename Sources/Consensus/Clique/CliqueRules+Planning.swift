@@ -5,16 +5,16 @@ public import SansIO
 public import Storage
 
 extension CliqueRules {
-    /// The plan for the block that `signer` may make after `head`; nil if it may not make that block.
+    /// Plans the block that `signer` may produce after `head`; nil if it may not sign that block.
     ///
-    /// A signer in turn seals its block at the block's timestamp: one period after the parent's, or now if that is
-    /// later. A signer out of turn adds a random delay of up to 500 ms for each signer of a majority, so that the
-    /// block in turn usually arrives first (EIP-225).
+    /// The in-turn signer seals its block at the block's timestamp: one period after the parent's, or now if that is
+    /// later. An out-of-turn signer adds a random delay of up to 500 ms times `CliqueSnapshot.recencyLimit`, so that
+    /// the in-turn block usually arrives first (EIP-225).
     ///
     /// - Parameters:
     ///   - vanity: the signer's text for the extra data.
-    ///   - proposals: the block votes for a random one of those that have an effect.
-    ///   - now: the time of day.
+    ///   - proposals: this node's proposals. The block votes for a random one that has an effect.
+    ///   - now: the wall-clock time.
     public func plan(
         after head: ChainHead, chain: ChainStore, signer: Address, vanity: [UInt8] = [],
         proposals: [CliqueProposal] = [], now: Instant, random: inout NodeRandom
@@ -41,7 +41,7 @@ extension CliqueRules {
         return CliquePlan(draft: draft, when: when)
     }
 
-    /// A random one of the proposals that have an effect, and that the chain survives.
+    /// Returns a random proposal that has an effect and wouldn't halt the chain.
     private func vote(
         _ proposals: [CliqueProposal], _ snapshot: CliqueSnapshot, _ random: inout NodeRandom
     ) -> CliqueProposal? {
@@ -53,10 +53,10 @@ extension CliqueRules {
     }
 }
 
-/// The block that a signer may make after a head, and the time for it.
+/// The block that a signer may produce after a head, and when to produce it.
 public struct CliquePlan: Hashable, Sendable {
     /// The header fields that Clique determines.
     public var draft: BlockDraft
-    /// The earliest time of day to build, seal and send the block, including any delay out of turn.
+    /// The earliest wall-clock time to build, seal and send the block, including any out-of-turn delay.
     public var when: Instant
 }

@@ -15,9 +15,8 @@ extension CliqueRules {
         try snapshot(at: head, for: nil, chain: chain)
     }
 
-    /// - Parameter signer: if it isn't nil, and this address can't be a signer, the method throws before it recovers
-    ///   any signature. An address can be a signer if the stored snapshot lists it, or if there was a vote or a
-    ///   transition for it since.
+    /// - Parameter signer: an address to check before any signature is recovered, or nil. The method throws unless the
+    ///   stored snapshot lists that address, or a vote or a transition may have authorized it since.
     func snapshot(
         at head: ChainHead, for signer: Address?, chain: ChainStore
     ) throws(ConsensusError) -> CliqueSnapshot {

@@ -5,9 +5,9 @@ public import SansIO
 public import Storage
 
 extension CliqueRules {
-    /// Checks the rules of go-ethereum's `verifyHeader` in another order. The seal is checked before any ancestor is
-    /// read, because anyone can make a header without a valid seal. The clock is checked last, so that only blocks of
-    /// signers are kept until their timestamp.
+    /// Checks the rules of go-ethereum's `verifyHeader`, in a different order. The seal is checked before any ancestor
+    /// is read, because anyone can create a header without a valid seal. The clock is checked last, so that only
+    /// authorized signers' blocks are queued as future blocks.
     @discardableResult
     public func verify(
         _ header: Header, parent: ChainHead, chain: ChainStore, now: Instant
@@ -29,8 +29,8 @@ extension CliqueRules {
         return VerifiedHeader(author: signer, records: try records(of: after, parent: parent, chain: chain))
     }
 
-    /// The signer of the header, if it is a signer at the head or has a vote to become one. Other branches rarely
-    /// have other signers.
+    /// The header's signer, if it is authorized at the head, or if a pending vote or a transition may authorize it.
+    /// Checking at the head is a heuristic: other branches rarely have different signers.
     public func plausibleAuthor(of header: Header, head: ChainHead, chain: ChainStore) -> Address? {
         guard (try? checkFields(header)) != nil, let signer = try? CliqueHeader.signer(of: header),
             let snapshot = try? snapshot(at: head, chain: chain),

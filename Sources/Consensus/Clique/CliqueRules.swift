@@ -17,14 +17,14 @@ public struct CliqueRules: ConsensusRules {
     public let chainConfig: ChainConfig
     /// The Clique section of the config.
     public let config: CliqueConfig
-    /// By ascending block.
+    /// The scheduled transitions, by ascending block number.
     let transitions: [CliqueTransition]
 
     /// The maximum time by which a header's timestamp may be ahead of the clock. go-ethereum's Clique allows none.
     /// But signers send their blocks exactly at the timestamp, so a receiver whose clock is slightly slow would
     /// refuse every block.
     public static let maxClockDrift = Duration.seconds(1)
-    /// The maximum delay of a block out of turn, for each signer of a majority (`wiggleTime` in EIP-225).
+    /// The maximum delay of an out-of-turn block is this times `CliqueSnapshot.recencyLimit` (`wiggleTime` in EIP-225).
     public static let wiggle = Duration.milliseconds(500)
     /// The number of latest blocks whose snapshots are all stored.
     public static let snapshotWindow: UInt64 = 128
@@ -33,9 +33,11 @@ public struct CliqueRules: ConsensusRules {
     /// on an old parent costs up to 127 signature recoveries, about 10 ms.
     public static let snapshotInterval: UInt64 = 128
 
-    /// The rules of a chain; nil if its config has no `clique`, or if it has gone over to proof of stake, after which Shanghai came.
+    /// Creates the rules for a chain; nil if its config has no `clique`, or has both a terminal total difficulty and
+    /// Shanghai, which indicates a move to proof of stake.
     ///
-    /// On a chain that stays with Clique the later forks apply too. go-ethereum and Besu end before Shanghai.
+    /// Shanghai and later forks also apply to a chain that stays on Clique. go-ethereum and Besu support Clique only
+    /// before Shanghai.
     public init?(chainConfig: ChainConfig) {
         guard let config = chainConfig.clique,
             chainConfig.shanghaiTime == nil || chainConfig.terminalTotalDifficulty == nil
@@ -51,21 +53,21 @@ public struct CliqueRules: ConsensusRules {
         header.number == 0 ? Address() : try CliqueHeader.signer(of: header)
     }
 
-    /// Prefers the higher total difficulty, then the lower number, then the lower hash. go-ethereum chooses randomly
-    /// in the last case; with the hash, all nodes that have seen the same blocks agree.
+    /// Prefers the higher total difficulty, then the lower number, then a seal with a low `s`, then the lower hash.
+    /// go-ethereum breaks the last tie randomly; with the hash, all nodes that have seen the same blocks agree.
     public func isBetter(_ candidate: ChainHead, than current: ChainHead) -> Bool {
         if candidate.totalDifficulty != current.totalDifficulty {
             return candidate.totalDifficulty > current.totalDifficulty
         }
         if candidate.number != current.number { return candidate.number < current.number }
-        // Anybody can give a block another hash with the second form of its signature. Such a twin never wins.
+        // Signatures are malleable: anyone can change a block's hash by negating `s`. The high-`s` copy loses the tie.
         let isOriginal = [candidate, current].map {
             Signature($0.header.extraData.suffix(CliqueHeader.sealCount))?.hasLowS != false
         }
         return isOriginal[0] == isOriginal[1] ? candidate.hash < current.hash : isOriginal[0]
     }
 
-    /// 0 if blocks come only with transactions.
+    /// The block period in seconds; 0 if blocks are produced only when there are transactions.
     public var period: UInt64? { config.createsEmptyBlocks ? config.period : 0 }
 
     public func isInTurn(_ header: Header) -> Bool { header.difficulty == CliqueHeader.inTurnDifficulty }
