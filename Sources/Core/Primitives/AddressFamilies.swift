@@ -1,4 +1,4 @@
-/// Families of IP addresses: those that a machine can reach, or that a rule applies to.
+/// A set of IP address families, such as those that a host can reach.
 public struct AddressFamilies: OptionSet, Hashable, Sendable {
     /// One bit for each family.
     public let rawValue: UInt8

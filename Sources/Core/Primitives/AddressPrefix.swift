@@ -8,10 +8,10 @@ public protocol AddressPrefix: Hashable, Sendable {
 ///
 /// Identities are free and addresses aren't, so limits and scores of nodes apply to subnets as well.
 ///
-/// - IPv4: /24, as go-ethereum's table has it (p2p/discover/table.go, `tableSubnet`).
+/// - IPv4: /24, as in go-ethereum's table (p2p/discover/table.go, `tableSubnet`).
 /// - IPv6: /48, the largest block that a customer usually gets (RFC 3177; RFC 6177 allows smaller ones). With a /64,
-///   one customer would count as up to 65,536 subnets. go-ethereum takes 24 bits here too, but a whole provider has a
-///   /32: 256 providers would share one limit.
+///   one customer would count as up to 65,536 subnets. go-ethereum uses 24 bits here too, but a whole provider has a
+///   /32, so 256 providers would share one limit.
 public enum Subnet: AddressPrefix {
     /// The upper 24 bits.
     case v4(UInt32)
@@ -40,8 +40,8 @@ extension Subnet: CustomStringConvertible {
     public var description: String { "\(first)/\(first.isV4 ? 24 : 48)" }
 }
 
-/// The addresses that one provider has many of: a /16 of IPv4, a /32 of IPv6. These are Bitcoin Core's network groups
-/// (`NetGroupManager::GetGroup`).
+/// The address block that a single provider may control: an IPv4 /16 or an IPv6 /32. These are Bitcoin Core's network
+/// groups (`NetGroupManager::GetGroup`).
 package enum NetworkGroup: AddressPrefix {
     /// The upper 16 bits.
     case v4(UInt32)

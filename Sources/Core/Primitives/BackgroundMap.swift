@@ -40,7 +40,7 @@ package final class BackgroundMap<Value: Sendable>: Sendable {
     /// Stops the background threads after their current chunks. Results can still be read.
     package func cancel() { cursor.store(chunks.count, ordering: .relaxed) }
 
-    /// Returns false if no chunk is left.
+    /// Claims the next chunk, and computes it unless a reader is already doing so. Returns false if no chunk is left.
     private func computeNext() -> Bool {
         let chunk: Int = cursor.add(1, ordering: .relaxed).oldValue
         guard chunk < chunks.count else { return false }

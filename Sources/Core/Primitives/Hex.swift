@@ -1,6 +1,6 @@
 /// Hexadecimal text.
 public enum Hex {
-    /// Lower-case digits, two a byte, without a prefix.
+    /// Encodes bytes as two lower-case digits each, without a prefix.
     @inlinable
     public static func encode(_ bytes: some Collection<UInt8>) -> String {
         String(unsafeUninitializedCapacity: bytes.count * 2) { text in
@@ -17,7 +17,7 @@ public enum Hex {
     @inlinable @inline(__always)
     static func digit(_ nibble: UInt8) -> UInt8 { nibble < 10 ? 0x30 + nibble : 0x57 + nibble }
 
-    /// The bytes that UTF-8 text writes, with or without `0x`; nil for an odd number of digits or another character.
+    /// Decodes hexadecimal UTF-8 text, with or without `0x`; nil for an odd number of digits or an invalid character.
     package static func decode(_ text: UnsafeBufferPointer<UInt8>) -> [UInt8]? {
         let digits = UnsafeBufferPointer(rebasing: text.dropFirst(text.starts(with: "0x".utf8) ? 2 : 0))
         guard digits.count.isMultiple(of: 2) else { return nil }
@@ -33,7 +33,8 @@ public enum Hex {
         return all < 16 ? bytes : nil
     }
 
-    /// `value` of each character, and 255 for none. Digits and letters come at random, so a branch would be mispredicted.
+    /// A lookup table for `value`, with 255 for invalid characters. Digits and letters alternate unpredictably, so a
+    /// branch would be mispredicted.
     private static let values = (0...255).map { value($0) ?? 255 }
 
     /// The value of a digit, 0 ... 15; nil for any other character.

@@ -1,6 +1,6 @@
 /// An IPv4 or IPv6 address. IPv4-mapped IPv6 addresses (`::ffff:a.b.c.d`) are always held as IPv4.
 ///
-/// A link-local IPv6 address may have a zone (`fe80::1%3`): the network interface at which it is meant (RFC 4007).
+/// A link-local IPv6 address may have a zone (`fe80::1%3`): the network interface on which it is valid (RFC 4007).
 public enum IPAddress: Hashable, Sendable {
     /// The four bytes as a big-endian number.
     case v4(UInt32)
@@ -42,8 +42,8 @@ public enum IPAddress: Hashable, Sendable {
     /// The network interface of a link-local IPv6 address, by its index on this machine; 0 if it isn't known, and for all
     /// other addresses.
     ///
-    /// It is held in bits 32 to 63 of the address, which are zero in all link-local ones (RFC 4291, section 2.5.6). It means
-    /// nothing to other machines, so `bytes` doesn't have it.
+    /// It is stored in bits 32 to 63 of the address, which are zero in all link-local addresses (RFC 4291, section
+    /// 2.5.6). It is meaningless on other hosts, so `bytes` omits it.
     public var zone: UInt32 {
         guard case .v6(let high, _) = self, hasZone else { return 0 }
         return UInt32(truncatingIfNeeded: high)
@@ -56,7 +56,7 @@ public enum IPAddress: Hashable, Sendable {
         return .v6(high & ~0xffff_ffff | UInt64(zone), low)
     }
 
-    /// Whether it is in fe80::/10 or ff02::/16.
+    /// Whether the address can have a zone: it is in fe80::/10 or ff02::/16.
     @usableFromInline var hasZone: Bool {
         guard case .v6(let high, _) = self else { return false }
         return high >> 54 == 0x3fa || high >> 48 == 0xff02
@@ -133,7 +133,8 @@ extension IPAddress: CustomStringConvertible, LosslessStringConvertible {
         return text(groups[..<best.lowerBound]) + "::" + text(groups[best.upperBound...])
     }
 
-    /// Dotted decimal, or the text forms of RFC 4291, with a zone as a number if it can have one; nil for anything else.
+    /// Parses dotted decimal or the text forms of RFC 4291; nil for anything else. A link-local IPv6 address may have a
+    /// numeric zone.
     public init?(_ text: String) {
         if let sign = text.utf8.lastIndex(of: UInt8(ascii: "%")) {
             let digits = text[text.index(after: sign)...]

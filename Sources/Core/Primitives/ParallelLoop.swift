@@ -1,6 +1,7 @@
 /// Runs the independent iterations of a loop, possibly on several threads.
 ///
-/// Protocol code has no threads, so a runtime provides them by binding `current` around a job. The result doesn't depend on that.
+/// Protocol code has no threads, so a runtime provides them by binding `current` around a job. Results are the same
+/// with or without threads.
 @usableFromInline
 package struct ParallelLoop: Sendable {
     /// Calls the body once with each index below the count, and returns when all calls have returned.

@@ -1,11 +1,12 @@
 import Synchronization
 
-/// The results of pure functions, which the nodes of a simulation share: each signature is checked once, and each block is in memory
-/// once. A node can't tell whether it is there.
+/// A cache for the results of pure functions, shared by the nodes of a simulation. With it, each signature is verified
+/// once, and each block is in memory once. It doesn't change any node's behaviour.
 ///
-/// It forgets old results: it has two generations of `capacity`.
+/// It keeps two generations of up to `capacity` results each, and evicts the older one when the newer one is full.
 package final class SharedResults: Sendable {
-    /// Bound for the time of one call, on one thread. So nodes on sockets in the same process never see it.
+    /// The active cache. It is bound for one call on one thread, so nodes with real sockets in the same process never
+    /// use it.
     package static let current = TaskLocal<SharedResults?>(wrappedValue: nil)
 
     private struct Key: Hashable {
@@ -30,14 +31,15 @@ package final class SharedResults: Sendable {
 
     package init(capacity: Int = 1 << 15) { self.capacity = capacity }
 
-    /// The number of keys that were asked for by their signatures, known or not: a real node computes each.
+    /// The number of public key recoveries requested, including cache hits. A real node would compute each of them.
     package var recoveries: Int { signatures.load(ordering: .relaxed) }
 
     package func countRecovery() { signatures.add(1, ordering: .relaxed) }
 
-    /// What `compute` returns, or has returned for this input. Errors aren't kept.
+    /// Returns the cached result for this input, or else calls `compute`. Errors aren't cached.
     ///
-    /// - Parameter input: all that the result depends on. There is one function for each type of result.
+    /// - Parameter input: everything that the result depends on. The cache key is the input and the result type, so
+    ///   only one function may use each result type.
     package func result<Value: Sendable, E>(for input: [UInt8], _ compute: () throws(E) -> Value) throws(E) -> Value {
         let key = Key(type: ObjectIdentifier(Value.self), input: input)
         if let box = known.withLock({ $0.young[key] ?? $0.old[key] }) {

@@ -1,4 +1,5 @@
-// Sums and products, which are computed in halves of 128 bits, for which the processor has carries.
+// Addition and multiplication. They work on 128-bit halves, so that the compiler can use the processor's carry
+// instructions.
 extension UInt256 {
     @inlinable @inline(__always) package var low: UInt128 { UInt128(limbs.1) << 64 | UInt128(limbs.0) }
     @inlinable @inline(__always) package var high: UInt128 { UInt128(limbs.3) << 64 | UInt128(limbs.2) }
@@ -46,7 +47,7 @@ extension UInt256 {
         return (Self(limbs: r3), Self(limbs: (p0, p1, p2, p3)))
     }
 
-    /// A row of the multiplication as it is done by hand.
+    /// One row of schoolbook multiplication.
     private struct Row {
         private var carry: UInt64 = 0
 
@@ -118,7 +119,7 @@ extension UInt256 {
         let (a, b) = (left.limbs, right.limbs)
         let lowest = UInt128(a.0) &* UInt128(b.0)
         if a.1 | a.2 | a.3 | b.1 | b.2 | b.3 == 0 { return Self(high: 0, low: lowest) }
-        // The halves' products, without what lies beyond 256 bits.
+        // The cross products of the halves, without the bits beyond 256.
         let cross = left.low &* right.high &+ left.high &* right.low
         let first = UInt128(a.0) &* UInt128(b.1)
         let second = UInt128(a.1) &* UInt128(b.0)
@@ -140,7 +141,7 @@ extension UInt256 {
         return result
     }
 
-    /// Whether the bit at a place, 0 ... 255, is set; the lowest is 0.
+    /// Whether the bit at index `place` (0 ... 255) is set. Bit 0 is the least significant.
     @inlinable
     package func hasBit(_ place: Int) -> Bool {
         let half = place & 128 == 0 ? low : high

@@ -7,11 +7,11 @@ extension UInt256 {
         let bits = UInt128(truncatingIfNeeded: shift & 127)
         let low = value.low &<< bits
         if shift & 128 != 0 { return Self(high: low, low: 0) }
-        // In two steps, because a shift by 128 would be one by 0.
+        // The carry is shifted in two steps, because a masking shift by 128 would shift by 0.
         return Self(high: value.high &<< bits | (value.low >> 1) &>> (127 - bits), low: low)
     }
 
-    /// Shifts towards the least significant bit, which is lost. Traps on a negative `shift`.
+    /// Shifts right, filling with zeros. Traps on a negative `shift`.
     @inlinable
     package static func >> (value: Self, shift: Int) -> Self {
         precondition(shift >= 0)
@@ -28,7 +28,7 @@ extension UInt256 {
     @inlinable package static prefix func ~ (a: Self) -> Self { Self(high: ~a.high, low: ~a.low) }
 }
 
-// The number as the EVM's signed instructions see it: two's complement.
+// Two's complement operations, for the EVM's signed instructions.
 extension UInt256 {
     @inlinable package var isNegative: Bool { limbs.3 >> 63 != 0 }
     @inlinable package var negated: Self { .zero &- self }
@@ -39,7 +39,7 @@ extension UInt256 {
         isNegative == other.isNegative ? self < other : isNegative
     }
 
-    /// Shifts towards the least significant bit, and fills with the sign.
+    /// Arithmetic right shift: fills with the sign bit.
     @inlinable
     package func shiftedRightSigned(by shift: Int) -> Self { isNegative ? ~(~self >> shift) : self >> shift }
 
@@ -55,7 +55,7 @@ extension UInt256 {
         return isNegative ? remainder.negated : remainder
     }
 
-    /// The number whose lowest `bytes` bytes, 1 ... 32, these are, with the sign that they have.
+    /// Sign-extends the lowest `bytes` bytes (1 ... 32) to 256 bits.
     package func extendingSign(fromBytes bytes: Int) -> Self {
         let unused = 256 - 8 * bytes
         return (self << unused).shiftedRightSigned(by: unused)

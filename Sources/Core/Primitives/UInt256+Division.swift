@@ -24,14 +24,14 @@ extension UInt256 {
     /// The remainder; 0 for a zero divisor.
     package func remainder(by divisor: Self) -> Self { dividedBy(divisor)?.remainder ?? .zero }
 
-    /// The sum modulo a number, without a limit of 256 bits in between; 0 for a zero modulus.
+    /// The sum modulo `modulus`, without intermediate overflow (ADDMOD); 0 for a zero modulus.
     package func adding(_ other: Self, modulo modulus: Self) -> Self {
         let (sum, overflow) = addingReportingOverflow(other)
         guard overflow else { return sum.remainder(by: modulus) }
         return Self.remainder(.one, sum, by: modulus)
     }
 
-    /// The product modulo a number, without a limit of 256 bits in between; 0 for a zero modulus.
+    /// The product modulo `modulus`, without intermediate overflow (MULMOD); 0 for a zero modulus.
     package func multiplied(by other: Self, modulo modulus: Self) -> Self {
         let (high, low) = multipliedFullWidth(by: other)
         return high.isZero ? low.remainder(by: modulus) : Self.remainder(high, low, by: modulus)
@@ -57,14 +57,14 @@ extension UInt256 {
     }
 }
 
-/// Divides by a number of 64 bits, whose highest is set, with two multiplications (Möller and Granlund, "Improved division by
-/// invariant integers", 2011).
+/// Divides by a normalized 64-bit divisor (one whose top bit is set) with two multiplications (Möller and Granlund,
+/// "Improved division by invariant integers", 2011).
 struct Reciprocal {
     let divisor: UInt64
     /// (2^128 - 1) / divisor - 2^64.
     let inverse: UInt64
 
-    /// Algorithm 2: each line doubles the number of right bits.
+    /// Computes the reciprocal with the paper's algorithm 2. Each of `v1` to `v3` doubles the number of correct bits.
     init(_ divisor: UInt64) {
         let odd = divisor & 1
         let upper = divisor >> 24 &+ 1
@@ -79,7 +79,7 @@ struct Reciprocal {
         inverse = v3 &- UInt64(truncatingIfNeeded: product >> 64) &- divisor
     }
 
-    /// Algorithm 4: the quotient of two limbs, of which the higher is less than the divisor.
+    /// Divides a two-limb number with the paper's algorithm 4. `high` must be less than the divisor.
     @inline(__always)
     func divide(_ high: UInt64, _ low: UInt64) -> (quotient: UInt64, remainder: UInt64) {
         let estimate = UInt128(inverse) &* UInt128(high) &+ (UInt128(high) << 64 | UInt128(low))
@@ -97,7 +97,7 @@ struct Reciprocal {
     }
 }
 
-/// A number of 512 bits that is being divided, with a limb to spare.
+/// A 512-bit dividend, with an extra limb for normalization.
 private struct Digits {
     private var limbs: (UInt64, UInt64, UInt64, UInt64, UInt64, UInt64, UInt64, UInt64, UInt64)
 
@@ -106,8 +106,8 @@ private struct Digits {
         limbs = (a.0, a.1, a.2, a.3, b.0, b.1, b.2, b.3, 0)
     }
 
-    /// Divides by a number that isn't 0 (Knuth, "The Art of Computer Programming", volume 2, 4.3.1, algorithm D). The quotient is
-    /// right if it has 256 bits.
+    /// Divides by a nonzero number (Knuth, "The Art of Computer Programming", volume 2, 4.3.1, algorithm D). The
+    /// quotient is truncated to 256 bits.
     mutating func divide(by divisor: UInt256) -> (quotient: UInt256, remainder: UInt256) {
         let count = (divisor.bitWidth + 63) / 64
         let shift = (64 - divisor.bitWidth % 64) % 64
@@ -153,7 +153,7 @@ private struct Digits {
         return UInt256(limbs: rest)
     }
 
-    /// One digit of the quotient; what it stands for is subtracted from the `count + 1` digits.
+    /// Returns one digit of the quotient, and subtracts its product with the divisor from the `count + 1` digits.
     private static func digit(
         _ digits: UnsafeMutablePointer<UInt64>, by divisor: UnsafePointer<UInt64>, _ count: Int, _ top: Reciprocal
     ) -> UInt64 {
@@ -177,7 +177,7 @@ private struct Digits {
         }
         digits[count] = highest &- borrow
         guard highest < borrow else { return estimate }
-        // One too many: add the divisor back.
+        // The estimate was one too high, so add the divisor back.
         var carry: UInt64 = 0
         for index in 0..<count {
             let sum = UInt128(digits[index]) &+ UInt128(divisor[index]) &+ UInt128(carry)

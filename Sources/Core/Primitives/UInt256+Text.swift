@@ -9,7 +9,7 @@ extension UInt256: CustomStringConvertible, LosslessStringConvertible {
         }
     }
 
-    /// The number whose 32 bytes these are, most significant first.
+    /// Creates a number from 32 big-endian bytes.
     public init(bigEndian hash: Hash32) {
         self = hash.withUnsafeBytes { bytes in
             func limb(_ index: Int) -> UInt64 {
@@ -19,7 +19,7 @@ extension UInt256: CustomStringConvertible, LosslessStringConvertible {
         }
     }
 
-    /// The number with these at most 32 bytes, most significant first; nil for more bytes.
+    /// Creates a number from up to 32 big-endian bytes; nil for more.
     @inlinable
     public init?(bigEndian bytes: some Collection<UInt8>) {
         var rest = bytes.count

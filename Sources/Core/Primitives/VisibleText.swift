@@ -1,6 +1,6 @@
 extension Unicode.Scalar {
-    /// Whether a terminal, a page or an editor would obey or hide the character in place of showing it: control characters,
-    /// direction marks, separators of lines, characters without a width, and what no font has.
+    /// Whether a terminal, browser or editor would interpret or hide the character instead of displaying it: control
+    /// characters, direction marks, line separators, zero-width characters, and private-use or unassigned code points.
     package var isHidden: Bool {
         if isASCII { return value < 0x20 || value == 0x7f }
         return switch properties.generalCategory {
@@ -10,7 +10,7 @@ extension Unicode.Scalar {
     }
 }
 
-/// Text from strangers is shown, not obeyed: every output of the programs goes through here.
+/// Escaping of untrusted text for display, so that it can't inject terminal commands or hide content.
 extension String {
     /// The text on one line, with hidden characters written as `\n` or `\u{202e}`.
     package var visible: String {
@@ -22,8 +22,8 @@ extension String {
         replacingHidden { $0 == "\n" ? "\n" : "\\u{\(String($0.value, radix: 16))}" }
     }
 
-    /// For a text that is JSON: hidden characters within its strings are written as JSON writes them, `\u202e`. White space
-    /// between values stays.
+    /// As `visible`, but for JSON text: hidden characters become JSON escapes such as `\u202e`. Whitespace between
+    /// values is kept.
     package var visibleJSON: String {
         replacingHidden { scalar in
             if ["\n", "\r", "\t"].contains(scalar) { return String(scalar) }
