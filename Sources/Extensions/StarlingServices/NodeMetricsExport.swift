@@ -2,17 +2,18 @@ public import CoreMetrics
 public import NodeRPC
 public import ServiceLifecycle
 
-/// Gives what a node counts to swift-metrics, with the names and labels that `GET /metrics` has.
+/// Exports a node's metrics to swift-metrics, with the same names and labels as `GET /metrics`.
 ///
-/// A histogram becomes counters, as in Prometheus' text: `…_bucket` with the dimension `le`, `…_sum` and `…_count`.
+/// A histogram is exported as counters, as in the Prometheus text format: `…_bucket` with the dimension `le`, `…_sum`
+/// and `…_count`.
 public struct NodeMetricsExport: Service {
     private let node: RunningNode
     private let interval: Duration
     private let factory: any MetricsFactory
 
     /// - Parameters:
-    ///   - interval: the time from one look at the node to the next.
-    ///   - factory: who gets the metrics; by default, whoever the program has passed to `MetricsSystem.bootstrap`.
+    ///   - interval: the polling interval.
+    ///   - factory: the metrics backend; by default, the one passed to `MetricsSystem.bootstrap`.
     public init(
         _ node: RunningNode, every interval: Duration = .seconds(10),
         to factory: any MetricsFactory = MetricsSystem.factory
@@ -20,7 +21,7 @@ public struct NodeMetricsExport: Service {
         (self.node, self.interval, self.factory) = (node, interval, factory)
     }
 
-    /// Works until its group shuts down, or its task is cancelled.
+    /// Polls the node until the service group shuts down, or the task is cancelled.
     public func run() async {
         let reader = MetricsReader(node)
         var instruments = Instruments(factory: factory)
@@ -33,10 +34,10 @@ public struct NodeMetricsExport: Service {
     }
 }
 
-/// What the metrics of a node have become.
+/// The swift-metrics instruments for a node's metrics, one for each combination of name and labels.
 private struct Instruments {
     private enum Instrument {
-        /// With what the node had counted at the last look.
+        /// A counter, and the node's value at the last poll.
         case counter(FloatingPointCounter, Double)
         case gauge(Meter)
     }

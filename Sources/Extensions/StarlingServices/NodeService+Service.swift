@@ -3,7 +3,8 @@ public import NodeRPC
 public import ServiceLifecycle
 
 extension NodeService: Service {
-    /// Runs the node until its group shuts down, or until `stop`. It may have been started before: `RunningNode` wants that.
+    /// Runs the node until the service group shuts down, or until `stop`. The node may already be started, as it is
+    /// when a `RunningNode` was created for it.
     public func run() async throws {
         let events = events(buffering: 1)
         do throws(NodeServiceError) {
@@ -12,7 +13,7 @@ extension NodeService: Service {
             guard case .alreadyStarted = error else { throw error }
         }
         await withTaskCancellationOrGracefulShutdownHandler {
-            // They end when the node has stopped.
+            // The event stream ends when the node has stopped.
             for await _ in events {}
         } onCancelOrGracefulShutdown: {
             Task { await self.stop() }
@@ -22,14 +23,14 @@ extension NodeService: Service {
 }
 
 extension RPCServer: Service {
-    /// Answers requests until its group shuts down.
+    /// Serves requests until the service group shuts down.
     public func run() async throws {
         do throws(RPCServerError) {
             _ = try await start()
         } catch {
             guard case .alreadyStarted = error else { throw error }
         }
-        // It throws if the task was cancelled, which ends the server too.
+        // This throws if the task is cancelled, which also stops the server.
         try? await gracefulShutdown()
         await stop()
     }

@@ -7,18 +7,18 @@ public import ServiceLifecycle
 import Storage
 public import Tracing
 
-/// Makes spans of what a node does, for swift-distributed-tracing: the way of each new block from its arrival to its import, each
-/// sync, and each call of a client.
+/// Exports a node's activity as swift-distributed-tracing spans: one for each new block from arrival to import, each
+/// sync, and each JSON-RPC call.
 public struct NodeSpans: Service {
     private let node: RunningNode
     private let tracer: any Tracer
 
-    /// - Parameter tracer: who gets the spans; by default, whoever the program has passed to `InstrumentationSystem.bootstrap`.
+    /// - Parameter tracer: the tracing backend; by default, the one passed to `InstrumentationSystem.bootstrap`.
     public init(_ node: RunningNode, to tracer: any Tracer = InstrumentationSystem.tracer) {
         (self.node, self.tracer) = (node, tracer)
     }
 
-    /// Works until its group shuts down, its task is cancelled, or the node has stopped.
+    /// Emits spans until the service group shuts down, the task is cancelled, or the node stops.
     public func run() async {
         let (tracer, events, calls) = (tracer, node.service.events(of: EthNode.self), node.clients.follow())
         await cancelWhenGracefulShutdown {
@@ -48,13 +48,14 @@ public struct NodeSpans: Service {
     }
 }
 
-/// The spans of a chain that haven't ended.
+/// The open spans for block imports and sync.
 private struct ChainSpans {
-    /// More blocks than this don't arrive before one is imported, unless many are never imported.
+    /// The maximum number of open block spans. Beyond it the oldest is ended, which only happens if many blocks are
+    /// never imported.
     private static let maxBlocks = 64
 
     let tracer: any Tracer
-    /// In the order of their arrival.
+    /// The blocks that await import, in order of arrival.
     private var blocks: [(number: UInt64, hash: Hash32, span: any Span)] = []
     private var sync: (any Span)?
 
@@ -76,7 +77,7 @@ private struct ChainSpans {
             }
             blocks.removeAll { $0.hash == hash }
         case .newHead(let head, _):
-            // Those below it that haven't become the head are on other branches.
+            // Blocks up to this height are either imported or on other branches, so their spans end.
             for block in blocks where block.number <= head.number { block.span.end() }
             blocks.removeAll { $0.number <= head.number }
         case .syncStarted(let target):
