@@ -24,9 +24,9 @@ public struct PeerReport: Sendable {
         public var connect = Duration.zero
         /// The RLPx handshake: one round trip and some curve operations on each side.
         public var handshake = Duration.zero
-        /// Until the peer's Hello.
+        /// The wait for the peer's Hello.
         public var hello = Duration.zero
-        /// Until the peer's Status; nil without one.
+        /// The wait for the peer's Status; nil if none arrived.
         public var status: Duration?
 
         /// All durations zero.
