@@ -72,7 +72,7 @@ public enum ReputationSetting: String, CaseIterable, Hashable, Sendable {
             "maximum percentage of peers that one judgement rule can remove per `removalWindowSeconds`"
         case .removalWindowSeconds: "length of the window for `removalPercent`"
         case .meritHalfLifeSeconds: "half-life of merits"
-        case .meritMaximum: "cap on each usefulness criterion, except bytes"
+        case .meritMaximum: "cap on a peer's points for each kind of merit"
         }
     }
 
