@@ -18,7 +18,6 @@ extension EthNode {
             || configuration.executor != nil && chain.state.isBehind(chain.head)
     }
 
-    /// Starts the next job of `ChainQueue`, unless one is running or the queue is empty.
     mutating func beginChainWork() {
         let postponed = postponedExecution()
         guard let work = chain.begin(isPostponed: postponed.execution) else { return }
@@ -40,10 +39,8 @@ extension EthNode {
         node.run(work.name) { .chain(job.run(work)) }
     }
 
-    /// Decides whether to postpone execution, because downloading a recent state from peers may be faster.
-    ///
-    /// - Returns: whether to import downloaded blocks without executing them (`downloads`), and whether to pause the
-    ///   execution of stored blocks (`execution`).
+    /// Decides whether to skip the execution of downloaded blocks (`downloads`) and to pause that of stored ones
+    /// (`execution`), because downloading a recent state from peers may be faster.
     mutating func postponedExecution() -> (downloads: Bool, execution: Bool) {
         let head = chain.head.number
         let mayPostpone =
@@ -154,10 +151,8 @@ extension EthNode {
             block, totalDifficulty: head.totalDifficulty, from: peer, isOwn: isOwn, downloads.blocks, &node)
     }
 
-    /// Relays a new head that the downloader has fetched.
-    ///
-    /// Most peers already have it. But if an `eth` peer without `blocks/1` has only announced its hash, peers with no
-    /// other connection depend on this node for the block. During a sync, new heads are old blocks and aren't relayed.
+    /// Relays a new head that the downloader has fetched, except during a sync. If an `eth` peer without `blocks/1` has
+    /// only announced its hash, peers with no other connection depend on this node for the block.
     private mutating func relayDownloaded(_ blocks: [Block], head: ChainHead?) {
         guard let head, !isSyncing, let block = blocks.last(where: { $0.hash == head.hash }) else { return }
         publish(block, head)

@@ -19,8 +19,7 @@ extension EthNode {
         if case .block(let hash) = trust { downloads.headers.trust(hash, now: node.now) }
     }
 
-    /// Decides which block records (bodies, receipts and access lists) to keep and to download, after a change of the
-    /// local or the trusted chain.
+    /// Decides which bodies, receipts and access lists to keep and to download, after a chain has changed.
     ///
     /// - Parameter changed: the number from which a reorganization may have replaced blocks; nil if there was none.
     mutating func recordsChanged(from changed: UInt64? = nil) {
@@ -127,15 +126,13 @@ extension EthNode {
 
     // MARK: The state
 
-    /// Announces that this node serves state, if it has the head state. A non-executing node at genesis doesn't
-    /// announce it, because no peer requests the genesis state.
+    /// Announces that this node serves the head state, unless it is a non-executing node at genesis.
     mutating func announceState() {
         guard !chain.state.isBehind(chain.head), configuration.executor != nil || chain.head.number > 0 else { return }
         node.withSnap { $0.announce(&$1) }
     }
 
-    /// Adopts a state that no chain job has written, such as a downloaded one. `StateCatchUp` then advances it to the
-    /// head.
+    /// Adopts a state that no chain job has written, such as a downloaded one, for `StateCatchUp` to advance.
     mutating func adoptState(after block: BlockID) {
         downloads.oldAccessLists.restart()
         chain.state.replaced(block, isBusy: chain.running != nil)

@@ -108,9 +108,8 @@ extension PeerBook {
         return duplicates.allows(link, as: id, in: connections, now: now) ? nil : .alreadyConnected
     }
 
-    /// Returns why a node is refused because of its score, its subnet's score or its ID. Trusted nodes are exempt. So
-    /// are static ones, in effect: adding one lifts its ban, and it is never banned again. Proven contacts
-    /// (`KnownContacts.Entry.isProven`) are exempt from their subnet's score.
+    /// Returns why a node is refused because of its score, its subnet's score or its ID. Trusted and static nodes are
+    /// exempt. Proven contacts (`KnownContacts.Entry.isProven`) are exempt from their subnet's score.
     private func reputationRefusal(of id: NodeID, _ link: ConnectionTable.Link, now: Instant) -> PeerRefusal? {
         guard !trusted.contains(id) else { return nil }
         let state = standings[id]?.state(table, now: now) ?? .clear

@@ -20,9 +20,7 @@ extension PeerBook {
     }
 
     /// Handles a closed connection. Has no effect if the book closed it.
-    ///
-    /// `CloseCause.offence` maps the cause to an offence. If an inbound connection fails before the node's identity is
-    /// proven, only its subnet is penalized, even for a timeout.
+    /// If an inbound connection fails before the node's identity is proven, only its subnet is penalized.
     package mutating func disconnected(_ connection: ConnectionID, _ cause: CloseCause, now: Instant) {
         if let link = connections[connection], let offence = cause.offence, !link.isRelayed, !link.isBrowser,
             !predatesNetworkChange(link, now: now)

@@ -18,8 +18,7 @@ extension PeerBook {
         manualBans.matches(id, at: ip, now: now) && !isOperatorPeer(id)
     }
 
-    /// Whether a node's gossip is currently dropped and its requests are throttled. `NodeCore` enforces both, and
-    /// admits one request every two seconds.
+    /// Whether `NodeCore` currently drops a node's gossip, and throttles it to one request every two seconds.
     package func isIgnored(_ id: NodeID, now: Instant) -> Bool {
         guard !trusted.contains(id), let standing = standings[id] else { return false }
         return standing.isIgnored(table, now: now)

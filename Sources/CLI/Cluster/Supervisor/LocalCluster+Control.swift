@@ -68,9 +68,7 @@ extension LocalCluster {
         try writeFiles()
     }
 
-    /// Rolls back the unproven settings that a killed `add`, `remove` or `restart` command has left.
-    ///
-    /// If the command had stopped the node, the node is started again.
+    /// Rolls back the unproven settings of a killed `add`, `remove` or `restart`, and restarts a node that it stopped.
     mutating func revertAbandonedChange() async throws(ClusterError) {
         guard let (index, fallback) = layout.fallbacks.first, !layout.folder.isChanging else { return }
         if case .stopping = members[index].state { return }

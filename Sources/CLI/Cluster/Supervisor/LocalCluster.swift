@@ -48,9 +48,7 @@ public struct LocalCluster {
         view.showsPropagation = !layout.record.isProofOfStake
     }
 
-    /// Runs the cluster until its `ClusterGoal` is met, `stop` returns true, or an error occurs.
-    ///
-    /// All nodes have exited when it returns.
+    /// Runs the cluster until its `ClusterGoal` is met, `stop` returns true, or an error occurs, and stops all nodes.
     public mutating func run(stop: @Sendable @escaping () -> Bool) async throws(ClusterError) {
         try await run(ControlServer(), stop: stop)
         leave(failed: false)

@@ -11,8 +11,7 @@ extension PeerConnection {
         package let deadline: Instant?
     }
 
-    /// A snapshot of these properties. The getter is mutating so that it works in place: on an optional connection, a
-    /// non-mutating getter would copy the whole connection, including its cipher state.
+    /// A snapshot of these properties. A non-mutating getter would copy an optional connection, with its cipher state.
     package var status: Status {
         mutating get {
             Status(

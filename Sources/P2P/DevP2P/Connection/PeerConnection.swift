@@ -110,8 +110,7 @@ public struct PeerConnection: ~Copyable, Sendable {
         begin(with: first, now: now)
     }
 
-    /// Creates an end on a transport that is already encrypted. The nodes authenticate by signing `binding`, the keying
-    /// material exported from the transport's TLS session (`KeyProof`).
+    /// Creates an end on a TLS transport. The nodes sign `binding`, its exported keying material (`KeyProof`).
     ///
     /// - Parameter remoteKey: the key of the dialed peer; nil at the recipient.
     package init(
@@ -155,8 +154,7 @@ public struct PeerConnection: ~Copyable, Sendable {
     /// Whether `takeEvents` would return anything.
     public var hasEvents: Bool { !events.isEmpty }
 
-    /// Whether to read the socket. False after the end, while too many events wait for the node, and while the
-    /// connection is congested.
+    /// Whether to read the socket. False once closed, while congested, and while too many events wait for the node.
     public var wantsRead: Bool {
         !wantsClose && !ingress.isExhausted && output.count < limits.pausingOutputBytes
     }
@@ -213,8 +211,7 @@ public struct PeerConnection: ~Copyable, Sendable {
         return taken
     }
 
-    /// Returns whether a slow transfer from the peer has progressed since the last call (`TransferProgress`). It is
-    /// true at most once a second.
+    /// Returns whether a slow transfer from the peer has progressed since the last call; true at most once a second.
     package mutating func takeProgress() -> Bool { exchange(&progress.isUnreported, with: false) }
 
     /// The maximum capacity of an empty output buffer that is kept for reuse.
@@ -265,8 +262,7 @@ public struct PeerConnection: ~Copyable, Sendable {
 
     /// Ends the connection once; later calls change nothing.
     ///
-    /// - Parameter reason: the reason in the Disconnect to send, which needs a completed key exchange; nil to close
-    ///   without one.
+    /// - Parameter reason: the reason for a Disconnect, which needs a completed key exchange; nil to send none.
     mutating func end(_ cause: CloseCause, telling reason: DisconnectReason? = nil, now: Instant) {
         guard ending == .open else { return }
         let tells = reason != nil && codec != nil

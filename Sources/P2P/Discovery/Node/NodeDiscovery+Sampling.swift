@@ -5,8 +5,7 @@ import SansIO
 
 // Verification on demand, for owners that have set `sample`.
 extension NodeDiscovery {
-    /// The number of live entries or of nodes in the sample, whichever is larger. Lookups are frequent only while it is
-    /// small.
+    /// The larger of the numbers of live entries and of sampled nodes. Lookups are frequent only while it is small.
     var knownCount: Int { max(table.liveCount, sample?.count ?? 0) }
 
     /// Adds a node to the sample, unless it was drawn or reported before. Returns whether it has to wait there.

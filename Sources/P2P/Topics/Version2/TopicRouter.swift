@@ -282,8 +282,7 @@ struct TopicRouter: Sendable {
     }
 
     private mutating func forward(_ entry: MessageLog.Entry, holders: [ConnectionID], _ context: inout RouterContext) {
-        // A larger message travels only over `st.piece/1`. Report it as lost, so that a neighbour that doesn't get its
-        // pieces learns that it has missed a message.
+        // A larger message needs `st.piece/1`. Report it as lost, so that a neighbour without its pieces knows.
         guard entry.bytes.count <= FlowLimits.maxMessageBytes else {
             return report(Item(entry.id, 1), except: holders, context)
         }

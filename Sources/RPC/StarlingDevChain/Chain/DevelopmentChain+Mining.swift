@@ -10,9 +10,8 @@ import Storage
 extension DevelopmentChain {
     /// The maximum number of blocks per request. Each takes about 3 KB of memory or disk.
     private static let maxBlocks: UInt64 = 1_000_000
-    /// The allowed lengths of an `EmptyBlockRun`.
-    ///
-    /// Fewer blocks are mined one by one. More are split into several runs, which bounds the state held in memory.
+    /// The allowed lengths of an `EmptyBlockRun`. Fewer blocks are mined one by one. More are split into several runs,
+    /// which bounds the state held in memory.
     private static let runLengths: ClosedRange<UInt64> = 16...512
 
     /// Changes when blocks are mined. Turning automine on mines the transactions that are waiting.
@@ -107,8 +106,7 @@ extension DevelopmentChain {
             == config.fork(number: head.number, time: head.timestamp)
     }
 
-    /// Whether the blocks after the head will be empty. While fees fall, underpriced transactions may become
-    /// executable.
+    /// Whether the blocks after the head will be empty. Falling fees may make underpriced transactions executable.
     private func staysEmpty() async throws(RPCError) -> Bool {
         guard head.header.transactionsRoot == .emptyTrieRoot else { return false }
         if nextBlock.baseFee == head.header.baseFeePerGas, head.header.excessBlobGas ?? 0 == 0 { return true }

@@ -33,8 +33,7 @@ package actor DevelopmentChain: DevelopmentControl {
         /// The system time at which it was taken.
         let time: Int64
         let head: BlockID
-        /// A block that is both in the snapshot and in the chain: the snapshot's head, unless the chain was rewound
-        /// below that.
+        /// A block in both the snapshot and the chain: the snapshot's head, unless the chain was rewound below it.
         var ancestor: BlockID
     }
 
@@ -158,8 +157,7 @@ package actor DevelopmentChain: DevelopmentControl {
 
     // MARK: Transactions
 
-    /// Adds a transaction to the pool. With automine it is in a block when this returns, unless it waits for an earlier
-    /// nonce.
+    /// Adds a transaction to the pool. With automine it is mined before this returns, unless it has a nonce gap.
     ///
     /// - Parameter sender: the impersonated sender; nil to recover the sender from the signature.
     /// - Throws: the JSON-RPC error for a transaction that is underpriced, refused by the pool, or can't be executed.
