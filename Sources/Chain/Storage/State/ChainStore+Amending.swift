@@ -6,8 +6,7 @@ extension ChainStore {
     /// Modifies the head state as if the head block had made the changes. Earlier states are unaffected, and the next
     /// block builds on the modified state.
     ///
-    /// The state root then differs from the header's, so no other node could follow the chain. Use it only on
-    /// development chains.
+    /// The state root then differs from the header's, so no other node could follow: it is for development chains only.
     ///
     /// - Parameter diff: the changes, committed by the `StateTries` of the head state.
     /// - Throws: `notKept` if there is no state.

@@ -81,8 +81,7 @@ extension WriteBatch {
 }
 
 extension ChainStore {
-    /// Compacts the state tables after a deletion, so that files loaded next go to the bottom level and aren't
-    /// rewritten.
+    /// Compacts the state tables after a deletion, so that files loaded next go straight to the bottom level.
     public func compactState() throws(StorageError) {
         for column in Self.stateColumns { try store.compact(column) }
     }

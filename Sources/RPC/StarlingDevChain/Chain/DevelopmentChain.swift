@@ -77,8 +77,7 @@ package actor DevelopmentChain: DevelopmentControl {
         defaultCoinbase = configuration.producer ?? .zero
         self.startsAtHead = startsAtHead
         settings = BlockSettings(after: head, coinbase: defaultCoinbase, startsAtHead: startsAtHead, now: Self.now)
-        // If an earlier release rewound deeply, the state lags behind the head, and the node's first job repairs it. An
-        // empty change waits for that job.
+        // After a deep rewind by an earlier release, the node's first job repairs the state. An empty change awaits it.
         if try store.stateHead()?.block.hash != head.hash { _ = try await node.change(.amend([])) }
     }
 
