@@ -116,7 +116,7 @@ extension EthNode {
         node.emit(.newHead(head, dropped: result.outcome.droppedBlocks))
         let undone = min(former, UInt64(result.outcome.droppedBlocks))
         if undone > 0 { downloads.states.chainReturned(to: former - undone) }
-        // For a trusted chain, `recordsChanged` has already been called, when its headers were downloaded.
+        // For a trusted chain, the replaced blocks were already reported when its headers were downloaded.
         let isTrusted = if case .trusted = work { true } else { false }
         recordsChanged(from: undone > 0 && !isTrusted ? min(head.number, former - undone) : nil)
         relay.headMoved(&node)

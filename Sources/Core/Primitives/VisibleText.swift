@@ -10,7 +10,8 @@ extension Unicode.Scalar {
     }
 }
 
-/// Escaping of untrusted text for display, so that it can't inject terminal commands or hide content.
+/// Escaping of untrusted text for display, so that it can't inject terminal commands or hide content. All output that
+/// may contain such text must use it.
 extension String {
     /// The text on one line, with hidden characters written as `\n` or `\u{202e}`.
     package var visible: String {

@@ -301,8 +301,8 @@ struct ClusterLayout {
             let keys = [(node.keyPath, node.key)] + (node.signerKey.map { [(node.signerKeyPath, $0)] } ?? [])
             for (path, key) in keys {
                 let text = Hex.encode(key.bytes).utf8
-                // An atomic write syncs to disk twice. For publicly known keys, only a persistent cluster is worth
-                // that.
+                // An atomic write syncs to disk twice. These keys are publicly known, so a temporary cluster uses a
+                // plain write.
                 if folder.isTemporary {
                     try Data(text).write(to: URL(filePath: path, directoryHint: .notDirectory))
                 } else {

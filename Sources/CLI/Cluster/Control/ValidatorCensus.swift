@@ -108,7 +108,8 @@ struct ValidatorCensus {
         let after = quorum.map {
             ValidatorQuorum(consensus, validators: $0.validators.dropLast(skipsVote ? 0 : leaving.count))
         }
-        // Removing only offline validators can't halt the chain, so remaining ones count even if they are offline too.
+        // Removing only offline validators halts nothing as long as the others can return, so in that case the
+        // remaining validators count even if they are offline.
         let left = (leaving.contains(where: isOnline) ? staying.filter(isCurrent) : staying).count(where: isValidator)
         guard status.consensus != NewGenesis.proofOfStake || 3 * left >= 2 * staying.count(where: isValidator) else {
             throw .control(

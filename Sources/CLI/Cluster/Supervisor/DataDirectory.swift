@@ -1,7 +1,7 @@
 import EthService
 import Foundation
 
-/// Locates the files in a node's data directory that a cluster deletes.
+/// Locates files in a node's data directory.
 package enum DataDirectory {
     /// Returns the paths of the files with a validator's signed height.
     package static func signedHeights(in datadir: String) -> [String] {

@@ -3,8 +3,9 @@ import Foundation
 
 /// A binary that may run the nodes of a cluster.
 package enum NodeBinary {
-    /// Whether it is Starling 0.2.0 or later, whose nodes accept a cluster's faults. Runs `--version`, for at most 60
-    /// s.
+    /// Whether it is Starling 0.2.0 or later, whose nodes accept a cluster's faults.
+    ///
+    /// Runs `--version`, for at most 60 s.
     ///
     /// - Parameter isInterrupted: whether to kill the process and give up.
     package static func takesFaults(_ path: String, isInterrupted: () -> Bool) -> Bool {

@@ -16,7 +16,7 @@ package enum Console {
     /// Whether the reader of the output, a pipe or a terminal, has closed it.
     static var isGone: Bool { gone.withLock { $0 } }
 
-    /// The current size of the terminal; nil if the output is a pipe, or a terminal with TERM=dumb.
+    /// The current size of the terminal; nil if the output isn't a terminal, or if TERM=dumb.
     static var size: Size? {
         guard OutputDescriptor.standardOutput.isScreen else { return nil }
         var size = winsize()

@@ -7,7 +7,7 @@ import Storage
 
 /// Finds edits of the genesis file under which the stored blocks may be invalid.
 struct SettingsCheck {
-    /// A setting may change to its value here, because that only relaxes a rule.
+    /// The allowed new values, by setting. Changing a setting to such a value only relaxes a rule.
     private static let relaxations: [String: String] = [
         "zeroBaseFee": "true", "fixedBaseFee": "true", "clique.createemptyblocks": "true",
     ]

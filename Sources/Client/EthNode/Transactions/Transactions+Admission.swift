@@ -109,7 +109,7 @@ extension Transactions {
         }
     }
 
-    /// Returns a transaction of an abandoned block to the pool.
+    /// Adds a transaction of an abandoned block back to the pool.
     ///
     /// A reorganization reads the accounts only of senders that were in the pool when it began. For a sender that was
     /// added since, the pool still has the account from the abandoned block, so the candidate's account replaces it.

@@ -4,7 +4,7 @@ import SansIO
 
 /// The nodes to verify by a ping.
 struct VerificationQueue: Sendable {
-    /// How long after a node was queued it is ignored if it is relayed again with the same endpoint.
+    /// The minimum time before a relayed node is queued again with the same endpoint.
     static let pause = Duration.seconds(600)
 
     struct Candidate: Sendable {

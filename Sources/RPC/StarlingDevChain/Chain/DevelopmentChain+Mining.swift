@@ -78,7 +78,7 @@ extension DevelopmentChain {
         var clock: DevelopmentClock = settings.clock
         if let timestamp { try clock.choose(timestamp, after: head.timestamp) }
         if delaysFirst, let chosen { try clock.advance(by: chosen, after: head.timestamp, now: Self.now) }
-        // The inner limit prevents an overflow, and still lets an excessive span fail the check below.
+        // Capping `step` prevents an overflow. The cap is high enough for an excessive span to fail the check below.
         let span: UInt64 = min(step, 2 * DevelopmentClock.latest / max(1, count - 1)) * (count - 1)
         try DevelopmentClock.check(clock.timestamp(after: head.timestamp, now: Self.now) + span)
         settings.clock = clock

@@ -60,8 +60,8 @@ extension RPCContext {
     fileprivate func blobs(of transactions: [Transaction], matching hashes: Set<Hash32>) async throws(RPCError)
         -> [ArraySlice<UInt8>]
     {
-        // The pool is read before `minedWithSidecars`, because a block is stored just before its transactions move from
-        // the one to the other.
+        // Read the pool first: a block is stored just before its transactions move from the pool to
+        // `minedWithSidecars`, so the other order could miss them.
         let wanted = transactions.flatMap(\.blobHashes).filter { hashes.isEmpty || hashes.contains($0) }
         var found: [Hash32: ArraySlice<UInt8>] = [:]
         for version: UInt8 in [0, 1] {

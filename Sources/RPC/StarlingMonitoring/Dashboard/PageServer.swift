@@ -79,8 +79,8 @@ package actor PageServer {
             if let file = PageFiles.response(for: request.path) { return .respond(file) }
             return .answer { _ in response(await answer(Request(path: request.path, body: nil))) }
         case .POST, .PUT:
-            // Browsers send `Origin` with every POST, so a request without it and without `Content-Type` isn't from
-            // one.
+            // Browsers send `Origin` with every POST, so a request with neither `Origin` nor `Content-Type` comes from
+            // a script, not from a browser.
             let isBare = request["Content-Type"] == nil && request["Origin"] == nil
             // Other origins can't send `application/json` without a CORS preflight, which is refused below.
             guard isBare || request.isJSON,

@@ -19,7 +19,8 @@ package struct StatusPage: Sendable {
     let health: HealthCheck
     /// The host and port of the request.
     let authority: String
-    /// The names of the enabled JSON-RPC methods. Details of `admin_nodeInfo` and `admin_peers` need that method.
+    /// The names of the enabled JSON-RPC methods. The page must not reveal more than they do, so it shows the data of
+    /// `admin_nodeInfo` and of `admin_peers` only if that method is enabled.
     let methods: [String]
     let servesMetrics: Bool
     /// Unix time.

@@ -66,7 +66,7 @@ extension JSON {
     /// One element of admin_peers.
     ///
     /// - Parameters:
-    ///   - chain: the status of the peer's chain; nil if the peer has no `eth` session.
+    ///   - chain: the status of the peer's chain; nil if the peer has no `eth` or `blocks` session.
     ///   - sockets: provides the connection's endpoints and transport.
     ///   - way: the NAT traversal method that established the connection; nil for a direct dial.
     static func peer(_ status: PeerStatus, _ chain: ChainPeerStatus?, sockets: SocketSnapshot, way: Way? = nil) -> JSON

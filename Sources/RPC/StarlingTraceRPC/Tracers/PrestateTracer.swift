@@ -57,8 +57,8 @@ final class PrestateTracer: ResultTracer {
         until isCancelled: () -> Bool
     ) throws(ExecutionError) {
         let transaction = recovered.transaction
-        // The nonce in a call request isn't checked, so derive a new contract's address from the account's, as the EVM
-        // does.
+        // The nonce in a call request isn't checked. Like the EVM, derive a new contract's address from the nonce of
+        // the sender's account.
         let nonce: UInt64 = try state.account(recovered.sender)?.nonce ?? 0
         let recipient = transaction.to ?? Address(ofContractBy: recovered.sender, nonce: nonce)
         if transaction.to == nil { created.insert(recipient) }
