@@ -8,6 +8,7 @@ import EthService
 import Foundation
 import NodeRPC
 import Scenarios
+import StarlingRuntime
 import Synchronization
 
 /// The program `starling`: nodes, local clusters, the simulator and the tools around them.
@@ -43,7 +44,7 @@ public enum StarlingProgram {
     ) async {
         allocator_use_arena_per_thread()
         // If the parent process ignored SIGCHLD, the exit statuses of child processes would be lost.
-        signal(SIGCHLD, SIG_DFL)
+        if SignalTrap.isIgnored(SIGCHLD) { signal(SIGCHLD, SIG_DFL) }
         additions.withLock {
             $0 = Additions(consensus: consensus, capabilities: capabilities, applications: applications)
         }

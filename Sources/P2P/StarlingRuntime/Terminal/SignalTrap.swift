@@ -37,7 +37,7 @@ public final class SignalTrap: @unchecked Sendable {
         }
     }
 
-    private static func isIgnored(_ number: Int32) -> Bool {
+    package static func isIgnored(_ number: Int32) -> Bool {
         var action = sigaction()
         guard sigaction(number, nil, &action) == 0 else { return false }
         // SIG_IGN is the address 1; it can't be compared as a function.

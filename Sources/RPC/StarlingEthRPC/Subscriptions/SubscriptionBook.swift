@@ -8,7 +8,7 @@ import StarlingJSONRPC
 struct Topic: Sendable {
     struct Key: Hashable {
         let subject: Subject
-        /// The number of earlier subscriptions to this subject on the connection, so that duplicates get different IDs.
+        /// Grows with each of a connection's subscriptions to this subject, so that they get different IDs.
         let ordinal: Int
     }
 
