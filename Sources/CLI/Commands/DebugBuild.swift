@@ -1,4 +1,4 @@
-/// The warning of an unoptimized binary, for the commands whose results depend on its speed.
+/// The warning that the binary is unoptimized, for commands whose results depend on its speed.
 enum DebugBuild {
     /// The number of nodes from which a cluster counts as large.
     private static let largeCluster: Int = 10

@@ -36,9 +36,10 @@ public enum StarlingProgram {
         await main(consensus: consensus, capabilities: capabilities, applications: [])
     }
 
-    /// As the other `main`, for a program with transactions of its own (docs/guides/applications.md).
+    /// Runs the command line like the other `main`, with custom applications (docs/guides/applications.md).
     ///
-    /// - Parameter applications: those that a genesis file can name. The chains that this program makes have all of them.
+    /// - Parameter applications: the applications that a genesis file can list. A genesis that this program generates
+    ///   lists all of them.
     public static func main(
         consensus: [any ConsensusPlugin.Type] = [], capabilities: [any Capability] = [], applications: [any Application]
     ) async {

@@ -2,7 +2,7 @@
 enum FormerNames {
     private static let commands: [String: String] = ["verdict": "fuzz"]
 
-    /// The current names of options by their former ones, for each top-level command and its subcommands.
+    /// For each top-level command and its subcommands, maps former option names to current ones.
     static let options: [String: [String: String]] = [
         "chaos": ["for": "duration"],
         "cluster": ["for": "duration", "json": "json-file", "signers": "validators"],

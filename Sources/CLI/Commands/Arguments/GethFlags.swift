@@ -26,7 +26,7 @@ enum GethFlags {
         "--discovery.v4": "v4", "--discovery.v5": "v5", "--v5disc": "v5",
     ]
 
-    /// Returns any command line with Starling's options in place of go-ethereum's.
+    /// Returns the command line with Starling's options in place of go-ethereum's.
     static func replace(in tokens: [ArgumentToken]) throws(ValidationError) -> [ArgumentToken] {
         guard let command = tokens.first?.text, commandsWithNetwork.contains(command) else { return tokens }
         guard command != "node" else { return try translate(tokens) }

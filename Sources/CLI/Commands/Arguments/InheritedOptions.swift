@@ -21,7 +21,8 @@ enum InheritedOptions {
         }
     }
 
-    /// Checks a command line that begins with `cluster`, and returns it as ArgumentParser needs it.
+    /// Checks a command line that begins with `cluster`. Returns it with the `--json-file` of `status` and `info`
+    /// renamed (see `ClusterCommand.JSONOutput`).
     static func check(_ tokens: [ArgumentToken]) throws(ValidationError) -> [ArgumentToken] {
         let subcommands = ClusterCommand.configuration.subcommands.map { $0._commandName }
         let words = Set(tokens.map(\.text))

@@ -1,5 +1,5 @@
-/// The node options after the `--` of `cluster`. They are parsed as values of a private option, because ArgumentParser's completion
-/// scripts would take a subcommand for a positional argument.
+/// The node options after the `--` of `cluster`. They are parsed as values of a private option, because
+/// ArgumentParser's completion scripts would mistake a subcommand for a positional argument.
 enum TrailingOptions {
     static let name: String = "trailing-node-option"
 

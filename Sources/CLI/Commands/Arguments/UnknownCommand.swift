@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// The error for a word in the place of a command that isn't one, with the commands that the user may have meant.
+/// The error for an unknown subcommand, with suggestions.
 struct UnknownCommand: Error, CustomStringConvertible {
     let description: String
 

@@ -9,7 +9,7 @@ extension ClusterCommand {
             help: "Return once all nodes are up, and leave the cluster running. Stop it with 'cluster down'.")
         var background = false
 
-        /// Set for the process in the background.
+        /// Set in the background process, which repeats the command with this flag.
         @Flag(help: .private)
         var detached = false
 

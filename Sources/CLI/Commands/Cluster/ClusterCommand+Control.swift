@@ -32,7 +32,7 @@ extension ClusterCommand {
 
         @OptionGroup var target: Target
 
-        /// Resolves node selectors as faults do. `all` leaves out other clients, whose processes the cluster doesn't control.
+        /// Resolves node selectors. `all` leaves out other clients, whose processes the cluster doesn't control.
         static func names(_ selectors: [String], in roster: Roster) throws(Misstatement) -> [String] {
             let selected: [Int] = try roster.select(selectors.joined(separator: ",")).sorted()
             if selectors != ["all"], let other = selected.first(where: { $0 >= roster.ownCount }) {

@@ -125,7 +125,7 @@ extension NodeBinary {
         return absolute
     }
 
-    /// Calls `takesFaults`, and throws the exit status if the user interrupts it.
+    /// Returns whether a binary supports fault injection (`takesFaults`). Throws the exit status after Ctrl-C.
     static func probe(_ path: String) throws(ExitCode) -> Bool {
         let signals = ClusterCommand.signals
         let result = takesFaults(path) { signals.wasCaught }

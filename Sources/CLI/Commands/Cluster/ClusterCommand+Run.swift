@@ -78,7 +78,7 @@ extension ClusterCommand {
     }
 }
 
-/// A playbook on the terminal: a line for each event, and below them how the nodes stand.
+/// Shows a running playbook on the terminal: a line for each event, and a status line with the nodes' heights.
 private final class PlaybookView: Sendable {
     private let scenario: Scenario
     private let progress = Mutex(ProgressLine())
@@ -98,7 +98,7 @@ private final class PlaybookView: Sendable {
         case .started(let folder, let page):
             say(
                 "\(scenario.nodes) nodes for up to \(Int(scenario.seconds)) s in \(folder)\n"
-                    // Inside its network namespace, no browser could reach the dashboard.
+                    // A browser can't reach the dashboard if the cluster runs in its own network namespace.
                     + ((PublicAddresses.areAvailable ? nil : page).map { "Dashboard: \($0)\n" } ?? ""))
         case .event(let text, let second): say(time(second) + text)
         case .survey(let survey, let second):

@@ -236,7 +236,8 @@ struct ClusterCommand: AsyncParsableCommand {
         }
     }
 
-    /// Catches Ctrl-C from its first use on, which must precede the first child process. A trap per step would lose a signal between steps.
+    /// The Ctrl-C trap that all steps share, so that no signal is lost between them. It is installed on first access,
+    /// which must precede the first child process.
     static let signals: SignalTrap = SignalTrap(alsoAtHangUp: true)
 
     func clusterOptions() throws -> ClusterOptions {

@@ -6,7 +6,7 @@ import Files
 struct PassedNodeOptions {
     let arguments: [String]
 
-    /// Checks the options for nodes, so that an invalid one is reported before any node starts.
+    /// Validates the options, so that an invalid one is reported before any node starts.
     func validate() throws {
         guard !arguments.isEmpty else { return }
         let names = ArgumentToken.tokenize(arguments).filter { $0.longName != nil }.map(\.name)

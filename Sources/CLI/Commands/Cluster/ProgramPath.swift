@@ -1,9 +1,9 @@
 import Files
 import Foundation
 
-/// How another terminal starts this program again, for commands that the user repeats there.
+/// The way to invoke this binary, for printed commands that the user runs in another terminal.
 enum ProgramPath {
-    /// The name if the shell finds this program by it, otherwise the path.
+    /// The binary's name if `PATH` resolves that name to it, otherwise its path.
     static var typed: String {
         let environment = ProcessInfo.processInfo.environment
         return typed(

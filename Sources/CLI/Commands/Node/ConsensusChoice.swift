@@ -4,19 +4,19 @@ import EthCrypto
 import Execution
 import Networks
 
-/// How the program keeps the chain of a network: by one of its consensus and with execution, or else by following blocks that
-/// are decided elsewhere.
+/// The consensus engine and the executor for a network. If no consensus plugin fits its genesis, the engine is
+/// `Follow`, for chains whose fork choice comes from outside the node.
 struct ConsensusChoice {
     let consensus: any ConsensusDriver
     let executor: (any BlockExecutor)?
 
-    /// Whether blocks are decided by a beacon chain or by proof of work, which this program can't check.
+    /// Whether blocks are decided by a beacon chain or by proof of work, which the node can't verify itself.
     var isFollowing: Bool { consensus is Follow }
 
     /// - Parameters:
-    ///   - key: the key to make blocks with; nil for a node that makes none.
+    ///   - key: the validator key; nil for a node that produces no blocks.
     ///   - executor: executes blocks.
-    ///   - keepsUnexecuted: whether blocks that are decided elsewhere are kept as they are.
+    ///   - keepsUnexecuted: whether a node with `Follow` stores blocks without executing them.
     init(
         _ network: NetworkDefinition, key: PrivateKey?, executor: any BlockExecutor = EVMExecutor(),
         keepsUnexecuted: Bool = false
@@ -39,10 +39,10 @@ struct ConsensusChoice {
         (consensus, self.executor) = (follower, keepsUnexecuted ? nil : executor)
     }
 
-    /// Why none of the program's consensus fits a network.
+    /// Returns the error message for a network that no consensus plugin supports.
     private static func obstacle(_ network: NetworkDefinition, isSealing: Bool) -> String {
         let known = StarlingProgram.pluginNames
-        // Besu's changes of settings are a section too.
+        // Besu's `transitions` is a section of the config too, but names no consensus.
         let sections = network.genesis.config.fileSections.keys.filter { $0.lowercased() != "transitions" }.sorted()
         if let name = sections.first(where: { !known.contains($0) }) {
             return

@@ -70,7 +70,7 @@ struct NodeCommand: AsyncParsableCommand {
 
     var usesTorrents: Bool { torrent.port != nil || torrent.bootstrap != nil || sharing.isEnabled }
 
-    /// The ports without which the node doesn't start, in the order in which it opens them.
+    /// The ports that the node must bind to start, in the order in which it binds them.
     var ports: [ChosenPort] {
         var ports = [ChosenPort(option: "--port", port: peers.port)]
         if usesDiscovery {
@@ -144,16 +144,16 @@ struct NetworkOptions: ParsableArguments {
     /// Whether it is a public network that is built in, such as Sepolia.
     var isPublic: Bool { genesis == nil && !isDevnet && Self.knownNetworks.contains(network) }
 
-    /// The networks inside of the program.
+    /// The networks whose genesis files are embedded in the binary.
     private static var knownNetworks: [String] {
         EmbeddedFiles.paths.filter { $0.hasPrefix("Genesis/") && $0.hasSuffix("/genesis.json") }
             .map { String($0.split(separator: "/")[1]) }
     }
 
-    /// Whether it is the network that the program makes by itself.
+    /// Whether the network is the built-in devnet, whose genesis is generated.
     var isDevnet: Bool { genesis == nil && network == "devnet" }
 
-    /// The folder of `--datadir`.
+    /// The data directory, with `~` expanded.
     var folder: String { UserPath.expandingTilde(datadir) }
 }
 
@@ -191,13 +191,13 @@ struct FollowOptions: ParsableArguments {
             """)
     var transfersOnly = false
 
-    /// Whether a person or the peers say which blocks to trust, and no consensus client.
+    /// Whether the fork choice source is `--checkpoint` or `--unsafe-follow`, and not a consensus client.
     private var isTold: Bool { checkpoint != nil || unsafeFollow }
 
-    /// Whether the blocks of a chain that is decided elsewhere are executed.
+    /// Whether the node executes blocks on a chain whose fork choice comes from outside the node.
     var executes: Bool { givenSync != .headers && (!isTold || transfersOnly || givenSync == .snap) }
 
-    /// - Parameter isFollowing: whether the chain is decided elsewhere.
+    /// - Parameter isFollowing: whether the fork choice comes from outside the node (`ConsensusChoice.isFollowing`).
     func sync(isFollowing: Bool) -> SyncMode { givenSync ?? (isFollowing && !isTold && !transfersOnly ? .snap : .full) }
 }
 

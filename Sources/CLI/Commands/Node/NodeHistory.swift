@@ -8,7 +8,7 @@ import StarlingBitTorrent
 import StarlingHistory
 import Storage
 
-/// The task that seeds, fetches or holds history beside a running node.
+/// The background task of a node that seeds or fetches history files, or keeps shards of them.
 struct NodeHistory: Sendable {
     private let flags: HistorySharingFlags
     private let network: NetworkOptions
@@ -36,7 +36,7 @@ struct NodeHistory: Sendable {
         configuration.taskMetrics = { [health] in health.namedMetrics }
     }
 
-    /// Cancel the task, and wait for it, before the node stops.
+    /// Starts the task. Cancel it, and wait for it, before the node stops.
     func start(_ torrents: TorrentNode, beside service: NodeService, logger: Logger) throws -> Task<Void, Never>? {
         let context: HistoryContext = HistoryContext(
             directory: directory, network: TorrentNetwork(torrents), health: health,

@@ -23,7 +23,7 @@ import Storage
 struct NodeRun {
     private let setup: NodeSetup
     private let sealing: SealingOptions
-    /// The file of the validator key; nil if it has none, or is the data directory's own.
+    /// The path of the validator key; nil if there is no key file, or if it is the data directory's default node key.
     private let signerPath: String?
     private let http: HTTPOptions
     private let accessSecret: EngineSecret?
@@ -41,7 +41,7 @@ struct NodeRun {
     private let sharing: HistorySharingFlags
     private let network: NetworkOptions
     private let log: NodeLog
-    /// The ports without which the node doesn't start.
+    /// The ports that the node must bind to start.
     private let ports: [ChosenPort]
 
     init(_ command: NodeCommand) throws {
@@ -66,7 +66,7 @@ struct NodeRun {
         torrents = command.usesTorrents ? try command.torrent.settings(isServer: true) : nil
     }
 
-    /// Runs the node until a signal ends it, or until the database fails for good. While the disk is full, the node waits.
+    /// Runs the node until a signal or a permanent database failure stops it. While the disk is full, the node waits.
     func run(until signals: SignalTrap) async throws {
         let recorder = recording.recorder(for: setup, logger: log.logger)
         defer { recorder?.finish() }
@@ -164,7 +164,7 @@ struct NodeRun {
         return try await TorrentNode(in: service, settings)
     }
 
-    /// - Returns: nil if a signal has come while the chain of an earlier version was taken over.
+    /// - Returns: nil if a signal interrupted the migration of an earlier release's database.
     private func openStore(until signals: SignalTrap) throws -> RocksStore? {
         var folder = ChainFolder(
             path: setup.chainFolder, columns: NodeCore.columns + setup.chain.columns, options: database
@@ -183,7 +183,7 @@ struct NodeRun {
         return store
     }
 
-    /// Lets the program of `--consensus-program` decide on blocks.
+    /// Starts the task that serves the external plugin of `--consensus-program`; nil without that option.
     private func decide(_ service: NodeService) async throws -> Task<Void, Never>? {
         guard let path = setup.consensusProgram else { return nil }
         guard let program = try await ConsensusProgram(path: path, deciding: service) else {
@@ -232,7 +232,7 @@ struct NodeRun {
         }
     }
 
-    /// Serves metrics on a port of their own, if that is wanted.
+    /// Starts the separate metrics server; nil without `--metrics.addr` and `--metrics.port`.
     private func startMetrics(_ service: NodeService, _ node: RunningNode) async throws -> MetricsServer? {
         guard let (host, port) = metrics.ownPort else { return nil }
         return try await MetricsServer.open(node, host: host, port: Int(port), logger: log.logger) {
@@ -313,7 +313,7 @@ struct NodeRun {
 }
 
 extension NodeEvent {
-    /// Whether it can follow from a failure of the database.
+    /// Whether a database failure can cause this event.
     fileprivate var isOfStore: Bool {
         switch (self, event(of: EthNode.self)) {
         case (.peersForgotten, _), (_, .failed?), (_, .sealingFailed?): true

@@ -24,9 +24,9 @@ struct NodeSetup {
     let network: NetworkDefinition
     let node: NodeServiceConfiguration
     let chain: EthConfiguration
-    /// The key to make blocks with; nil for a node that makes none.
+    /// The validator key; nil for a node that produces no blocks.
     let signer: PrivateKey?
-    /// The folder of `--datadir`.
+    /// The data directory.
     let folder: String
     let chainFolder: String
     /// Whether a consensus client is expected.
@@ -35,11 +35,11 @@ struct NodeSetup {
     let transactionFile: String
     /// Whether `--addr` is set.
     let isAddressGiven: Bool
-    /// What is allowed but probably not meant, one sentence each.
+    /// Warnings about settings that are valid, but probably unintended.
     let warnings: [String]
-    /// The socket of the program that decides on blocks; nil if there is none.
+    /// The socket of the external consensus plugin; nil if there is none.
     let consensusProgram: String?
-    /// The capabilities of `--capability`, which external programs serve.
+    /// The capabilities of `--capability`, which sidecar processes serve.
     let reservations: [SidecarReservation]
     /// Nil for a node that admits everyone and has no credential.
     let admission: AdmissionSetup?
@@ -83,7 +83,7 @@ struct NodeSetup {
             throw SetupError("--sync headers: \(network.name) needs block bodies for execution; use --sync full")
         }
         chain.sync = command.following.sync(isFollowing: choice.isFollowing)
-        // Files have the pre-merge history too, which the node otherwise doesn't ask its peers for.
+        // `--history-fetch` implies all history, including the pre-merge blocks that the node skips by default.
         chain.history = command.history.length ?? (command.sharing.historyFetch == nil ? nil : .max)
         chain.stateHistory = command.history.states.length ?? chain.stateHistory
         chain.newestEth = peers.ethVersion
@@ -136,7 +136,7 @@ struct NodeSetup {
     private static func mergeWarning(
         _ network: NetworkDefinition, _ choice: ConsensusChoice, hasChain: Bool
     ) throws(SetupError) -> String? {
-        // go-ethereum needs the field in any case, so files have a value that is never reached.
+        // go-ethereum requires the field, so Clique genesis files often set an unreachable value. Those are accepted.
         guard choice.consensus is Clique, let total = network.genesis.config.terminalTotalDifficulty,
             total < UInt256(UInt64(1) << 32)
         else { return nil }
@@ -260,7 +260,7 @@ struct NodeSetup {
         try command.reach.apply(to: &configuration)
     }
 
-    /// Why the bootnodes aren't used, or may not answer in the version of discovery that was chosen.
+    /// A warning if the bootnodes aren't used, or may not support the chosen discovery version.
     private static func bootnodeWarning(_ options: PeerOptions, _ node: NodeConfiguration) -> String? {
         if !node.discoveryEnabled, options.bootnodes != nil, !node.bootnodes.isEmpty {
             return "--bootnodes has no effect with --nodiscover; list the peers to connect to in --staticnodes"
@@ -311,7 +311,7 @@ struct NodeSetup {
 }
 
 extension NodeSetup {
-    /// Looks at what a start reads before it changes anything: files, addresses and names of nodes.
+    /// Validates the files, addresses and node URLs that startup reads, without changing anything.
     static func review(_ command: NodeCommand) throws {
         let (network, peers) = (try network(command.network), command.peers)
         var random = SystemRandomNumberGenerator()

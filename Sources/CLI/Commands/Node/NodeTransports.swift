@@ -37,7 +37,7 @@ struct NodeTransports {
         }
     }
 
-    /// Call this when the node has started.
+    /// Logs the bound ports. Call it after the node has started.
     func log(to logger: Logger) {
         if let quic { logger.info("QUIC (experimental) on UDP port \(quic.port)") }
         guard let port = browser?.port else { return }

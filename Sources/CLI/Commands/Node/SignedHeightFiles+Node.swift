@@ -7,7 +7,8 @@ import KeyValue
 import NodeCore
 import RocksStore
 
-// The `node` command keeps one file in the data directory, and others that outlive it.
+// The `node` command stores a validator's highest signed height in the data directory. Further copies, beside the key
+// and in `--miner.height-dir`, survive the loss of that directory.
 extension SignedHeightFiles {
     /// The file in a database's directory that marks it as restored or rewound.
     static let rollbackMarker: String = "/ROLLED-BACK"
@@ -22,8 +23,9 @@ extension SignedHeightFiles {
         try open(setup.folder + "/" + name, warn: warn)
         try openOutside(directory: options.heightDirectory, keyPath: keyPath, warn: warn)
 
-        // A new database beside an intact one starts another network with the same keys, as tests often do. Nothing was lost.
-        // A founder needs nobody else to finalize a second chain, so it never gets the benefit of the doubt.
+        // A new database beside an intact one starts another network with the same keys, as tests often do. Nothing was
+        // lost. The only validator of a chain with instant finality is excluded: it could finalize a conflicting chain
+        // alone.
         let isFinalAtOnce = setup.chain.rules.isFinalAtOnce
         if isNewDatabase, !(isOnlyValidator && isFinalAtOnce) {
             for other in try forgetOtherDatabases(exists: RocksStore.isPresent) where isFinalAtOnce {

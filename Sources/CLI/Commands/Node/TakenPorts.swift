@@ -2,7 +2,7 @@ import Cluster
 import NodeNIO
 import NodeRPC
 
-/// A port that a node listens on, by the option that chooses it.
+/// A port that a node listens on, with the option that sets it.
 struct ChosenPort: Hashable {
     /// With its dashes: `--http.port`.
     let option: String
@@ -10,11 +10,11 @@ struct ChosenPort: Hashable {
     var isUDP = false
 }
 
-/// Why a node doesn't start: other programs have some of its ports. All are named at once, each by its option.
+/// The error for ports that other processes use. It lists all of them with their options, and suggests free ones.
 struct TakenPorts: Error, CustomStringConvertible {
     let description: String
 
-    /// The error with the options of taken ports, or as it is if it is another one.
+    /// Converts a "port in use" error to `TakenPorts`, and returns any other error unchanged.
     static func named(_ error: any Error, among chosen: [ChosenPort]) -> any Error {
         Self(error, among: chosen) ?? error
     }
@@ -22,7 +22,7 @@ struct TakenPorts: Error, CustomStringConvertible {
     /// - Parameters:
     ///   - error: why the start has failed.
     ///   - chosen: the ports of the node, in the order in which it opens them.
-    /// - Returns: nil if the error is another one.
+    /// - Returns: nil unless the error says that one of these ports is in use.
     init?(_ error: any Error, among chosen: [ChosenPort], isFree: (ChosenPort) -> Bool = Self.isFree) {
         let taken: UInt16
         switch error {
@@ -31,7 +31,7 @@ struct TakenPorts: Error, CustomStringConvertible {
         default: return nil
         }
         var options: [ChosenPort] = []
-        // The node itself has opened those before.
+        // The earlier ports are skipped, because the node has bound them successfully.
         for port in chosen.drop(while: { $0.port != taken })
         where port.port != 0 && (port.port == taken || !isFree(port)) {
             // TCP and UDP often have one option.

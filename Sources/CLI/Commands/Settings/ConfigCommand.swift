@@ -1,7 +1,7 @@
 import ArgumentParser
 import Foundation
 
-/// The tools for files with options.
+/// The `config` command, which validates and prints configurations.
 struct ConfigCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "config", abstract: "Validate and print options from config files and environment variables.",
@@ -84,7 +84,7 @@ struct ConfigCommand: ParsableCommand {
         return table
     }
 
-    /// The settings of a start, if nothing is wrong with them. Otherwise prints what is.
+    /// Returns the settings that a subcommand would start with. If any is invalid, prints all errors and throws.
     private static func settings(_ name: String, typed: [String]) throws -> Settings {
         let tokens = try RootCommand.resolvingAliases(in: [name] + typed)
         let commandLine = CommandLineSettings(tokens.dropFirst(), try table(name))

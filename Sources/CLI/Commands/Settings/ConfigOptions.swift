@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// Where a subcommand that runs for long finds more options. `Settings` reads them before ArgumentParser does.
+/// The `--config` option of `node`, `cluster` and `dev`. `Settings` reads the files before ArgumentParser runs.
 struct ConfigOptions: ParsableArguments {
     /// The name of the option.
     static let name = "config"

@@ -3,14 +3,15 @@ import Foundation
 /// The settings in environment variables, such as `STARLING_HTTP_PORT`.
 struct SettingVariables {
     static let prefix = "STARLING_"
-    /// Either the file of `--genesis`, or a directory of networks.
+    /// This variable has two meanings: the file of `--genesis`, or a directory of networks, which isn't a setting.
     private static let genesis = "STARLING_GENESIS"
     /// The variables of the systemd unit and of `simulate`, which aren't options.
     static let reserved: Set<String> = ["STARLING_OPTIONS", "STARLING_SCENARIOS"]
 
     private(set) var settings: [Setting] = []
     private(set) var errors: [SettingError] = []
-    /// What has no effect. It isn't refused, because the environment is everybody's: an image may have STARLING_VERSION.
+    /// Warnings about variables that have no effect. They aren't errors, because other software shares the environment:
+    /// a container image may set `STARLING_VERSION`.
     private(set) var warnings: [String] = []
     /// The variables of options that are set to the empty string, as container tools do if their own variable is missing.
     private(set) var empty: [(name: String, option: OptionDefinition)] = []
@@ -58,8 +59,8 @@ struct SettingVariables {
 
     static func areSet(in environment: [String: String]) -> Bool { !candidates(environment).isEmpty }
 
-    /// Removes the variables of options from this process, so that programs it starts don't have them: a cluster's nodes would all
-    /// take the same port and key.
+    /// Removes the variables of options from this process, so that child processes don't inherit them. Otherwise a
+    /// cluster's nodes would all use the same port and key.
     static func remove(from environment: [String: String], _ table: OptionTable) {
         for (name, value) in candidates(environment)
         where table.entry(variable: name) != nil || OptionTable.owner(of: name) != nil {
@@ -67,7 +68,7 @@ struct SettingVariables {
         }
     }
 
-    /// Whether Kubernetes has set it in every container, because a service's name begins with "starling":
+    /// Whether this is a variable that Kubernetes injects for a service whose name begins with "starling", such as
     /// `STARLING_PORT=tcp://10.0.0.1:8545`.
     private static func isOfKubernetes(_ name: String, _ value: String) -> Bool {
         name.contains("_SERVICE_HOST") || name.contains("_SERVICE_PORT")
@@ -75,7 +76,7 @@ struct SettingVariables {
             || name.hasSuffix("_PORT") && value.contains("://")
     }
 
-    /// The value as a file would have it.
+    /// Converts a variable's text to the equivalent config file value.
     private static func value(_ text: String, of option: OptionDefinition) -> TOMLValue {
         if option.isFlag {
             let booleans = [
@@ -86,7 +87,7 @@ struct SettingVariables {
         return option.isRepeated ? .list(HTTPOptions.list(text).map { .text($0) }) : .text(text)
     }
 
-    /// nil if there is nothing of this name.
+    /// Returns whether the path is a directory; nil if it doesn't exist.
     private static func isFolder(_ path: String) -> Bool? {
         var isFolder: ObjCBool = false
         return FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) ? isFolder.boolValue : nil

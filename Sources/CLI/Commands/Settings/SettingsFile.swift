@@ -3,10 +3,10 @@ import Foundation
 
 /// The settings of a file in TOML.
 struct SettingsFile {
-    /// The operator's file for the service of the Debian package.
+    /// The config file that operators edit for the Debian package's service.
     static let ofOperator = "/etc/starling/config.toml"
 
-    /// The files that the service reads, if it is installed: its own first.
+    /// The files that the service reads, if it is installed: the packaged defaults, and then the operator's file.
     static var ofService: [String] {
         guard FileManager.default.fileExists(atPath: ofOperator) else { return [] }
         return ["/usr/share/starling/service.toml", ofOperator].filter { FileManager.default.fileExists(atPath: $0) }
@@ -39,7 +39,7 @@ struct SettingsFile {
                 }
             }
         } catch {
-            // `http = false` beside `[http]`.
+            // If a key is both a value and a table, such as `http = false` beside `[http]`, suggest the key to use.
             let option = error.tableWithValue.flatMap { table.entry($0.joined(separator: "."))?.option }
             let advice = option.map { "; write \($0.key) = … instead" } ?? ""
             errors.append(SettingError(source: .file(path, line: error.line), problem: error.problem + advice))

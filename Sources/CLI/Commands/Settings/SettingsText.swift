@@ -1,10 +1,10 @@
 import Cluster
 
-/// Settings as a file: the text is TOML that `--config` takes.
+/// Formats settings as TOML that `--config` accepts.
 enum SettingsText {
     private static let width = 100
 
-    /// All options of a subcommand with their explanations, each turned off by a `#`.
+    /// All options of a subcommand with their explanations, each commented out.
     static func template(_ table: OptionTable) -> String {
         let command = "\(StarlingProgram.name) \(table.name)"
         var text = """
@@ -24,7 +24,8 @@ enum SettingsText {
         return text
     }
 
-    /// What a start would use, and where each value is from. Options without a default that aren't set are left out.
+    /// The effective configuration, with the source of each value. Options without a default that aren't set are left
+    /// out.
     static func current(_ settings: Settings) -> String {
         var text =
             "# Effective configuration of '\(StarlingProgram.name) \(settings.table.name)'. Defaults are commented out.\n"
@@ -38,7 +39,7 @@ enum SettingsText {
     private static func line(_ option: OptionDefinition, _ settings: Settings) -> String? {
         let given = settings.settings.filter { $0.option == option }
         guard let setting = given.first else { return option.defaultText.map { "#\(option.key) = \($0)" } }
-        // What was typed several times is one list here, or else the last one counts.
+        // The occurrences of a repeatable option form one list. For any other option, the last one wins.
         let value =
             option.isRepeated && given.count > 1 ? .list(given.map(\.value)) : given.last?.value ?? setting.value
         let assignment =
@@ -97,7 +98,7 @@ extension TOMLValue {
 }
 
 extension String {
-    /// Control characters as TOML writes them.
+    /// The text with its control characters as TOML escapes.
     fileprivate var visibleEscapes: String {
         unicodeScalars.map { scalar in
             guard scalar.value < 0x20 || scalar.value == 0x7f else { return String(scalar) }

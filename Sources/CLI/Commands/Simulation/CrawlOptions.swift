@@ -6,7 +6,7 @@ import Swarm
 
 /// The options of `starling simulate crawl`.
 struct CrawlOptions: ParsableArguments {
-    /// The name that stands in the place of a scenario's.
+    /// The word that selects this mode in place of a scenario name.
     static let name = "crawl"
     static let about = "Crawls a network of 50000 discv5 nodes, starting from one ENR."
     /// The share of live nodes that a crawl has to find.

@@ -6,7 +6,7 @@ import Scenarios
 
 /// `starling simulate public-network`.
 enum PublicNetworkSimulation {
-    /// The name that stands in the place of a scenario's.
+    /// The word that selects this mode in place of a scenario name.
     static let name = "public-network"
     static let about = "A new node finds peers among 50000 nodes, and syncs from other clients."
 

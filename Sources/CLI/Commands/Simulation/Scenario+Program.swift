@@ -2,7 +2,7 @@ import Consensus
 import Scenarios
 
 extension Scenario {
-    /// Takes the consensus of this name from the program's, or else the one that the file names.
+    /// Selects the consensus plugin with this name, or else the one that the scenario file names.
     mutating func chooseConsensus(_ chosen: String? = nil) throws(ScenarioError) {
         guard let title = chosen ?? consensusName else { return }
         guard let plugin = StarlingProgram.plugins.first(where: { $0.title == title }) else {
@@ -13,7 +13,7 @@ extension Scenario {
         consensus = plugin
     }
 
-    /// Prints a line about each.
+    /// Prints the name and description of each scenario.
     static func list(_ names: [String]) throws(ScenarioError) {
         for name in names { print(name.padding(to: 22) + (try ScenarioFolder.scenario(name)).about) }
     }

@@ -26,12 +26,13 @@ struct SeedSummary {
         exitCode = Self.worse(exitCode, report.exitCode)
     }
 
-    /// Violated safety is worse than violated liveness, which is worse than an inconclusive run.
+    /// Returns the worse of two exit codes. A failed assertion (1) is the worst, followed by a safety violation (3), a
+    /// liveness violation (4) and an inconclusive run (5).
     private static func worse(_ left: Int32, _ right: Int32) -> Int32 {
         left == 0 || right == 0 ? max(left, right) : min(left, right)
     }
 
-    /// The number of runs that hold, the worst delivery, and the number of failures per checker.
+    /// The number of seeds that pass, the worst delivery and recovery, and the number of failures per check.
     var text: String {
         var parts = ["\(holding) of \(count) seeds pass"]
         if inconclusive > 0 { parts.append("\(inconclusive) inconclusive") }
@@ -47,7 +48,7 @@ struct SeedSummary {
         return ([parts.joined(separator: "; ")] + lines).joined(separator: "\n")
     }
 
-    /// The line of one run, with its failed checkers and the command that repeats it.
+    /// The line of one run, with its failed checks and the command that repeats it.
     static func line(_ report: Report, command: String) -> String {
         let open = report.verdicts.filter { $0.outcome != .holds }
         let delivery = report.delivery.map { "  delivered \(percent($0.share))" } ?? ""

@@ -82,7 +82,7 @@ struct SimulateCommand: ParsableCommand {
             """, valueName: "count"))
     var threads: Int?
 
-    /// One thread carries all that nodes send, so more bring little.
+    /// The limit on the default number of threads. One thread handles all network traffic, so more gain little.
     private static let mostThreads = 8
 
     @Option(

@@ -4,7 +4,7 @@ import Scenarios
 
 /// The options of `starling simulate twins`.
 struct TwinsOptions: ParsableArguments {
-    /// The name that stands in the place of a scenario's.
+    /// The word that selects this mode in place of a scenario name.
     static let name = "twins"
     static let about = "Twins tests of the consensus alone: duplicated validators equivocate like Byzantine ones."
 

@@ -3,16 +3,16 @@ import Files
 import Foundation
 import Primitives
 
-/// Prints on the standard output. In this module it takes the place of Swift's function of this name, so no command can forget
-/// that a part of its text may be a stranger's: hidden characters are written as numbers.
+/// Prints to standard output, with control and invisible characters escaped. It shadows `Swift.print` in this module,
+/// so that no command can forget to escape untrusted text.
 func print(_ text: String, terminator: String = "\n") { Swift.print(text.visibleLines, terminator: terminator) }
 
 func print(_ value: some CustomStringConvertible) { print(value.description) }
 
-/// Prints JSON, which stays JSON.
+/// Prints JSON, with control and invisible characters as JSON escapes.
 func printJSON(_ text: String) { Swift.print(text.visibleJSON, terminator: text.hasSuffix("\n") ? "" : "\n") }
 
-/// Writes a line about something that isn't as the user expects, to the standard error output.
+/// Writes a warning to standard error.
 func warn(_ text: String) { OutputDescriptor.standardError.writeLine("warning: \(text.visible)") }
 
 /// Returns a number with a noun in the singular or plural: "1 block", "2 blocks".
@@ -28,7 +28,7 @@ struct Interruption: Error, CustomStringConvertible {
 }
 
 extension CleanExit {
-    /// Prints one line to standard error, without usage, and exits with 1, or with 130 after Ctrl-C.
+    /// Prints one line to standard error, without usage. Returns the exit code to throw: 1, or 130 after Ctrl-C.
     static func failure(_ text: String, isInterrupted: Bool = false) -> ExitCode {
         OutputDescriptor.standardError.writeLine(text)
         return isInterrupted ? .interrupted : .failure
@@ -36,15 +36,15 @@ extension CleanExit {
 }
 
 extension ExitCode {
-    /// The command has done or found a part only, and has said which.
+    /// The command succeeded only in part, and has reported what is missing.
     static let partial = ExitCode(2)
     /// Ctrl-C stopped the command. Shells report this status for a process that SIGINT kills.
     static let interrupted: ExitCode = .init(130)
 }
 
 extension RootCommand {
-    /// Runs the command of the command line, and ends the program with its status. Messages quote what the user has typed or
-    /// pasted, which may be a stranger's.
+    /// Runs the subcommand, and exits with its status. Error messages quote the user's input, which may have been
+    /// pasted from an untrusted source.
     static func runProgram() async {
         do {
             var command = try parse(

@@ -82,7 +82,7 @@ struct AdmissionFlags: ParsableArguments {
         }
     }
 
-    /// An empty list is refused, because an unset shell variable must not open the network.
+    /// Splits a list, and refuses an empty one, so that an unset shell variable can't lift the restriction.
     private static func list(_ text: String?, _ option: String) throws -> [String]? {
         guard let items = text.map(HTTPOptions.list) else { return nil }
         guard !items.isEmpty else { throw ValidationError("\(option) is empty; give a value, or omit the option") }
@@ -96,7 +96,8 @@ struct AdmissionFlags: ParsableArguments {
 
     func accounts() throws -> AllowlistFile<Address>? { try accountsAllowlist.map { try AllowlistFile(path: $0) } }
 
-    /// Reads the files about peers that the options name. Returns nil if none of the options is set.
+    /// Builds the admission settings, and reads the node allowlist and the credential. Returns nil if no option about
+    /// peer admission is set.
     func setup(for network: NetworkDefinition, key: PublicKey?) throws -> AdmissionSetup? {
         var rules: AdmissionRules = try rules()
         let file = try allowlist.map { try AllowlistFile<EnodeURL>(path: $0) }

@@ -12,7 +12,7 @@ struct AllowlistFile<Entry: AllowlistEntry>: Sendable {
         case toml(key: String, line: Int)
     }
 
-    /// Far above any real network, and quick to reload.
+    /// The limit is far above the size of any real network, yet such a file still reloads quickly.
     static var maxEntries: Int { 100_000 }
 
     let path: String
@@ -92,8 +92,8 @@ struct AllowlistFile<Entry: AllowlistEntry>: Sendable {
         }
     }
 
-    /// Returns the file's text with other entries, in the same format. It keeps comments and other keys, except for
-    /// comments inside a TOML list.
+    /// Returns the file's text with its entries replaced by `changed`, in the same format. It keeps comments and other
+    /// keys, except for comments inside a TOML list.
     func text(with changed: [Entry]) -> String {
         let list: String = "[" + changed.map { "\n  \"\($0)\"" }.joined(separator: ",") + "\n]"
         let lines: [Substring] = text.split(separator: "\n", omittingEmptySubsequences: false)
@@ -111,7 +111,7 @@ struct AllowlistFile<Entry: AllowlistEntry>: Sendable {
                 return entry.map(new.contains) ?? true
             }
             let result: [String] = kept.map(String.init) + changed.filter { !old.contains($0) }.map(\.description)
-            // A file without any bytes counts as truncated.
+            // Even an empty list gets a newline, because `AllowlistWatch` treats an empty file as truncated.
             return result.joined(separator: "\n") + "\n"
         }
     }

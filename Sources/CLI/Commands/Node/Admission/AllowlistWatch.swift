@@ -62,7 +62,8 @@ actor AllowlistWatch<Entry: AllowlistEntry> {
 
     func reload() async throws { try await apply(try EditedFile.exclusively { try read() }) }
 
-    /// Changes the entries, in the file first. If the file is damaged or can't be written, nothing changes.
+    /// Writes the changed entries to the file, and then enforces them. If the file is damaged or can't be written,
+    /// nothing changes.
     func edit(_ change: @Sendable ([Entry]) throws -> [Entry]) async throws {
         let changed = try EditedFile.exclusively {
             let current = try read()

@@ -34,7 +34,8 @@ enum CredentialFile {
         }
     }
 
-    /// Writes to a new file, or to standard output if `path` is nil. An existing file could be a key, so it is kept.
+    /// Writes to a new file, or to standard output if `path` is nil. An existing file could be a key, so it is never
+    /// overwritten.
     static func write(_ encoded: [UInt8], to path: String?) throws {
         let text: String = "0x" + Hex.encode(encoded)
         guard let path else { return print(text) }

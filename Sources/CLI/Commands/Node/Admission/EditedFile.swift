@@ -25,7 +25,8 @@ enum EditedFile {
         let file = FileHandle(fileDescriptor: descriptor, closeOnDealloc: true)
         let size = Int(try file.seekToEnd())
         func blankLines(_ count: Int) -> Data { Data(repeating: 0x0a, count: max(0, count)) }
-        // Blank lines keep the file valid after each step, and a full disk fails the first one.
+        // Padding with blank lines keeps the file valid after each step. On a full disk, the first write fails before
+        // any content has changed.
         try file.write(contentsOf: blankLines(content.count - size))
         try file.seek(toOffset: 0)
         try file.write(contentsOf: content + blankLines(size - content.count))

@@ -3,7 +3,7 @@ import Chain
 import Foundation
 import Networks
 
-/// A chain for tests of contracts.
+/// The `dev` command: a single-node development chain for testing contracts.
 struct DevCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dev",
@@ -53,7 +53,7 @@ struct DevCommand: AsyncParsableCommand {
         completion: Fork.completion, transform: Self.fork(named:))
     var fork: Fork?
 
-    // Not in `GenesisOptions`, where the parser of `cluster` would find -m in a subcommand's `--by -5m`.
+    // These short names aren't in `GenesisOptions`, because `cluster` would parse the `-5m` of `--by -5m` as `-m`.
     @Option(name: .customShort("a"), help: ArgumentHelp("The same as --accounts.", valueName: "count"))
     var shortAccounts: Int?
 

@@ -25,7 +25,7 @@ struct DevRun {
     func run(until signals: SignalTrap) async throws {
         var recipe = try command.chain.recipe()
         guard let store = try openStore(until: signals) else { return }
-        // A chain that is there keeps its first block.
+        // An existing chain keeps its genesis block.
         let first = try ChainStore(store).header(number: 0)
         let setup: DevelopmentSetup =
             if let directory, first != nil {
@@ -85,7 +85,7 @@ struct DevRun {
         return stored ?? command.timestamp ?? max(UInt64(max(0, Date().timeIntervalSince1970)), template ?? 0)
     }
 
-    /// - Returns: nil if a signal has come while the chain of an earlier version was taken over.
+    /// - Returns: nil if a signal interrupted the migration of an earlier release's database.
     private func openStore(until signals: SignalTrap) throws -> (any KeyValueStore)? {
         guard let path = directory else { return MemoryStore() }
         try Folder.make(path)
@@ -95,7 +95,7 @@ struct DevRun {
         return try folder.open(isStopped: { signals.wasCaught })
     }
 
-    /// A node without peers: it listens only where nobody looks for it, and refuses whoever comes.
+    /// The configuration of a node without peers: no discovery, no peer slots, and an ephemeral port on loopback.
     private static var configuration: NodeServiceConfiguration {
         var random = SystemRandomNumberGenerator()
         var node = NodeConfiguration(
@@ -111,11 +111,11 @@ struct DevRun {
         var options = RPCOptions()
         // Calls and estimates may use as much gas as a transaction.
         options.gasCap = max(options.gasCap, genesis.gasLimit)
-        // Who reaches the chain may do everything, so that tests can.
+        // All namespaces are enabled for every client, because tests need them.
         options.namespaces = RPCMethod.namespaces + RPCMethod.developmentNamespaces
         options.allowedOrigins = command.cors.origins
         options.callTime = command.evmTimeout.duration
-        // Containers and other machines call it by names that nobody knows here.
+        // Containers and other machines use host names that aren't known here.
         if IPAddress(command.host)?.isLoopback != true, command.host != "localhost" { options.allowedHosts = ["*"] }
         return options
     }

@@ -2,14 +2,14 @@ import Foundation
 import Logging
 import SansIO
 
-/// Writes the records of swift-log as lines to one output.
+/// A swift-log handler that writes each message as one line to a `LogOutput`.
 struct LineLog: LogHandler {
     let label: String
     let part: LogPart
     let format: LogFormat
     let output: LogOutput
     var metadata: Logger.Metadata = [:]
-    /// That of the output, so that it changes for all loggers at once, while the node runs.
+    /// The level is stored in `output`, so that a change at run time applies to all loggers at once.
     var logLevel: Logger.Level {
         get { output.levels[part] }
         set { output.levels.common = newValue }

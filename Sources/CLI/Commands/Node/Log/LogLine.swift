@@ -4,15 +4,15 @@ import Logging
 /// The message for an event. Its text is created only if it is written.
 struct LogLine {
     let level: Logger.Level
-    /// Identifies lines that count towards the same limit; nil for unlimited ones.
+    /// The key that groups lines under one rate limit; nil for lines without a limit.
     let cause: String?
     let peer: Peer?
-    /// Whether only signers of the chain can cause the line.
+    /// Whether only validators can trigger the line. Such lines have a separate rate in `LogRateLimiter`.
     let isOfChain: Bool
     let subject: LogSubject
     let text: () -> String
 
-    /// A line that others can cause: strangers, or only signers of the chain (`isOfChain`).
+    /// Creates a rate-limited line, for events that other nodes can trigger.
     static func limited(
         _ level: Logger.Level, _ cause: String, of peer: Peer? = nil, about subject: LogSubject = .none,
         isOfChain: Bool = false, _ text: @autoclosure @escaping () -> String

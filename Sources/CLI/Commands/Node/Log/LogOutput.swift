@@ -14,22 +14,22 @@ final class LogOutput: Sendable {
 
     private let output: OutputDescriptor
     private let state = Mutex(State())
-    /// By itself, because a write may wait for the reader.
+    /// The levels have their own lock, because a write holds `state` while it waits for the reader.
     private let minimum = Mutex(LogLevels())
     private let fixedTime = Mutex<Instant?>(nil)
 
-    /// How long a reader may block the node, once. After that, it gets lines only while it reads.
+    /// How many milliseconds a write waits for a slow reader. After a lost line, none waits until one succeeds.
     private static let timeout: Int32 = 100
 
     init(_ output: OutputDescriptor) { self.output = output }
 
-    /// Less important lines aren't written.
+    /// The minimum levels of the lines that are written.
     var levels: LogLevels {
         get { minimum.withLock { $0 } }
         set { minimum.withLock { $0 = newValue } }
     }
 
-    /// The time of the next lines, in a replay; nil for that of the system's clock.
+    /// The timestamp for the next lines in a replay; nil to use the system clock.
     var time: Instant? {
         get { fixedTime.withLock { $0 } }
         set { fixedTime.withLock { $0 = newValue } }

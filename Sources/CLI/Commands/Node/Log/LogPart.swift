@@ -2,12 +2,12 @@ import EthNode
 import Logging
 import NodeCore
 
-/// A part of the node whose lines may have a level of their own, as go-ethereum's packages by debug_vmodule.
+/// A module of the node that can have its own log level, which `debug_vmodule` sets as in go-ethereum.
 enum LogPart: String, CaseIterable {
     /// Blocks and consensus.
     case chain
     case sync
-    /// Who is a peer, and why others aren't.
+    /// Peer connections, refusals, reputation and NAT traversal.
     case peers
     /// TCP connections and datagrams.
     case sockets
@@ -28,15 +28,15 @@ enum LogPart: String, CaseIterable {
     }
 }
 
-/// The least important lines that are written.
+/// The minimum log levels.
 struct LogLevels: Equatable {
-    /// Of all parts without a level of their own.
+    /// The level of all parts that have none of their own.
     var common = Logger.Level.info
     var parts: [LogPart: Logger.Level] = [:]
 
     subscript(part: LogPart) -> Logger.Level { parts[part] ?? common }
 
-    /// By the numbers of `--verbosity`.
+    /// The levels, indexed by their `--verbosity` number.
     static let numbered: [Logger.Level] = [.critical, .error, .warning, .info, .debug, .trace]
     static let names: [String] = ["none", "error", "warning", "info", "debug", "trace"]
 
@@ -47,12 +47,12 @@ struct LogLevels: Equatable {
         return names.firstIndex(of: name == "warn" ? "warning" : name)
     }
 
-    /// Why a text like `peers=4,sync=5` can't be used.
+    /// The error for a malformed list of levels.
     struct InvalidText: Error {
         let words: String
     }
 
-    /// Reads the levels of parts from a text like `peers=4,sync=5`; an empty one has none.
+    /// Parses a list such as `peers=4,sync=5`, which may be empty.
     static func parts(_ text: String) throws(InvalidText) -> [LogPart: Logger.Level] {
         var parts: [LogPart: Logger.Level] = [:]
         for entry in text.split(separator: ",") {

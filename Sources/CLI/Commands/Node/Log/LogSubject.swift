@@ -3,14 +3,14 @@ import Logging
 import Primitives
 import Storage
 
-/// The block and the peer that a line is about. Its message tells them to people, in short; in JSON they are fields.
+/// The block and the peer that a line is about. The message abbreviates them; the JSON format also has them as fields.
 struct LogSubject: Sendable {
-    /// In the metadata of swift-log.
+    /// The subject's key in swift-log's metadata.
     static let key = "subject"
 
     var number: UInt64?
     var hash: Hash32?
-    /// `id` in admin_peers.
+    /// The peer's `id` in `admin_peers`.
     var peer: NodeID?
 
     static let none = LogSubject()
@@ -18,7 +18,7 @@ struct LogSubject: Sendable {
     static func block(_ head: ChainHead) -> LogSubject { block(head.number, head.hash) }
     static func peer(_ peer: Peer) -> LogSubject { LogSubject(peer: peer.id) }
 
-    /// What a line is logged with.
+    /// The metadata that attaches this subject to a line.
     var metadata: Logger.Metadata { [Self.key: .stringConvertible(self)] }
 }
 

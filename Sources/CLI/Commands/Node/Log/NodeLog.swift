@@ -39,12 +39,12 @@ struct NodeLog {
 
     var logger: Logger { logger(of: .node) }
 
-    /// Writes the lines of one part of the node.
+    /// Returns the logger for one part of the node.
     func logger(of part: LogPart) -> Logger {
         Logger(label: "starling") { handler ?? LineLog(label: $0, part: part, format: format, output: output) }
     }
 
-    /// The methods by which the operator changes what is logged while the node runs.
+    /// The JSON-RPC methods that change the log levels at run time.
     var methods: [RPCMethod] {
         let output = output
         return [
@@ -123,7 +123,7 @@ struct NodeLog {
         }
     }
 
-    /// - Parameter error: why the database can't be written; nil if it can again.
+    /// - Parameter error: why the database can't be written; nil once it is writable again.
     func storeChanged(_ error: StorageError?) {
         guard let error else { return logger.info("disk space is available again; the node resumes") }
         logger.error("\(error); \(error.isTemporary ? "the chain is stalled until then" : "the node stops")")
@@ -132,12 +132,12 @@ struct NodeLog {
     func stopping() { logger.info("stopping") }
     func stopped() { logger.info("stopped") }
 
-    /// The maximum number of lines that others can cause. It is higher for debugging.
+    /// A new rate limiter for lines that other nodes can trigger. The debug and trace levels allow ten times as many.
     var limit: LogRateLimiter { LogRateLimiter(factor: logger.logLevel <= .debug ? 10 : 1) }
 
     /// Writes the line of an event, unless the limit for lines of its kind is reached.
     ///
-    /// - Parameter now: the time on a clock that doesn't run backwards.
+    /// - Parameter now: the time on a monotonic clock.
     func report(_ event: NodeEvent, _ limit: inout LogRateLimiter, now: Instant) {
         for (cause, count) in limit.suppressed(now: now) {
             logger.warning("\(count) more lines like '\(cause)' suppressed")

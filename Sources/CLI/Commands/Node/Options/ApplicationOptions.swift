@@ -6,7 +6,7 @@ import Execution
 import Networks
 import Primitives
 
-/// The applications of a chain: the program's own, and programs outside the node (docs/guides/applications.md).
+/// The `--application` option, for applications that run as external plugins (docs/guides/applications.md).
 struct ApplicationOptions: ParsableArguments {
     @Option(
         "application", value: "name@path",
@@ -21,7 +21,7 @@ struct ApplicationOptions: ParsableArguments {
         }
     }
 
-    /// The applications that a chain gets if this program makes its genesis.
+    /// The applications that a generated genesis lists: the external ones, and those built into this binary.
     var names: [String] { Set(programs.map(\.name) + StarlingProgram.applications.map(\.name)).sorted() }
 
     func validate() throws {
@@ -38,8 +38,8 @@ struct ApplicationOptions: ParsableArguments {
         }
     }
 
-    /// The executor of a chain: `contracts`, with the applications that the genesis names. A program outside takes the place of this
-    /// program's application of the same name.
+    /// Returns an executor that combines `contracts` with the applications that the genesis lists. An external plugin
+    /// replaces the built-in application of the same name.
     func executor(of genesis: Genesis, beside contracts: any BlockExecutor) throws(SetupError) -> any BlockExecutor {
         let named = genesis.applications
         var applications: [any Application] = []

@@ -5,7 +5,7 @@ import Foundation
 import Logging
 import NodeRPC
 
-/// The options of the Engine API, by which a consensus client decides on the node's chain. go-ethereum's names work too.
+/// The options of the Engine API, through which a consensus client drives the chain. go-ethereum's names work too.
 struct EngineOptions: ParsableArguments {
     /// go-ethereum's port, which consensus clients assume.
     private static let defaultPort = 8551
@@ -41,7 +41,7 @@ struct EngineOptions: ParsableArguments {
 
     /// Whether a consensus client is expected.
     ///
-    /// - Parameter trust: where the node learns which blocks to trust; nil if it checks them itself.
+    /// - Parameter trust: the fork choice source; nil if the consensus runs inside the node.
     func isWanted(_ trust: TrustSource?) throws(SetupError) -> Bool {
         guard port == nil || trust != nil else {
             throw SetupError(
@@ -56,7 +56,7 @@ struct EngineOptions: ParsableArguments {
 
     /// Starts the server of the Engine API.
     ///
-    /// - Returns: nil if the default port can't be opened. Then the log says so, and the node does without.
+    /// - Returns: nil if the default port can't be opened. The node then logs a warning, and continues.
     func start(
         _ node: RunningNode, secretIn folder: String, beside others: [ChosenPort], logger: Logger,
         onPause: @escaping @Sendable () -> Void

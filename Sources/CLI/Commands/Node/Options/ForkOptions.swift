@@ -2,7 +2,7 @@ import ArgumentParser
 import Chain
 import Networks
 
-/// Options that move forks, named as in go-ethereum.
+/// Options that override the activation times of hard forks, named as in go-ethereum.
 struct ForkOptions: ParsableArguments {
     @Option(
         "override.genesis", value: "file",

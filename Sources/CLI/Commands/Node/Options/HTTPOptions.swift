@@ -102,7 +102,7 @@ struct MetricsOptions: ParsableArguments {
         help: "Port of the separate metrics server. Default: 6060 if --metrics.addr is set.")
     var port: UInt16?
 
-    /// Where metrics are served by themselves; nil if nowhere.
+    /// The address of the separate metrics server; nil if there is none.
     var ownPort: (host: String, port: UInt16)? {
         address == nil && port == nil ? nil : (address ?? "127.0.0.1", port ?? 6060)
     }

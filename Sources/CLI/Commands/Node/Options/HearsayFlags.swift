@@ -3,7 +3,7 @@ import Networks
 import NodeCore
 import NodeLists
 
-/// The options of `starling node` about nodes that are named in DNS.
+/// The options of `starling node` for peer discovery through DNS node lists (EIP-1459) and multicast DNS.
 struct HearsayFlags: ParsableArguments {
     @Option(
         "dns", value: "url",
@@ -22,7 +22,7 @@ struct HearsayFlags: ParsableArguments {
             """)
     var lan = false
 
-    /// Whether the operator has said where to find nodes.
+    /// Whether `--dns` or `--lan` is set.
     var isGiven: Bool { !dns.isEmpty || lan }
 
     func validate() throws {

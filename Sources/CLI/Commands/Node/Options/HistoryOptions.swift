@@ -3,7 +3,7 @@ import KeyValue
 import Storage
 
 struct HistoryOptions: ParsableArguments {
-    /// Deeper reorganizations than this are unheard of where blocks are final after two epochs.
+    /// The minimum of `--history`. Deeper reorgs are unheard of on chains that finalize after two epochs.
     static let minBlocks: UInt64 = 128
 
     @Option(
@@ -16,7 +16,7 @@ struct HistoryOptions: ParsableArguments {
 
     @OptionGroup(section: nil) var states: StateHistoryOptions
 
-    /// As `EthConfiguration.history`.
+    /// The value for `EthConfiguration.history`: `.max` for all blocks, nil without the option.
     var length: UInt64? { history.flatMap(StateHistoryOptions.blocks) }
 
     func validate() throws {

@@ -3,7 +3,8 @@ import StarlingHistory
 
 /// The options of `starling node` for history over BitTorrent (docs/guides/history.md).
 struct HistorySharingFlags: ParsableArguments {
-    /// Blocks that a pruning publisher keeps beyond a file and its depth, for the time that an export takes.
+    /// The blocks that a pruning publisher must keep in addition to one file and `--history-depth`, so that an export
+    /// has time to finish.
     private static let exportMargin: UInt64 = 128
 
     @Option(

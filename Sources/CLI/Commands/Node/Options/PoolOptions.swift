@@ -35,7 +35,7 @@ struct PoolOptions: ParsableArguments {
         completion: .file())
     var blobVerifier: String?
 
-    /// The valid numbers. The pool's memory is bounded in bytes in any case.
+    /// The valid range of the slot and queue counts. The pool's memory is bounded in bytes in any case.
     private static let range = 1...1_000_000
 
     func validate() throws {

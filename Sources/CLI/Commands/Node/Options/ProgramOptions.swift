@@ -3,7 +3,7 @@ import Consensus
 import EthService
 import Execution
 
-/// The programs outside the node that work for its chain (docs/guides/plugins.md).
+/// The options for external execution and consensus plugins (docs/guides/plugins.md).
 struct ProgramOptions: ParsableArguments {
     @Option(
         "executor", value: "path",
@@ -17,12 +17,12 @@ struct ProgramOptions: ParsableArguments {
             + "the consensus \(Self.consensusNames).", completion: .file())
     var consensusPath: String?
 
-    /// The consensus that programs decide on, for sentences.
+    /// The names of the consensus implementations that need an external plugin, for messages.
     static var consensusNames: String {
         ConsensusProgram.plugins.map { $0.title }.joined(separator: ", ") + " or " + ConsensusProgram.consensus
     }
 
-    /// A warning if a validator lacks the program that its consensus needs.
+    /// A warning if a validator lacks the external plugin that its consensus needs.
     func warning(for consensus: any ConsensusDriver) -> String? {
         guard consensusPath == nil, consensus is any ProgramPlugin, consensus.producer != nil else { return nil }
         return "this validator neither proposes nor votes without --consensus-program"

@@ -6,7 +6,7 @@ import NodeNIO
 import Primitives
 import Reach
 
-/// The options of `starling node` about routers and proxies (docs/guides/nat.md).
+/// The options of `starling node` for NAT traversal and proxies (docs/guides/nat.md).
 struct ReachFlags: ParsableArguments {
     @Option(
         "nat", value: "method",
@@ -42,10 +42,10 @@ struct ReachFlags: ParsableArguments {
         help: "Send local transactions to one outbound peer first, to hide that they originate from this node.")
     var hasPrivateTransactions = false
 
-    /// Whether the node must not ask the name server for the node list of its network.
+    /// Whether the node hides its address behind a proxy, and so must not query DNS for the network's node list.
     var hidesAddress: Bool { proxy != nil && !reveals }
 
-    /// Call this after the address to listen on, discovery and hearsay are set.
+    /// Applies the options. Call it after the listen address, discovery and the peer sources are set.
     func apply(to configuration: inout NodeServiceConfiguration) throws {
         let listening = IPAddress(configuration.bindHost)
         configuration.node.advertisedIP = listening.flatMap { $0.isUnspecified ? nil : $0 } ?? .loopback
@@ -85,7 +85,7 @@ struct ReachFlags: ParsableArguments {
         configuration.node.addresses.learned.subtract(AddressFamilies(families))
     }
 
-    /// Parses the methods that ask the router, with go-ethereum's spellings; nil for any other value.
+    /// Parses the port mapping methods of `--nat`, with go-ethereum's spellings; nil for any other value.
     private func routerMapping() throws(SetupError) -> PortMapping? {
         let parts: [Substring] = nat.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false)
         let gateway: IPAddress? = parts.dropFirst().first.flatMap { IPAddress(String($0)) }
@@ -107,7 +107,7 @@ struct ReachFlags: ParsableArguments {
         }
     }
 
-    /// The URL may have a password, so errors don't repeat it.
+    /// Parses the value of `--proxy`. Errors don't quote the URL, because it may contain a password.
     static func parseProxy(_ url: String) throws(SetupError) -> SOCKSProxy {
         let rest: Substring? = ["socks5://", "socks5h://"].first(where: url.hasPrefix).map { url.dropFirst($0.count) }
         let parts: [Substring] = rest?.split(separator: "@", omittingEmptySubsequences: false) ?? []

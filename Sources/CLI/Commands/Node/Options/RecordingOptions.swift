@@ -5,7 +5,7 @@ import Foundation
 import Logging
 import Recording
 
-/// The options of `starling node` about its record (docs/guides/replay.md).
+/// The options of `starling node` for recording its inputs (docs/guides/replay.md).
 struct RecordingOptions: ParsableArguments {
     @Option(
         "record", value: "file",
@@ -25,10 +25,10 @@ struct RecordingOptions: ParsableArguments {
 
     private static let limits = 1...1 << 20
 
-    /// The name and version of this program in a record.
+    /// The name and version of this binary, as a recording stores them.
     static var program: String { "\(StarlingProgram.name) \(Version.full)" }
 
-    /// Refuses what a node with a record can't have.
+    /// Validates the options, and refuses external plugins whose responses a recording can't capture.
     func validate(_ node: NodeCommand) throws {
         guard Self.limits.contains(limit) else {
             throw ValidationError("--record-limit must be 1 to \(Self.limits.upperBound) (MiB)")

@@ -1,4 +1,4 @@
-/// A key of a file with its value.
+/// A key-value pair of a TOML file.
 struct TOMLEntry: Hashable {
     /// The parts of the key, those of its table first: `port` in `[http]` is `["http", "port"]`.
     let key: [String]
@@ -8,13 +8,14 @@ struct TOMLEntry: Hashable {
 
 enum TOMLValue: Hashable {
     case text(String)
-    /// The digits with a sign, a fraction or an exponent. Hexadecimal and other integers are decimal here.
+    /// The digits with a sign, a fraction or an exponent. Hexadecimal, octal and binary integers are converted to
+    /// decimal.
     case number(String)
     case boolean(Bool)
     case list([TOMLValue])
 }
 
-/// What is wrong in a line.
+/// An error in a TOML file, with its line number.
 struct TOMLError: Error, Hashable {
     let line: Int
     let problem: String

@@ -1,12 +1,12 @@
-/// The keys and tables of a file: TOML allows each only once, and no table to grow in two places.
+/// Tracks the keys and tables of a file, because TOML forbids defining one twice, or extending a table elsewhere.
 struct TOMLNames {
     private enum Kind: Equatable {
         case value
         /// `[a.b]`.
         case table
-        /// `a`, because of `[a.b]`; `[a]` may follow.
+        /// The table `a` that `[a.b]` implies. `[a]` may still follow.
         case parent
-        /// `a`, because of `a.b = 1`, which only the same section may continue.
+        /// The table `a` that `a.b = 1` implies. Only the same section may extend it.
         case dotted(section: Int)
     }
 
@@ -34,7 +34,7 @@ struct TOMLNames {
     /// Adds the key of a value.
     ///
     /// - Parameters:
-    ///   - depth: how many of its parts are those of its table.
+    ///   - depth: the number of the key's parts that name its table.
     ///   - section: the number of the table in the file.
     mutating func addValue(_ key: [String], depth: Int, section: Int, line: Int) throws(TOMLError) {
         for count in depth + 1..<max(key.count, depth + 1) {

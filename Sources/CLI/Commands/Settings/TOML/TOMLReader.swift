@@ -1,6 +1,7 @@
-/// Reads TOML 1.0 (https://toml.io/en/v1.0.0), but for what no option can be: dates, infinity, and lists or tables in lists.
+/// Reads TOML 1.0 (https://toml.io/en/v1.0.0), except for values that no option takes: dates, infinity, and lists or
+/// tables in lists.
 struct TOMLReader {
-    /// More tables in tables than anybody writes.
+    /// The maximum number of parts in a key, which bounds the nesting of tables.
     private static let maxDepth = 16
 
     private let text: [UInt8]
@@ -68,7 +69,7 @@ struct TOMLReader {
     }
 
     private mutating func inlineTable(_ key: [String]) throws(TOMLError) {
-        // Nothing outside of the braces can add to it, because this number is its own.
+        // A unique section number keeps keys outside the braces from extending the table.
         let outer = section
         section = -position
         defer { section = outer }
@@ -83,7 +84,7 @@ struct TOMLReader {
         return take(",")
     }
 
-    /// The parts between dots.
+    /// Reads a dotted key, and returns its parts.
     private mutating func key() throws(TOMLError) -> [String] {
         var parts: [String] = []
         repeat {
@@ -161,7 +162,7 @@ struct TOMLReader {
 
     // MARK: Text
 
-    /// The text in quotes that begins here: `"…"`, `'…'`, or over several lines with three of them.
+    /// Reads a string: `"…"`, `'…'`, or a multi-line one in triple quotes.
     private mutating func string() throws(TOMLError) -> String {
         let (quote, start) = (text[position], line)
         let isLong = isNext([quote, quote, quote])
@@ -171,7 +172,7 @@ struct TOMLReader {
         while let byte = next {
             switch byte {
             case quote:
-                // Up to two quotes may stand before the three at the end.
+                // Up to two quotes of the content may directly precede the closing three.
                 let count = isLong ? min(5, text[position...].prefix { $0 == quote }.count) : 1
                 position += count
                 guard isLong, count < 3 else {
@@ -195,7 +196,7 @@ struct TOMLReader {
         throw TOMLError(line: start, problem: "the string is missing its closing quote")
     }
 
-    /// What the characters after a backslash mean.
+    /// Reads the escape sequence after a backslash, and returns its bytes.
     private mutating func escape(isLong: Bool) throws(TOMLError) -> [UInt8] {
         let simple: [UInt8: UInt8] = [
             UInt8(ascii: "b"): 0x08, UInt8(ascii: "t"): 0x09, UInt8(ascii: "n"): 0x0a, UInt8(ascii: "f"): 0x0c,
@@ -215,7 +216,7 @@ struct TOMLReader {
                 return Array(String(Character(scalar)).utf8)
             }
         }
-        // At the end of a line, it joins the next one.
+        // In a multi-line string, a backslash at the end of a line skips the whitespace that follows.
         let rest = text[position...].drop { $0 == 0x20 || $0 == 0x09 }
         guard isLong, rest.first == UInt8(ascii: "\n") else {
             throw wrong("invalid escape sequence; write \\\\, or put the string in single quotes")
@@ -230,7 +231,7 @@ struct TOMLReader {
 
     private func isNext(_ bytes: [UInt8]) -> Bool { text[position...].starts(with: bytes) }
 
-    /// Goes on by a byte, which may end a line.
+    /// Advances by one byte, and counts lines.
     private mutating func advance() {
         if text[position] == UInt8(ascii: "\n") { line += 1 }
         position += 1
@@ -257,7 +258,7 @@ struct TOMLReader {
         }
     }
 
-    /// What stands here until a space, a comma, a bracket or a comment.
+    /// Returns the text up to the next whitespace, comma, closing bracket or comment, without consuming it.
     private func word() -> String {
         let end: Set<UInt8> = [0x20, 0x09, 0x0a, 0x2c, 0x5d, 0x7d, 0x23]
         return String(decoding: text[position...].prefix { !end.contains($0) }, as: UTF8.self)
@@ -267,7 +268,7 @@ struct TOMLReader {
 }
 
 extension TOMLValue {
-    /// A value without quotes; nil if it is none.
+    /// Parses a Boolean or a number; nil for any other word.
     init?(word: String) {
         let digits = word.replacing("_", with: "")
         let decimal = /[+-]?(0|[1-9](_?[0-9])*)(\.[0-9](_?[0-9])*)?([eE][+-]?[0-9](_?[0-9])*)?/

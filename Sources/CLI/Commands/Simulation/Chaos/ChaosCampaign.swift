@@ -22,7 +22,7 @@ final class ChaosCampaign: Sendable {
     private let external: ExternalConsensus
     private let shrinks: Bool
     private let count: Int
-    /// Only processes need an orderly end.
+    /// Nil for the simulator, which has no processes to stop after Ctrl-C.
     private let signals: SignalTrap?
     private let tally = Mutex(Tally())
 
@@ -39,7 +39,7 @@ final class ChaosCampaign: Sendable {
                 if index >= jobs { await group.next() }
                 guard !isStopped else { break }
                 group.addTask { await self.judge(playbook) }
-                // Clusters that start at once would take each other's processor and free ports.
+                // Clusters that start at once would compete for the CPU and for free ports.
                 if cluster != nil { try? await Task.sleep(for: .seconds(2)) }
             }
         }
@@ -71,7 +71,8 @@ final class ChaosCampaign: Sendable {
         say(lines.joined(separator: "\n    "))
     }
 
-    /// Writes a playbook, and returns its path. A different file with its name may have been edited, so the new one gets a number.
+    /// Writes a playbook, and returns its path. If a file of that name has other content, the user may have edited it,
+    /// so the new file's name gets a number.
     static func save(_ playbook: ChaosPlaybook, prefix: String = "", copy: Int = 1) throws(FileError) -> String {
         let path = prefix + (copy == 1 ? playbook.fileName : "chaos-\(playbook.seed)-\(copy).json5")
         guard let existing = try? String(contentsOfFile: path, encoding: .utf8) else {
@@ -81,7 +82,7 @@ final class ChaosCampaign: Sendable {
         return existing == playbook.text ? path : try save(playbook, prefix: prefix, copy: copy + 1)
     }
 
-    /// The verdicts that don't hold; nil if the run was stopped.
+    /// Runs a playbook, and returns its failed checks; nil if the run was interrupted.
     private func broken(in playbook: ChaosPlaybook) async -> [Report.Verdict]? {
         guard !isStopped else { return nil }
         do {

@@ -22,7 +22,7 @@ import StarlingAdmission
 import Storage
 import Synchronization
 
-/// Drives a `CombinationRun` in the simulator. It is part of the CLI because the node's log is.
+/// Drives a `CombinationRun` in the simulator. It is in this module because it needs `NodeLog`.
 final class SimulatedCombination {
     private final class Refusals: Sendable {
         let texts: Mutex<[String]> = Mutex([])
@@ -160,7 +160,7 @@ final class SimulatedCombination {
         }
     }
 
-    /// As `SignedHeightFiles`, before a validator starts.
+    /// Reconciles a validator's signed height with its database before it starts, as `SignedHeightFiles` does.
     private func prepare(_ store: any KeyValueStore, of node: Int, isRestored: Bool = false, newestBlock: UInt64? = nil)
         throws
     {
@@ -184,7 +184,7 @@ final class SimulatedCombination {
             tcpPort: Self.port)
     }
 
-    /// The equivalent of the command line that the node has on processes.
+    /// Returns the configuration that matches the node's command line in a run on real processes.
     private func configuration(of index: Int, executor: SlowExecutor) throws -> ChainNodeConfiguration {
         let planned = network.nodes[index]
         let plugin: any ConsensusPlugin.Type = network.has(.qbft) ? QBFT.self : Clique.self

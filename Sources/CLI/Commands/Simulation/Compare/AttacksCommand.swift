@@ -86,7 +86,7 @@ struct AttacksCommand: ParsableCommand {
         var rows: [AttackRow] = []
         var table = TextTable(AttackRow.titles)
         let bar = ProgressLine()
-        // No attackers, the maximum, and bisection to a precision of an eighth.
+        // The progress bar expects one attempt without attackers, one at the maximum, and a bisection down to 1/8.
         let steps = 2 + log2(mostRatio / 0.125).rounded(.up)
         let searches = Double(try chosenAttacks.count * chosenPolicies.count)
         for attack in try chosenAttacks {
@@ -116,7 +116,7 @@ struct AttacksCommand: ParsableCommand {
         try CompareOutput.write(rows, to: output.jsonFile)
     }
 
-    /// The average over all seeds, which run on all cores.
+    /// Returns the share of honest nodes that receive a block in time, averaged over all seeds, which run in parallel.
     static func meanShare(_ policy: RelayPolicy, _ scenario: AttackScenario, seeds: Int) -> Double {
         let shares = Mutex([Double](repeating: 0, count: seeds))
         DispatchQueue.concurrentPerform(iterations: seeds) { index in
@@ -125,7 +125,7 @@ struct AttacksCommand: ParsableCommand {
             let share = scenario.share(policy)
             shares.withLock { $0[index] = share }
         }
-        // In the order of the seeds, so that the sum is reproducible.
+        // The sum is taken in the order of the seeds, so that it is reproducible.
         return shares.withLock { $0.reduce(0, +) } / Double(seeds)
     }
 }

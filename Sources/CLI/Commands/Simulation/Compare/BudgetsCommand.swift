@@ -122,7 +122,7 @@ struct BudgetRow: Codable {
         ]
     }
 
-    /// Lists the other checkers that failed, with the lowest number of hostile nodes at which each did.
+    /// Lists the other invariant checks that failed, with the lowest number of hostile nodes at which each did.
     func printFailures() {
         var first: [String: (attackers: Int, seeds: Int)] = [:]
         for attempt in attempts {

@@ -79,7 +79,7 @@ enum CompareOutput {
         }
     }
 
-    /// The maximum memory of this process so far, in MiB.
+    /// The peak resident memory of this process, in MiB.
     static var peakMemory: Int {
         var usage = rusage()
         getrusage(__rusage_who_t(RUSAGE_SELF.rawValue), &usage)

@@ -4,14 +4,14 @@ import EthNode
 import NodeCore
 import Storage
 
-/// What must hold at each step of a replay, as far as one node can tell.
+/// An invariant that `replay --check` tests at each step, from the events of a single node.
 enum ReplayCheck: String, CaseIterable, ExpressibleByArgument {
     case noOffence = "no-offence"
     case noReorganization = "no-reorg"
     case noRefusedBlock = "no-refused-block"
     case noFailure = "no-failure"
 
-    /// How the event breaks it; nil if it doesn't.
+    /// Describes how an event violates the invariant; nil if it doesn't.
     func breach(by event: NodeEvent) -> String? {
         switch (self, event, event.event(of: EthNode.self)) {
         case (.noOffence, .offence(let peer, let offence), _): "peer \(peer) is penalized for \(offence.rawValue)"

@@ -91,7 +91,8 @@ struct ReplayCommand: ParsableCommand {
         CapabilityConfiguration(capability)
     }
 
-    /// A record names no paths: a stranger's must not choose which files are read.
+    /// Finds the private key for a recorded public key: at `path`, among `known`, or in a file next to the recording.
+    /// Recordings contain no paths, so that an untrusted one can't choose which files are read.
     private func key(
         of wanted: PublicKey, given path: String?, by option: String, beside name: String, among known: [PrivateKey]
     ) throws -> PrivateKey {

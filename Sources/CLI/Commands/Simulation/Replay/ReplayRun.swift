@@ -79,7 +79,7 @@ struct ReplayRun {
     private func report(_ event: NodeEvent, of step: RecordedStep) throws(SetupError) {
         progress.end()
         log.output.time = step.time
-        // A new limit for each line: at the desk none is suppressed.
+        // Each line gets a new rate limiter, so that a replay suppresses none.
         var limit = log.limit
         log.report(event, &limit, now: step.time)
         for check in command.check {

@@ -56,7 +56,7 @@ struct CIDCommand: ParsableCommand {
         }
     }
 
-    /// Finds a mistyped name before the other files are read.
+    /// Checks that a file is readable, so that a mistyped name is reported before any file is hashed.
     private static func check(_ path: String) throws(ArchiveError) {
         guard path != "-", FileName.isExact(path), access(path, R_OK) != 0 else { return }
         throw .unreadable(path: path, reason: InputError.words(errno))

@@ -204,7 +204,7 @@ extension Metainfo {
         do throws(MetainfoError) { try self.init(bytes) } catch { throw SetupError("\(path): \(error)") }
     }
 
-    /// Shows progress meanwhile.
+    /// Creates the torrent of a file or directory, and shows the progress of hashing.
     fileprivate init(hashing path: String, pieceLength: Int? = nil) throws {
         let progress: Mutex<(line: ProgressLine, bytes: Int)> = Mutex((ProgressLine(), 0))
         defer { progress.withLock { $0.line.end() } }
@@ -228,7 +228,7 @@ extension TorrentNode {
         let size = formatSize(status(of: torrent.infoHash)?.totalBytes ?? torrent.totalLength)
         output.writeLine("Seeding \(size) on \(portsText). Ctrl-C stops.")
         while (try? await Task.sleep(for: .seconds(1))) != nil {
-            // A warning has given the reason.
+            // The torrent has failed, and a warning has already given the reason.
             guard let status = status(of: torrent.infoHash) else { throw ExitCode.failure }
             if output.isScreen || status.uploadRate > 0 { progress.show(status) }
         }

@@ -15,7 +15,7 @@ extension Fork {
 
     static var completion: CompletionKind { .list(ofNewChains.map(\.name)) }
 
-    /// The value of `--fork`.
+    /// Parses the value of `--fork`.
     static func option(_ name: String) throws -> Fork {
         guard let fork = Fork(name: name) else { throw ValidationError("use \(namesOfNewChains)") }
         return fork
@@ -36,7 +36,7 @@ extension NetworkDefinition {
 }
 
 extension NetworkOptions {
-    /// The devnet, with the rules that the chain in the datadir has begun with; if there is none, with those of `--fork`.
+    /// Returns the devnet at the genesis fork of the stored chain, or at `--fork` if the data directory has no chain.
     func devnet() throws(SetupError) -> NetworkDefinition {
         let stored = self.fork(ofDevnetAt: folder + "/chain")
         if let stored, let fork, fork != stored {
@@ -47,23 +47,23 @@ extension NetworkOptions {
         return try .devnet(from: stored ?? fork ?? .newest, applications: applications.names)
     }
 
-    /// The fork with which the devnet's chain in a folder has begun; nil if there is no chain, or another network's.
+    /// Returns the genesis fork of the devnet chain at a path; nil if there is no chain, or it is another network's.
     private func fork(ofDevnetAt path: String) -> Fork? {
         let folder = ChainFolder(path: path, columns: ChainFormat.columns) { _ in }
-        // What can't be read is explained when the chain is opened.
+        // Read errors are ignored here, and reported when the chain is opened.
         guard (try? folder.isPresent()) == true,
             let store = try? RocksStore.openForReading(path: path, columns: ChainFormat.columns)
         else { return nil }
         defer { store.close() }
         guard let format = try? ChainFormat(of: store), format.number > 0 else { return nil }
-        // The first release has written another format, and knew no other rules.
+        // The first release used another database format, and supported only London.
         guard let hash = try? ChainStore(store).identity()?.genesisHash else { return .london }
         let candidates = Fork.ofNewChains.filter { fork in
             let network = try? NetworkDefinition.devnet(from: fork, applications: applications.names)
             return network.flatMap { try? GenesisState.block(of: $0.genesis).hash } == hash
         }
         let forks = try? StoredForks(store)
-        // Before London, genesis blocks are the same.
+        // The forks before London have the same genesis block, so the stored fork schedule decides among them.
         return candidates.last { forks?.matches(NetworkDefinition.devnet(from: $0).genesis.config) ?? true }
             ?? candidates.last
     }

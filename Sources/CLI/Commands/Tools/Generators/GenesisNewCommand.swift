@@ -66,7 +66,7 @@ extension GenesisCommand {
             completion: .file())
         var output: String?
 
-        /// Errors of `validate` come with the usage of this command, those of `run` with that of the whole program.
+        /// Checks the options before `run`, so that an error is shown with this command's usage.
         func validate() throws {
             _ = (try validatorAddresses(), try balances())
             try chain.validate(fork: fork)

@@ -63,18 +63,18 @@ struct NewCommand: ParsableCommand {
             throw CleanExit.failure(
                 "new: \(folder) isn't the source of Starling: it has no Package.swift; pass another --source")
         }
-        // The package is in a folder of its own, from where a relative path begins.
+        // The manifest resolves a relative path from the new package's directory, which is one level down.
         let path = folder.hasPrefix("/") ? folder : "../\(folder)"
         let package = PackageTemplate(kind, name: name, source: path)
         do throws(FileError) {
-            // With other versions of its packages, nothing that is built of Starling would be of use.
+            // Starling's Package.resolved is copied, because its build can be reused only with the same dependencies.
             let versions = try? String(contentsOfFile: folder + "/Package.resolved", encoding: .utf8)
             for (path, content) in package.files + (versions.map { [("\(name)/Package.resolved", $0)] } ?? []) {
                 try Folder.make(String(path[..<(path.lastIndex(of: "/") ?? path.endIndex)]))
                 try AtomicFile.write(content.utf8, to: path, replacing: false)
             }
         } catch {
-            // It didn't exist before.
+            // `validate` has checked that the directory didn't exist, so this deletes only the new files.
             try? FileManager.default.removeItem(atPath: name)
             throw CleanExit.failure("new: \(error)")
         }
@@ -118,7 +118,7 @@ struct NewCommand: ParsableCommand {
         print("Tools/swiftpm reuses Starling's build, so only your package is compiled." + tests)
     }
 
-    /// The folder of the package whose build made this program; nil for an installed one.
+    /// The Starling source directory in which this binary was built; nil for an installed binary.
     private static var builtFrom: String? {
         guard let path = Bundle.main.executablePath, let end = path.range(of: "/.build/")?.lowerBound else {
             return nil
@@ -128,7 +128,7 @@ struct NewCommand: ParsableCommand {
     }
 }
 
-/// A package made of Examples/OwnChain and its tests, which are in the program.
+/// The files of a new package, derived from Examples/OwnChain and its tests, which are embedded in the binary.
 struct PackageTemplate {
     /// The files by their paths.
     let files: [(path: String, content: String)]
@@ -142,7 +142,7 @@ struct PackageTemplate {
         capability = String(name.prefix(8))
         let (example, type) = kind == .consensus ? ("Turns", "Consensus") : ("Greeting", "Capability")
         let title = name.prefix(1).uppercased() + name.dropFirst() + type
-        // Longer names first: the others are a part of them.
+        // The example's names and their replacements. Longer names come first, in case they contain a shorter one.
         var words = [
             ("TurnRules", title + "Rules"), (example, title), ("\"\(example.lowercased())\"", "\"\(capability)\""),
             ("own_chain", target.replacingOccurrences(of: "-", with: "_")),
@@ -154,7 +154,7 @@ struct PackageTemplate {
         func renamed(_ text: String) -> String {
             words.reduce(text) { $0.replacingOccurrences(of: $1.0, with: $1.1) }
         }
-        // The example has a consensus and a capability. Each declaration ends with a brace at the margin.
+        // The example has a consensus and a capability. Each declaration ends with an unindented brace.
         let header = "import Starling\n\n"
         let declarations = Self.read("Examples/OwnChain/main.swift").dropFirst(header.count)
             .components(separatedBy: "\n}\n\n").dropLast()
@@ -178,7 +178,7 @@ struct PackageTemplate {
         String(decoding: EmbeddedFiles.content(of: path) ?? [], as: UTF8.self)
     }
 
-    /// The text as a literal of Swift.
+    /// Returns the text as a Swift string literal.
     private static func literal(_ text: String) -> String {
         "\"" + text.replacingOccurrences(of: "\\", with: "\\\\").replacingOccurrences(of: "\"", with: "\\\"") + "\""
     }

@@ -21,7 +21,7 @@ struct HistoryCommand: AsyncParsableCommand {
 
     /// Runs `body` until it returns, or until Ctrl-C cancels it.
     ///
-    /// - Parameter isSeeding: whether the database must exist, and the process serves the DHT.
+    /// - Parameter isSeeding: if true, the database must exist, and the process serves the DHT.
     static func run(
         _ options: NetworkOptions, _ flags: StandaloneTorrentFlags, isSeeding: Bool,
         _ body: @escaping @Sendable (Session) async throws -> Void

@@ -97,7 +97,7 @@ extension NodeRecord {
 }
 
 extension String {
-    /// Spaces appended up to a width.
+    /// Returns the text padded with spaces to a width. At least one space is always appended.
     func padding(to width: Int) -> String {
         count >= width ? self + " " : self + String(repeating: " ", count: width - count)
     }

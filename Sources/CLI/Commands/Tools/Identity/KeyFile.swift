@@ -87,6 +87,6 @@ enum KeyFile {
 }
 
 extension String {
-    /// A single value in a file, without the white space and the quotes that come with it.
+    /// The text without surrounding whitespace and quotes, for a file that contains a single value.
     var bare: String { trimmingCharacters(in: .whitespacesAndNewlines.union(CharacterSet(charactersIn: "\"'"))) }
 }

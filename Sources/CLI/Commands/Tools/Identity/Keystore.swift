@@ -34,7 +34,7 @@ enum Keystore {
     static func decrypt(_ text: [UInt8], password: [UInt8]) throws(SetupError) -> PrivateKey {
         let file: JSON
         do { file = try JSONReader.read(text) } catch { throw SetupError("invalid JSON: \(error)") }
-        // ethers writes the name with a capital.
+        // ethers capitalizes the key: `Crypto`.
         guard file["version"] == .number("3"), let crypto = file["crypto"] ?? file["Crypto"] else {
             throw SetupError("it isn't a keystore of version 3")
         }

@@ -3,7 +3,7 @@ import EthCrypto
 import NodeRecord
 import Primitives
 
-/// The endpoint in a record that an operator signs.
+/// The options for the endpoint in an ENR that `enr new` or `key to-enr` signs.
 struct RecordOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(

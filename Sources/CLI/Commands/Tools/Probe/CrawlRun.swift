@@ -25,7 +25,7 @@ struct CrawlRun {
         var client: String?
         private let isIPv4: Bool
 
-        /// What is written; the family of the address is for the summary.
+        /// `isIPv4` isn't encoded, because only the summary needs it.
         private enum CodingKeys: CodingKey { case id, enode, record, latencyMs, forkId, client }
 
         var summarized: CrawlSummary.Node {
@@ -102,7 +102,7 @@ struct CrawlRun {
         return (reports, open)
     }
 
-    /// Asks the nodes for their Hello, some at a time.
+    /// Dials the nodes, `maxDials` at a time, and records the client ID from each Hello.
     private func addClients(to entries: inout [Entry], _ signals: SignalTrap, _ progress: ProgressLine) async {
         let client = ProbeTarget.client(timeout: .seconds(5))
         let nodes = entries.indices.compactMap { index in

@@ -1,10 +1,10 @@
 import Foundation
 import Primitives
 
-/// A picture of what a crawl has found, as SVG: bars for clients, fork ids, latencies and families of addresses.
+/// An SVG summary of a crawl, with bar charts of clients, fork IDs, latencies and address families.
 struct CrawlSummary {
     struct Node {
-        /// The client id that the node has given; nil if it wasn't asked, or hasn't answered.
+        /// The node's client ID; nil if it wasn't dialed, or didn't respond.
         var client: String?
         var forkID: String?
         let latencyMs: Double
@@ -16,7 +16,7 @@ struct CrawlSummary {
         let bars: [(name: String, count: Int)]
     }
 
-    /// The maximum number of bars in a chart; the rest is one more.
+    /// The maximum number of bars in a chart; the remaining values share one further bar, "others".
     private static let maxBars = 10
     private static let width = 640
     private static let nameWidth = 240
@@ -79,7 +79,7 @@ struct CrawlSummary {
             """
     }
 
-    /// Names come from other nodes: they are cut, and hidden characters are written as numbers.
+    /// Truncates an untrusted name, and escapes it for XML and display.
     private static func escaped(_ name: String) -> String {
         let text = name.visible
         let cut = text.count > 32 ? text.prefix(31) + "…" : text[...]

@@ -147,7 +147,7 @@ extension DNSCommand {
     }
 }
 
-/// How a list is written for a name server.
+/// The options for writing a list as a zone file.
 struct ZoneOptions: ParsableArguments {
     @Option(help: ArgumentHelp("TTL of the TXT records.", valueName: "seconds"))
     var ttl = 86_400

@@ -172,7 +172,7 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
     }
 }
 
-/// The nodes that a tool begins with.
+/// The options that select the bootnodes of a discovery subcommand.
 struct StartOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(

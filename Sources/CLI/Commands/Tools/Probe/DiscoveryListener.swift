@@ -11,8 +11,8 @@ struct DiscoveryListener {
     private let nodes: [DiscoveryNode]
 
     /// - Parameters:
-    ///   - key: that of the first node; the others have new ones. They begin with the first node.
-    ///   - port: that of the first node; the others have the ports after it.
+    ///   - key: the key of the first node. The others get new keys, and use the first node as their bootnode.
+    ///   - ports: the UDP ports, one for each node.
     init(
         _ key: PrivateKey, by version: DiscoveryVersion, host: String, ports: ClosedRange<UInt16>,
         bootnodes: [NodeContact]
@@ -30,7 +30,7 @@ struct DiscoveryListener {
                         host: host,
                         port: port, bootnodes: first.map { [$0] } ?? bootnodes))
                 progress.update(Double(nodes.count) / Double(ports.count), "\(counted(nodes.count, "node")) started")
-                // Each node looks around at its start, which costs some milliseconds; so they don't start all at once.
+                // Starts are staggered, because each node's initial lookup costs some milliseconds.
                 if nodes.count > 1 { try? await Task.sleep(for: .milliseconds(20)) }
             }
         } catch {

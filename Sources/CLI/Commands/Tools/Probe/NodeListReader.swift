@@ -7,7 +7,7 @@ import SansIO
 
 /// Reads whole node lists from DNS, many entries at once, with progress.
 struct NodeListReader {
-    /// Public name servers answer this rate without complaint.
+    /// Public name servers tolerate this rate.
     private static let lookupsPerSecond = 50.0
 
     private var walk: NodeListWalk
@@ -20,7 +20,7 @@ struct NodeListReader {
     /// Lists that were linked to and couldn't be read.
     private var lost: Set<NodeListURL> = []
 
-    /// How often entries are looked up again that no name server had.
+    /// The number of times that missing entries are looked up again.
     private static let retries = 2
 
     /// - Parameter server: the name server as `ip:port`; nil for the system's.

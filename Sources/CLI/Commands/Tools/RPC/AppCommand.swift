@@ -14,7 +14,7 @@ struct AppCommand: AsyncParsableCommand {
             "An application adds its own transaction format alongside Ethereum's; see docs/guides/applications.md.",
         subcommands: [Send.self, Query.self])
 
-    /// A node, one of its chain's applications, and bytes for it.
+    /// The arguments that `app send` and `app query` share: the node, the application and the payload.
     struct Message: ParsableArguments {
         @Argument(help: "Name of the application.") var application: String
 
@@ -25,7 +25,7 @@ struct AppCommand: AsyncParsableCommand {
 
         @OptionGroup var endpoint: RPCEndpoint
 
-        /// Runs `body` with the node, the application's address and the bytes, once the node has said that there is such an application.
+        /// Checks that the chain has the application, and then runs `body` with a client, its address and the payload.
         func deliver(_ body: (RPCClient, Address, [UInt8]) async throws -> Void) async throws {
 
             guard let address = Address(application: application) else {
@@ -115,7 +115,7 @@ struct AppCommand: AsyncParsableCommand {
                 limit = gas
             } else {
                 let call: JSON = ["from": sender, "to": .data(address), "data": .data(payload)]
-                // The state may change until the transaction is executed: this pays for two more slots.
+                // The state may change before execution, so the margin pays for two more storage slots.
                 limit = min(try await number("eth_estimateGas", call), .max - 40_000) + 40_000
             }
             let chainID = try await number("eth_chainId")
@@ -148,7 +148,7 @@ struct AppCommand: AsyncParsableCommand {
 }
 
 extension JSON? {
-    /// A quantity in a node's answer.
+    /// Parses a hexadecimal quantity in a JSON-RPC response.
     fileprivate func number() throws(SetupError) -> UInt64 {
         guard let text = self?.string, let number = UInt64(text.dropFirst(2), radix: 16) else {
             throw SetupError("the node's response is missing a numeric field")

@@ -4,7 +4,7 @@ import Primitives
 
 /// A warning that a change of the validators would leave too few of them running, or none to spare.
 struct VoteRisk {
-    /// Whether the chain halts unless a validator runs that hasn't shown it.
+    /// Whether the quorum would depend on a validator that hasn't proposed a recent block.
     let mayHalt: Bool
     let text: String
 

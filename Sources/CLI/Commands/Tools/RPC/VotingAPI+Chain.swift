@@ -40,7 +40,7 @@ extension VotingAPI {
         return text.flatMap { UInt64($0.dropFirst(2), radix: 16) }
     }
 
-    /// Returns the proposers of as many recent blocks as give each validator a turn; nil if they are unknown.
+    /// Returns the proposers of the latest blocks, enough for each validator to have had a turn; nil if unknown.
     func recentProposers(_ client: RPCClient, validatorCount: Int) async -> Set<Address>? {
         // Clique's signers may seal out of turn.
         let count = UInt64(isClique ? 2 * validatorCount : validatorCount)
