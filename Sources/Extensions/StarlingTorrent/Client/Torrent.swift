@@ -15,11 +15,11 @@ struct Torrent: Sendable {
     /// The reason why it can't continue. The client then removes it.
     private(set) var failure: String?
     private(set) var nextTick: Instant?
-    /// Without its metainfo.
+    /// The request that added the torrent, without its metainfo bytes.
     private(set) var request: TorrentRequest
     private var phase: TorrentStatus.Phase = .metadata
     private var mirrors: MirrorDownload
-    /// The initial check; nil while a job of it runs, and after it.
+    /// The initial check; nil while one of its jobs runs, and once it has finished.
     private var check: FileCheck?
     private var isStalled: Bool = false
     private var uploaded: TransferRate = TransferRate()
@@ -115,7 +115,7 @@ struct Torrent: Sendable {
             needsPeers ? search.next : nil,
             phase == .downloading ? mirrors.nextAttempt(after: now) : nil, phase == .checking ? now : nil,
         ]
-        // What is overdue waits for a limit, and is normally called earlier from that limit's waiting list.
+        // An overdue timer is blocked by a limit, whose waiting list normally wakes the torrent. 10 s is the fallback.
         let due: Instant? = timers.compactMap { $0.map { $0 > now ? $0 : now + .seconds(10) } }.min()
         nextTick = isActive ? now + .seconds(1) : due.map { max($0, now + .seconds(1)) }
     }

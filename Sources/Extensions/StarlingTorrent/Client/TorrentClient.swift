@@ -12,7 +12,7 @@ package struct TorrentClient: SocketProtocol {
     package typealias Command = TorrentCommand
     package typealias Event = TorrentEvent
 
-    /// A uTP packet names no torrent, so it prompts announces only for a client with at most this many.
+    /// A uTP packet names no torrent, so it triggers announces only if the client has at most this many torrents.
     private static let maxHintedTorrents: Int = 16
 
     private var resources: TorrentResources
@@ -21,7 +21,7 @@ package struct TorrentClient: SocketProtocol {
     private var lastKey: TorrentKey = 0
     private var ticks: DeadlineHeap<TorrentKey> = DeadlineHeap()
     private var isStopped: Bool = false
-    /// Whether `removedAll` is owed.
+    /// Whether the event `removedAll` has yet to be emitted.
     private var isRemovingAll: Bool = false
     private var nextUTPHint: Instant = Instant(nanoseconds: 0)
 

@@ -8,7 +8,7 @@ package enum TorrentCommand: Hashable, Sendable {
     /// For a torrent that was added before, it only adds the peers, and repeats the events `metadataReceived` and
     /// `completed` if they apply. If it selects further files, the torrent restarts with both selections.
     case add(TorrentRequest)
-    /// Adds peer addresses. Unless the operator has configured them, they give way to new ones after a failed dial.
+    /// Adds peer addresses. Unless the operator has configured them, new ones can replace them after a failed dial.
     case addPeers(Hash20, [Endpoint], areConfigured: Bool = false)
     /// Closes the torrent's connections, and keeps its files.
     case remove(Hash20)

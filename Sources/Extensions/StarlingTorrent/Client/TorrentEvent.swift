@@ -1,7 +1,7 @@
 package import Primitives
 package import StarlingBencode
 
-/// A notification from a `TorrentClient`. Text from strangers in it is escaped already.
+/// A notification from a `TorrentClient`. Untrusted text in it is already escaped.
 package enum TorrentEvent: Hashable, Sendable {
     case listening(port: UInt16)
     /// The TCP port couldn't be opened. The client still dials.

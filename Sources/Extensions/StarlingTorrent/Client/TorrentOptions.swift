@@ -3,10 +3,10 @@ package struct TorrentOptions: Hashable, Sendable {
     /// The TCP port; 0 for any free one, and nil to accept no connections.
     package var port: UInt16?
     package var maxTorrents: Int = 50_000
-    /// Dials may use three quarters of them.
+    /// The limit on TCP connections. Dialing stops at three quarters of it.
     package var maxConnections: Int = 200
     package var maxPeersPerTorrent: Int = 50
-    /// For one public IPv4 address or IPv6 /48. Dials may use half of them.
+    /// The limit for one public IPv4 address or IPv6 /48. Dialing stops at half of it.
     package var maxConnectionsPerAddress: Int = 16
     package var maxPendingDials: Int = 16
     /// The concurrent jobs that hash existing files.

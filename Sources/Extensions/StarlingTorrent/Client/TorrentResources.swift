@@ -45,7 +45,7 @@ struct TorrentResources: Sendable {
 
     private static let maxReads: Int = 8
     private static let maxFetchesPerMirror: Int = 8
-    /// Blocks stop far below this, so a peer that reaches it doesn't read at all.
+    /// A stream is clogged above this many unsent bytes. Uploads pause far below it, so such a peer isn't reading.
     private static let maxUnsentBytes: Int = SocketEffect.maxUnsentBytes / 2
 
     let options: TorrentOptions
@@ -130,7 +130,8 @@ struct TorrentResources: Sendable {
         waiters[limit]?.order.append(current.key)
     }
 
-    /// Several torrents may try, because the first may not need the capacity any more. The others' timers cover the rest.
+    /// Lets up to eight waiting torrents try again, because the first may no longer need the freed capacity. The other
+    /// torrents retry on their timers.
     mutating func relieve(_ limit: Limit) {
         if waiters[limit] != nil { relieved += repeatElement(limit, count: 8) }
     }
@@ -208,7 +209,7 @@ struct TorrentResources: Sendable {
 
     mutating func send(_ message: PeerWireMessage, to stream: StreamID) { send(message.encoded, to: stream) }
 
-    /// Marks a stream as clogged instead if too much is unsent. Its torrent closes it within a second.
+    /// Sends bytes, or marks the stream as clogged if too much is unsent. Its torrent then closes it within a second.
     mutating func send(_ bytes: [UInt8], to stream: StreamID) {
         guard !bytes.isEmpty, connections[stream]?.isClogged == false else { return }
         guard connections[stream]?.unsentBytes ?? 0 <= Self.maxUnsentBytes else {

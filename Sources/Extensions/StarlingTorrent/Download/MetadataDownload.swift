@@ -66,7 +66,8 @@ struct MetadataDownload: Sendable {
         guard data.count == min(BlockRange.maxLength, size - block * BlockRange.maxLength) else {
             return abandon(peer.stream, &resources)
         }
-        // Memory is reserved as data arrives, so a claimed size costs nothing. The largest attempt gives way.
+        // Memory is reserved as data arrives, so a claimed size costs nothing. If memory is short, the attempt with the
+        // most data is abandoned.
         while !resources.admitsMemory(data.count) {
             guard let largest = attempts.max(by: { $0.blocks.count < $1.blocks.count })?.stream else { return }
             abandon(largest, &resources)

@@ -2,7 +2,8 @@ import Primitives
 import SansIO
 import StarlingSockets
 
-/// Downloads runs of blocks from HTTP mirrors (BEP 19), with one range request for each file that a run covers.
+/// Downloads *runs* (consecutive blocks) from HTTP mirrors (web seeds, BEP 19), with one range request for each file
+/// that a run covers.
 ///
 /// A mirror is first probed with a request for one byte, so a dead one never holds blocks or memory. The length and the
 /// number of its runs then follow its speed.
@@ -158,7 +159,8 @@ struct MirrorDownload: Sendable {
         return transfer(blocks, metainfo.range(of: first).lowerBound..<metainfo.range(of: last).upperBound)
     }
 
-    /// Keeps responses within a few seconds, so that the download shows progress and a failure loses little.
+    /// Adjusts a mirror's run length to keep responses within a few seconds, so that the download shows progress and a
+    /// failure loses little.
     private mutating func adapt(_ index: Int, to time: Duration) {
         let blocks = mirrors[index].runBlocks
         if time < .seconds(2) { mirrors[index].runBlocks = min(Self.maxRunBlocks, 2 * blocks) }

@@ -6,7 +6,7 @@ import StarlingSockets
 enum PieceSource: Hashable, Sendable {
     case peer(Endpoint)
     case mirror(Int)
-    /// Several senders, or those of an earlier run.
+    /// Several senders, or blocks from before a restart.
     case unknown
 }
 
@@ -44,7 +44,7 @@ struct PartialPiece: Sendable {
 
     let index: Int
     let started: Instant
-    /// The number of its copies from several senders that were corrupt.
+    /// How often the piece failed its hash check without a single sender to blame.
     var failures: Int
     /// The supplier that is asked for its blocks. Others help only when they have nothing else to send.
     var owner: Supplier.ID?
@@ -65,7 +65,7 @@ struct PartialPiece: Sendable {
     /// No block before this one is open.
     private var firstOpen: Int = 0
 
-    /// - Parameter stored: the blocks from an earlier run.
+    /// - Parameter stored: the blocks that were stored before a restart.
     init(index: Int, length: Int, failures: Int, stored: Bitfield = Bitfield(), now: Instant) {
         self.index = index
         self.length = length
@@ -93,7 +93,8 @@ struct PartialPiece: Sendable {
     /// The blocks that are requested and haven't arrived, in order.
     var pendingBlocks: [BlockRange] { requested.members.map(range) }
 
-    /// Whether the supplier must start over. One failure isn't enough, because in a busy swarm few unchokes last a whole piece.
+    /// Whether the supplier must download the whole piece again, so that a corrupt copy has one sender. This takes two
+    /// failures, because in a busy swarm few unchokes last a whole piece.
     func restarts(for supplier: Supplier) -> Bool { failures > 1 && source != nil && source != supplier.source }
 
     /// Whether the supplier may continue this piece. A large one that would restart waits for its sender to unchoke again;

@@ -22,14 +22,14 @@ struct PieceDownload: Sendable {
     private var disk: DiskQueue
     /// The pieces that aren't needed, are being hashed, or are being downloaded.
     private var claimed: Bitfield
-    /// For each piece, the number of copies from several senders that were corrupt.
+    /// For each piece, how often it failed its hash check without a single sender to blame.
     private var suspect: [Int: Int] = [:]
     private var partials: [PartialPiece] = []
     /// The memory for the blocks that are requested from peers, buffered, or queued for the disk.
     private var reservedBytes: Int = 0
     /// The number of peers that have each piece. It is empty while none has any, and when all pieces are verified.
     private var availability: [Int32] = []
-    /// Seeds aren't asked for pieces with more holders than this; nil for no limit.
+    /// Seeds (`TorrentPeer.isOrigin`) aren't asked for pieces that more peers than this have; nil for no limit.
     private var maxHoldersForOrigins: Int32?
 
     init(_ storage: TorrentStorage) {
@@ -57,7 +57,7 @@ struct PieceDownload: Sendable {
     /// The missing pieces that no peer has.
     var unavailable: [Int] { needed.members.filter { holders(of: $0) == 0 } }
 
-    /// Continues with the partial pieces of an earlier run.
+    /// Resumes the partial pieces that were stored before a restart.
     mutating func resume(after check: FileCheck, now: Instant) {
         guard !isComplete else { return }
         disk.begin(check.progress, verified: verified)
@@ -78,8 +78,8 @@ struct PieceDownload: Sendable {
         for piece in pieces { availability[piece] += change }
     }
 
-    /// Leaves the seeds' upload to the rarest pieces while the other peers will complete the download within ten seconds
-    /// anyway. Call it once a second, before the peers' rates tick.
+    /// Reserves the seeds' upload for the pieces that only they have, while the other peers will complete the download
+    /// within ten seconds anyway. Call it once a second, before the peers' rates tick.
     mutating func spareOrigins(among peers: [TorrentPeer]) {
         let fromOrigins: Int = peers.reduce(0) { $0 + ($1.isOrigin ? $1.rate.recent : 0) }
         let fromOthers: Int = peers.reduce(0) { $0 + $1.rate.recent } - fromOrigins
@@ -270,7 +270,7 @@ struct PieceDownload: Sendable {
         return candidates.filter { holders(of: $0) == fewest }.randomElement(using: &resources.context.random)
     }
 
-    /// Adds a partial piece, and returns its place.
+    /// Adds a partial piece, and returns its index in `partials`.
     private mutating func begin(_ piece: Int, stored: Bitfield = Bitfield(), now: Instant) -> Int {
         let length = metainfo.length(ofPiece: piece)
         partials.append(
@@ -287,7 +287,7 @@ struct PieceDownload: Sendable {
         }
     }
 
-    /// Removes a partial piece, and returns its index.
+    /// Removes a partial piece, and returns its piece index.
     private mutating func discard(at place: Int) -> Int {
         let piece = partials.remove(at: place)
         if piece.hasFile { disk.append(.discard(piece: piece.index)) }

@@ -85,7 +85,7 @@ enum FileList {
     }
 }
 
-/// Returns a stranger's text for a message: shortened, escaped and in quotes.
+/// Returns untrusted text for a message: shortened, escaped and in quotes.
 func quoted(_ text: String) -> String {
     let start: String = String(String.UnicodeScalarView(text.unicodeScalars.prefix(100)))
     return "\"\(start.visible)\(start.utf8.count < text.utf8.count ? "..." : "")\""

@@ -34,7 +34,7 @@ struct ConnectionTable: Sendable {
     /// The address that limits and bans apply to: one customer has a whole IPv6 subnet.
     static func owner(of ip: IPAddress) -> IPAddress { ip.isV4 || ip.isLAN ? ip : Subnet(ip).first }
 
-    /// 0 for local addresses, where many nodes on one host are normal.
+    /// Returns the number of connections with an address; 0 for local addresses, where many nodes per host are normal.
     func count(at ip: IPAddress) -> Int { counts[Self.owner(of: ip)] ?? 0 }
 
     mutating func insert(_ stream: StreamID, remote: Endpoint, torrent: TorrentKey?, now: Instant) {

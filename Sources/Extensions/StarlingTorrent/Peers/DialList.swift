@@ -48,7 +48,7 @@ struct DialList: Sendable {
                 if source == .lookup, entries[index].isDormant { entries[index].failures = Self.maxFailures - 1 }
                 continue
             }
-            // Unverified addresses leave a quarter of the list to the operator and to lookups.
+            // Addresses from peer exchange leave a quarter of the list to the operator and to lookups.
             let capacity: Int = share == Self.maxPerPeer ? Self.maxEntries * 3 / 4 : Self.maxEntries
             let isOverShare: Bool = entries.count { $0.source == source } >= share
             if isOverShare || entries.count >= capacity {

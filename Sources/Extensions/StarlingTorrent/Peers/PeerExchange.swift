@@ -40,7 +40,7 @@ struct PeerExchange: Sendable {
             .filter { RelayRules.mayName($0.ip, port: $0.port, from: sender) }
     }
 
-    /// Reads the start of two compact lists.
+    /// Parses compact IPv4 and IPv6 peer lists, up to `maxAddresses` entries of each.
     static func endpoints(v4: Bencode?, v6: Bencode?) -> [Endpoint] {
         [(v4?.bytes ?? [], 6), (v6?.bytes ?? [], 18)].flatMap { (bytes: [UInt8], size: Int) in
             (0..<min(bytes.count / size, maxAddresses)).compactMap {

@@ -36,7 +36,8 @@ struct PeerGroup: Sendable {
         peers.append(peer)
         let new: Int = peers.count - 1
         if id == resources.peerID {
-            // The accepting end stays open until the dialing end has read its handshake, and forgotten the address.
+            // This client has dialed itself. The accepting end stays open until the dialing end has read the handshake,
+            // and forgotten the address.
             guard !stream.isAccepted else { return peers[new].lastInterest = Instant(nanoseconds: 0) }
             addresses.remove(remote)
             return close(new, &resources)

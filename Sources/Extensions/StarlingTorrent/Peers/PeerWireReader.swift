@@ -4,7 +4,7 @@ import StarlingBencode
 /// Splits the bytes of a connection into a handshake and messages.
 struct PeerWireReader: Sendable {
     enum Failure: Error, Hashable {
-        /// Foreign clients try an encrypted handshake first, and dial again in plaintext once that is closed.
+        /// Other clients try an encrypted handshake first, and dial again in plaintext once that is closed.
         case notBitTorrent
         case invalidLength(id: UInt8, bytes: Int)
     }

@@ -27,11 +27,13 @@ struct TorrentPeer: Sendable {
     var lastInterest: Instant
 
     var pieces: Bitfield = Bitfield()
-    /// Whether it had all pieces when it connected.
+    /// Whether the peer was already a seed when it connected.
     var isOrigin: Bool = false
     /// The number of its pieces that this client lacks.
     var wantedCount: Int = 0
+    /// Whether this client is interested in the peer. `isInterested` is the peer's interest in this client.
     var isInteresting: Bool = false
+    /// Whether the peer chokes this client. `isChoked` is the other direction.
     var isChoking: Bool = true
     var pipeline: RequestPipeline = RequestPipeline()
     /// The rate of the requested blocks that it has delivered.

@@ -27,14 +27,14 @@ struct DiskQueue: Sendable {
         }
     }
 
-    /// Written pieces are synced at this size or age, which bounds the hashing after a kill.
+    /// Written pieces are synced at this size or age, which bounds how much must be hashed again after a crash.
     private static let syncBytes: Int = 64 << 20
     private static let syncDelay: Duration = .seconds(5)
 
     let storage: TorrentStorage
     /// The size of the blocks that wait or are being written.
     private(set) var bytes: Int = 0
-    /// It is saved before the first write, so a download that has received nothing leaves no files.
+    /// The initial resume data, saved with the first write, so a download that has received nothing leaves no files.
     private var unsaved: ResumeData.Progress?
     private var waiting: [Operation] = []
     private var unsynced: [Int] = []

@@ -11,14 +11,14 @@ struct FileCheck: Sendable {
         var status: FileStatus = FileStatus()
         var isUnchanged: Bool = false
         var isIncomplete: Bool = false
-        /// The numbers of its pieces in which it has bytes other than zero, by the result of the check.
+        /// The number of its pieces that match their hash. All four counts omit pieces in which the file is all zeros.
         var matching: Int = 0
         var differing: Int = 0
-        /// The piece doesn't match, but that may be due to another file or to missing bytes.
+        /// The mismatching pieces whose cause may be another file, missing bytes or an interrupted write.
         var uncertain: Int = 0
         /// The uncertain pieces that an earlier run was writing.
         var interrupted: Int = 0
-        /// Whether one of these pieces is complete and doesn't match.
+        /// Whether one of the file's pieces has all of its bytes, and still doesn't match.
         var mayBeDamaged: Bool = false
     }
 
@@ -68,7 +68,7 @@ struct FileCheck: Sendable {
         for index in storage.selected.members {
             let file = metainfo.files[index]
             let status = try storage.directory.status(of: file.path)
-            // Its pieces could all match, and truncating it could destroy other data.
+            // A longer file is refused: its pieces could all match, and truncating it could destroy other data.
             guard status.length <= file.length else {
                 let problem = "is longer than the torrent's file of \(file.length) bytes; move it away"
                 throw DiskFailure(description: "\(storage.directory.describe(file.path)) \(problem)")

@@ -17,14 +17,15 @@ struct ResumeData: Sendable {
     enum PieceState: UInt8 {
         case unknown
         case absent
-        /// A kill may have interrupted its write.
+        /// The piece is being written, and a crash may have interrupted that.
         case writing
-        /// A power failure may have lost it.
+        /// The piece is written but not synced, so a power failure may have lost it.
         case written
         case durable
     }
 
-    /// The revision of a file after this client's last write or check. While it matches, so do the file's piece states.
+    /// The revision of a file after this client's last write or check. The piece states are valid while the file still
+    /// has it.
     enum Stamp: Equatable {
         case unknown
         case missing

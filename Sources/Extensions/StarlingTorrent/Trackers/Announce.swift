@@ -3,7 +3,7 @@ import StarlingBencode
 
 /// A request to a tracker, with its encodings for HTTP (BEP 3) and UDP (BEP 15).
 struct Announce: Sendable {
-    /// With the numbers of BEP 15.
+    /// The raw values are the event numbers of BEP 15.
     enum Event: UInt32 {
         case periodic
         case completed

@@ -10,7 +10,8 @@ struct Announcer: Sendable {
     private enum Stage: Sendable {
         case queued
         case fetching
-        /// With the response of an HTTP tracker that has named local peers.
+        /// The tracker's host name is being resolved: before a UDP announce, or after an HTTP response (`body`) that
+        /// lists local peers, which only a local tracker may do.
         case resolving(body: [UInt8]?)
         case udp(UDPAnnounce)
     }
@@ -34,7 +35,7 @@ struct Announcer: Sendable {
 
     private static let maxPerTracker: Int = 8
     private static let maxRunning: Int = 512
-    /// No `stopped` announce joins a longer queue.
+    /// A `stopped` announce is dropped if its tracker's queue has this many requests.
     private static let maxQueued: Int = 1024
     /// How long a shutdown waits for a tracker that has responded before, and for a tracker's first response.
     private static let stopTimeout: Duration = .seconds(3)

@@ -34,7 +34,7 @@ struct TrackerList: Sendable {
         trackers.filter { $0.pending == nil }.map { $0.due(isStalled: isStalled) }.min()
     }
 
-    /// Those of trackers that respond come first.
+    /// The trackers' problems as text. Trackers whose last announce failed come last.
     var problems: [String] {
         (trackers.filter { $0.failures == 0 } + trackers.filter { $0.failures > 0 }).compactMap { tracker in
             let problem = tracker.problem ?? (tracker.knowsComplete == nil ? "no response yet" : nil)

@@ -11,8 +11,8 @@ import StarlingSockets
 struct Choker: Sendable {
     /// What a peer has given and taken on its connection, best first.
     private enum Standing: Comparable {
-        /// It has uploaded, and has had nothing in return. It gets a slot at once, or else it would take this client for
-        /// a free rider.
+        /// It has uploaded, and has had nothing in return. It gets a slot at once, or else it would treat this client
+        /// as a free rider.
         case owed
         case uploader
         case untried

@@ -2,7 +2,8 @@ import DequeModule
 import SansIO
 import StarlingSockets
 
-/// The connections of all torrents that have requests queued. They take turns with the bytes that the node grants.
+/// The connections of all torrents that have requests queued. They take turns with the bytes that the node's upload
+/// limits grant (`SocketEffect.requestUpload`).
 ///
 /// A turn lasts to the end of a piece, within limits, because a peer can pass on only complete pieces.
 struct UploadQueue: Sendable {
