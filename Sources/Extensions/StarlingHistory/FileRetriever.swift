@@ -26,9 +26,10 @@ struct FileRetriever {
     private var holders: [Int: [Endpoint]] = [:]
     /// The providers of an earlier whole file, for the same purpose.
     private var providers: [Endpoint] = []
-    /// Holders turn this off: a fresh lookup finds the other holders that have the file, and not mostly the publisher.
+    /// Whether to dial the providers of an earlier file. Holders turn this off, because a fresh lookup finds the other
+    /// holders that have the file, whereas the earlier providers are mostly the publisher.
     var reusesProviders: Bool = true
-    /// The oldest first.
+    /// The downloaded files that are still being shared, oldest first.
     private var shared: [(file: HistoryManifest.File, until: ContinuousClock.Instant)] = []
 
     init(_ context: HistoryContext) { self.context = context }
@@ -47,7 +48,7 @@ struct FileRetriever {
         // A shared copy is verified again, like a partial download.
         await context.network.remove(file.infoHash)
         shared.removeAll { $0.file.infoHash == file.infoHash }
-        // Of the partial downloads, only this file's stay, which bounds the disk use.
+        // The partial downloads of other files are deleted, which bounds the disk use.
         let kept = [file.infoHash] + file.shards + shared.map(\.file.infoHash)
         try context.directory.keep(only: kept.map(\.hex), in: .downloads)
         var paths: [SourcePlan.Source: String] = Dictionary(uniqueKeysWithValues: held.map { (.shard($0), $1) })

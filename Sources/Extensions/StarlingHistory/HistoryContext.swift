@@ -2,7 +2,7 @@ import Primitives
 import StarlingBencode
 import StarlingTorrent
 
-/// What seeding and fetching both work with.
+/// The directory, network, reporting and timing that seeding and fetching share.
 package struct HistoryContext: Sendable {
     package let directory: HistoryDirectory
     let network: any ContentNetwork
@@ -30,6 +30,7 @@ package struct HistoryContext: Sendable {
         progress: @escaping @Sendable (UInt64) -> Void
     ) async throws -> String {
         let folder: String = directory.path(area, infoHash.hex)
+        // The stream carries no values. It finishes when the torrent turns out to exceed `maxBytes`.
         let (excess, sizes): (AsyncStream<UInt64>, AsyncStream<UInt64>.Continuation) = AsyncStream.makeStream()
         let result: Result<Metainfo?, any Error> = await withThrowingTaskGroup(of: Metainfo?.self) { group in
             group.addTask {

@@ -21,7 +21,7 @@ package struct HistoryDirectory: Sendable {
         case orphaned
         /// The file that is being downloaded from a mirror.
         case imports
-        /// This and the following areas have one subdirectory for each info hash.
+        /// Manifests. Like `shards` and `downloads`, this area has one subdirectory for each info hash.
         case manifests
         case shards
         case downloads
@@ -43,7 +43,8 @@ package struct HistoryDirectory: Sendable {
         ((try? FileManager.default.contentsOfDirectory(atPath: path(area))) ?? []).sorted()
     }
 
-    /// Deletes everything else in an area. Never use it for `files` or `shards`, which may have the only copy of a block.
+    /// Deletes all entries of an area except `kept`. Never use it for `files` or `shards`, which may have the only copy
+    /// of a block.
     func keep(only kept: some Sequence<String>, in area: Area) throws {
         for name in Set(names(in: area)).subtracting(kept) {
             try FileManager.default.removeItem(atPath: path(area, name))
@@ -54,7 +55,7 @@ package struct HistoryDirectory: Sendable {
         if FileStamp(path(area, name)) != nil { try FileManager.default.removeItem(atPath: path(area, name)) }
     }
 
-    /// Moves a file over any other of that name, and waits for the disk.
+    /// Moves a file over any other of that name, and syncs it to disk.
     static func move(_ source: String, to name: String, in directory: String) throws {
         let target = "\(directory)/\(name)"
         try Folder.make(directory)

@@ -1,4 +1,4 @@
-/// A report for the operator. Its text may contain names from a stranger's manifest.
+/// A report for the operator. Its text may contain names from an untrusted manifest.
 package enum HistoryEvent: Hashable, Sendable {
     package typealias Handler = @Sendable (HistoryEvent) -> Void
 

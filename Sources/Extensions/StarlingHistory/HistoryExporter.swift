@@ -17,12 +17,12 @@ package struct HistoryExporter: Sendable {
 
     let chain: ChainStore
     package internal(set) var layout: HistoryManifest.Layout
-    /// Applies the operator's options to the layout of a manifest that turns up later.
+    /// Applies the operator's options to the layout of an earlier manifest that the seeder merges.
     package var layoutOptions: @Sendable (HistoryManifest.Layout) -> HistoryManifest.Layout = { $0 }
     private let network: String
     private let depth: UInt64
 
-    /// - Parameter network: the start of the file names.
+    /// - Parameter network: the prefix of the file names.
     package init(_ chain: ChainStore, network: String, layout: HistoryManifest.Layout, depth: UInt64) {
         (self.chain, self.network, self.layout, self.depth) = (chain, network, layout, depth)
     }
@@ -63,10 +63,10 @@ package struct HistoryExporter: Sendable {
         return try record(path, name: name, number..<number + 1, block.hash, isSnapshot: true, context.directory)
     }
 
-    /// Moves a complete file to the published ones, over a damaged copy if there is one.
+    /// Moves a complete file into the `files` area, replacing any damaged copy.
     func install(_ source: String, as name: String, _ blocks: Range<UInt64>, _ directory: HistoryDirectory) throws {
         let path = directory.path(.files, name)
-        // A name identifies only the last block, so a longer file of another layout can have the same one.
+        // A file name identifies only the last block, so a longer file of another layout can have the same one.
         if let existing = BlockFile.blocks(ofArchive: path), existing.lowerBound < blocks.lowerBound,
             try max(1, existing.lowerBound) < ChainHistory(chain).firstCompleteBlock()
         {
@@ -107,7 +107,7 @@ package struct HistoryExporter: Sendable {
         let scratch: String = try directory.scratch()
         var (sizes, failure): ([Int: UInt64], (any Error)?) = ([:], nil)
         do {
-            // Unlike `writeShards`, this doesn't wait for the disk.
+            // Unlike `writeShards`, this doesn't sync the shards to disk.
             try layout.code.encode(directory.path(.files, file.name), indices: indices) { _ in
                 failure == nil && !Task.isCancelled
             } output: { index, bytes in

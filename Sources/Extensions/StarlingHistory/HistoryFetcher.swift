@@ -11,8 +11,9 @@ package struct HistoryFetcher {
     private var follower: NameFollower
     private var retriever: FileRetriever
     private var holder: ShardHolder?
-    /// The manifest whose shards the holder has loaded, and the last one whose shards were complete.
+    /// The info hash of the manifest whose shards the holder has loaded.
     private var loaded: Hash20?
+    /// The last manifest for which this node had all of its shards.
     private var held: HistoryManifest?
     /// Files whose wanted blocks are stored, although the node may not have closed their gaps yet.
     private var stored: Set<Hash20> = []
@@ -24,7 +25,7 @@ package struct HistoryFetcher {
         follower = NameFollower(name, genesis: try importer.chain.canonicalHash(0) ?? .zero, context)
     }
 
-    /// Keeps and seeds a share of each file too.
+    /// Makes this node a holder, which also keeps and seeds a share of each file.
     package mutating func hold(_ share: HistoryShare, node: NodeID) {
         holder = ShardHolder(share, of: follower.name, node: node, context)
         retriever.reusesProviders = false
@@ -101,7 +102,8 @@ package struct HistoryFetcher {
         try await holder?.load(current.manifest, infoHash: current.infoHash)
         let chain = importer.chain
         try await holder?.prune(to: current.manifest, chain: chain)
-        // After a later manifest, the node still counts as a holder during its first attempt at the new files.
+        // Only the first load updates the health, so that after a newer manifest the node still counts as a holder
+        // during its first attempt at the new files.
         if loaded == nil { updateHealth() }
         loaded = current.infoHash
     }
@@ -120,7 +122,7 @@ package struct HistoryFetcher {
     )] {
         let head = try importer.head()
         let gaps = try importer.gaps()
-        // Gaps close from the top, and the chain grows from its head.
+        // Files up to the head go newest first, because gaps close downwards. Later files extend the chain in order.
         let files =
             manifest.files.filter { $0.blocks.lowerBound <= head }.reversed()
             + manifest.files.filter { $0.blocks.lowerBound > head }

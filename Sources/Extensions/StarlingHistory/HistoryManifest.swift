@@ -2,7 +2,7 @@ package import Primitives
 import StarlingArchives
 package import StarlingBencode
 
-/// The list of a chain's history files. It tells where to download blocks, and proves nothing about them.
+/// The list of a chain's history files. It only locates blocks, and proves nothing about them.
 ///
 /// docs/specs/history.md describes the encoding.
 package struct HistoryManifest: Hashable, Sendable {
@@ -42,14 +42,14 @@ package struct HistoryManifest: Hashable, Sendable {
 
     /// Mainnet's 3,000 files take 4.5 MB.
     static let maxBytes: Int = 16 << 20
-    /// A file takes at least 170 bytes and 17 values.
+    /// The limit on bencoded values. A file's entry has 17 values in at least 170 bytes.
     private static let maxValues: Int = maxBytes / 10
     private static let maxFileBytes: UInt64 = 1 << 40
     private static let version: Int = 1
 
     package var genesis: Hash32
     package var layout: Layout
-    /// Ascending, without overlaps. Blocks that the publisher lacks are left out.
+    /// The ere files, in ascending order and without overlaps. Blocks that the publisher lacks are left out.
     package var files: [File]
     package var snapshot: File?
 

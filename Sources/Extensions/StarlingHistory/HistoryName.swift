@@ -1,6 +1,7 @@
 package import Primitives
 
-/// The lasting name of a chain's history: the Ed25519 public key under which its newest manifest is published (BEP 46).
+/// The permanent *name* of a chain's history: the Ed25519 public key under which its *publisher* stores the newest
+/// manifest's info hash in the DHT (BEP 46). That signed DHT item is the name's *value*.
 package struct HistoryName: Hashable, Sendable, CustomStringConvertible {
     private static let magnetPrefix: String = "magnet:?xs=urn:btpk:"
 

@@ -14,9 +14,9 @@ package struct HistorySeeder {
     private var retriever: FileRetriever
     /// The newest manifest that this data directory has published.
     private var previous: SignedManifest?
-    /// The newest manifest of the name, until one of this run replaces it.
+    /// The last manifest that `merge` has loaded, until this run publishes its own.
     private var inherited: HistoryManifest?
-    /// The newest known value of the name.
+    /// The newest known DHT value of the name.
     private var newest: SignedValue?
     /// Whether no newer value is to be expected, because the key is unused or the DHT has returned the name.
     private var isNameConfirmed: Bool
@@ -72,7 +72,7 @@ package struct HistorySeeder {
             if let previous { try await files.add(previous.manifest) }
             isLoaded = true
         }
-        // The export doesn't wait for the name, because the node may prune the blocks meanwhile.
+        // The export proceeds even if the name's manifest is unavailable, because the node may prune the blocks soon.
         var obstacle: HistoryError?
         do { try await lookUpName() } catch HistoryError.unavailable(let text) { obstacle = .unavailable(text) }
         try await exportBlocks(includesRest: includesRest)

@@ -57,7 +57,7 @@ struct HolderCensus: Sendable {
         return Redundancy(shares, requiredShards: layout.dataShards)
     }
 
-    /// Combines each index with a number that the node ID determines.
+    /// Returns the port offset that announces each shard index, combined with a holder number from the node ID.
     private func codes(_ indices: [Int], _ layout: HistoryManifest.Layout) -> [Int] {
         guard let node else { return [] }
         let prefix = Int(bigEndianBytes: node.bytes.prefix(3))
@@ -67,6 +67,7 @@ struct HolderCensus: Sendable {
 
     private var currentPeriod: Int { Int(Duration.seconds(Date().timeIntervalSince1970) / context.timing.heartbeat) }
 
+    /// The DHT key under which each holder announces its shard number `slot`, counted from 0, in one period.
     private func key(_ slot: Int, _ period: Int) -> Hash20 {
         Hash20(sha1Of: Array("starling-holder \(name) \(slot) \(period)".utf8)[...])
     }

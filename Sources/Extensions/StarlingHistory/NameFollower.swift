@@ -1,7 +1,7 @@
 import Primitives
 import StarlingDHT
 
-/// Follows a name to its newest manifest, and keeps both available to others.
+/// Resolves a name to its newest manifest, seeds that manifest, and republishes the name's signed value.
 struct NameFollower {
     let name: HistoryName
     private let genesis: Hash32

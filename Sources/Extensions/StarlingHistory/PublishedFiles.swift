@@ -45,7 +45,7 @@ struct PublishedFiles {
     /// Returns whether a file was lost or damaged.
     mutating func removeDamaged() async throws -> Bool { try await seeded.removeDamaged() }
 
-    /// Returns the longest known file for each position, and the newest snapshot.
+    /// Returns a manifest with the longest known file for each range of blocks, and the newest snapshot.
     ///
     /// A file stays listed even if this node has neither it nor its blocks. Only a conflicting canonical block removes it.
     func manifest(_ layout: HistoryManifest.Layout) throws -> HistoryManifest {

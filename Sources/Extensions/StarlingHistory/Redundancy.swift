@@ -3,7 +3,7 @@ struct Redundancy: Hashable, Sendable, CustomStringConvertible {
     let holders: Int
     let distinctShards: Int
     let requiredShards: Int
-    /// The history survives the loss of any this many holders; -1 if the holders can't restore it now.
+    /// The number of holders that can fail, whichever they are; -1 if the holders can't restore the history now.
     ///
     /// It is exact if each holder has one shard or a whole share, and otherwise a lower bound.
     let spareHolders: Int
@@ -13,8 +13,8 @@ struct Redundancy: Hashable, Sendable, CustomStringConvertible {
         self.requiredShards = requiredShards
         holders = shares.count
         distinctShards = Set(shares.joined()).count
-        // After a fatal loss, all survivors' shards are among K - 1 indices. If each holder spreads a weight of 1 over its
-        // indices, the heaviest K - 1 indices bound the number of those survivors.
+        // With K required shards, the history is lost if all survivors' shards are among K - 1 indices. If each holder
+        // spreads a weight of 1 over its indices, the heaviest K - 1 indices bound the number of those survivors.
         var weights: [Int: Double] = [:]
         for share in shares where share.count < requiredShards {
             for index in share { weights[index, default: 0] += 1 / Double(share.count) }

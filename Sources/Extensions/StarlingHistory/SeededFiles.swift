@@ -13,7 +13,7 @@ struct SeededFiles {
 
     /// At one call a second, a pass over mainnet's files takes 12 seconds.
     private static let checksPerCall: Int = 256
-    /// Scrubbing pauses this many times as long as it has worked.
+    /// After hashing a file again, scrubbing (periodic verification) pauses this many times as long as that took.
     private static let scrubPauseFactor: Int = 20
 
     private let context: HistoryContext

@@ -5,9 +5,10 @@ import StarlingArchives
 import StarlingBencode
 import Storage
 
-/// Keeps and seeds a node's shards of each file.
+/// Keeps and seeds a node's Reed-Solomon shards of each file. A node that does this is a *holder*.
 ///
-/// It pins every manifest that describes one of its shards. A shard that no pinned manifest describes is never deleted.
+/// It pins (keeps on disk) every manifest that describes one of its shards. A shard that no pinned manifest describes
+/// is never deleted.
 struct ShardHolder {
     let node: NodeID
     private let share: HistoryShare
@@ -52,7 +53,8 @@ struct ShardHolder {
 
     func missing(of file: HistoryManifest.File) -> [Int] { indices.filter { !seeded.contains(file.shards[$0]) } }
 
-    /// Each holder downloads the files in its own order, so that it finds most of them at another holder.
+    /// Returns a file's sort key. Each holder downloads in its own order, so that it finds most files at another
+    /// holder.
     func rank(of file: HistoryManifest.File) -> Hash32 { Keccak256.hash(node.bytes + file.infoHash.bytes) }
 
     /// Returns the paths of the intact shards of a file, by index.

@@ -25,7 +25,7 @@ package struct ArchiveImport {
             for file in selected {
                 try Task.checkCancellation()
                 if !source.isSingleFile, let blocks = file.blocks, try await !importer.needs(blocks) {
-                    // A name tells only the epoch, and the last file may end before that does.
+                    // A file name gives only the epoch, and the last file may end within its epoch.
                     let isEstimate = source.mirror != nil && blocks == MirrorIndex.epoch(of: file.name)
                     let end = try importer.head() + 1
                     let known = isEstimate && blocks.contains(end - 1) ? blocks.lowerBound..<end : blocks
@@ -90,7 +90,7 @@ package struct ArchiveImport {
         if let mirror = source.mirror {
             let path = directory.path(.imports, file.name)
             try directory.keep(only: [file.name], in: .imports)
-            // The bytes of an earlier run may be the damaged ones.
+            // A resumed download gets a second attempt from scratch, because its earlier bytes may be the damaged ones.
             for _ in 0..<(FileStamp(path) == nil ? 1 : 2) {
                 try await mirror.download(file.name, to: path, report: report)
                 if FileStamp(path) != nil, index.accepts(try FileChecksum.sha256(of: path), for: file.name) {

@@ -6,7 +6,7 @@ import Foundation
 package struct ArchiveSource: Sendable {
     struct File: Sendable {
         let name: String
-        /// Includes all of the file's blocks; nil if only reading it would tell.
+        /// A range that includes all of the file's blocks; nil if it is unknown until the file is read.
         let blocks: Range<UInt64>?
     }
 
@@ -18,7 +18,7 @@ package struct ArchiveSource: Sendable {
     private(set) var mirror: Mirror?
     /// The number of files that have a checksum, but aren't in the directory.
     private(set) var absentCount: Int = 0
-    /// A pipe can be opened only once.
+    /// The file, if `list` has opened it already. It is kept, because a pipe can be opened only once.
     var opened: BlockFile?
 
     package var isSingleFile: Bool { base.isEmpty }
@@ -31,7 +31,7 @@ package struct ArchiveSource: Sendable {
     package static func list(_ arguments: [String]) async throws -> [ArchiveSource] {
         var sources: [ArchiveSource] = []
         for argument in arguments { sources.append(try await ArchiveSource(argument)) }
-        // A shell sorts the files of one epoch by their hashes.
+        // Sort by block number, because a shell orders the files of one epoch by the hash in their names.
         if sources.allSatisfy({ $0.isSingleFile && $0.files[0].blocks != nil }) {
             sources.sort { $0.files[0].blocks?.lowerBound ?? 0 < $1.files[0].blocks?.lowerBound ?? 0 }
         }

@@ -89,7 +89,7 @@ struct FileImport {
         newCount += try execute(others, areChecked: areChecked, isLast: isLast)
     }
 
-    /// Adds the records that canonical blocks lack. It replaces none.
+    /// Adds the bodies and receipts that canonical blocks lack. It replaces none.
     private mutating func restore(_ blocks: [FiledBlock], areChecked: Bool, isLast: Bool) throws {
         guard let first = blocks.map(\.block.number).min(), let last = blocks.map(\.block.number).max() else { return }
         let bodiless = try blocks.filter { try !has(.bodies, $0.block) }

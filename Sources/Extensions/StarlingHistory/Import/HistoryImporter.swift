@@ -34,7 +34,7 @@ package struct HistoryImporter: Sendable {
     /// The importer of blocks that aren't canonical yet; nil if they are ignored.
     package var extender: ChainImporter? { if case .offline(let importer) = mode { importer } else { nil } }
 
-    /// Makes wanted blocks that were pruned earlier a gap again, for a node that is about to start.
+    /// Marks wanted blocks that were pruned earlier as a gap. Call it before the node starts.
     package func reopenPrunedBlocks() throws { try ChainHistory(chain).reopen(from: wantedBlocks().lowerBound) }
 
     /// The wanted blocks that lack their history or its index, ascending.

@@ -7,7 +7,7 @@ import StarlingSockets
 struct Mirror: Sendable {
     /// Mainnet's largest archives have a few gigabytes.
     private static let maxFileBytes: UInt64 = 64 << 30
-    /// Consecutive attempts that add no byte to a download.
+    /// The limit on consecutive attempts that add no byte to a download.
     private static let maxAttempts: Int = 5
 
     /// Ends with a slash.
