@@ -5,9 +5,9 @@ package import Primitives
 /// Derives a node's certificates from a secret and the time, so that they survive a restart without being stored.
 ///
 /// Time is divided into *epochs*, with one certificate each. A server can present only one certificate, so the next one
-/// is announced before its epoch. The announcement is short, and each node's epochs begin at different times, because
-/// go-ethereum dials TCP while a record has two hashes. Times are nanoseconds since 1970 on the system clock, to which
-/// a certificate's validity refers.
+/// is announced before its epoch. This overlap is short, and each node's epochs begin at different times, because
+/// go-ethereum dials TCP while a node record has two hashes. Times are nanoseconds since 1970 on the system clock, to
+/// which a certificate's validity refers.
 package struct CertificateSchedule {
     private let secret: Hash32
     private let period: Int64

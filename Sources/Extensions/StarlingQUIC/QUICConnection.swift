@@ -21,11 +21,12 @@ final class QUICConnection: NIOScheduledCallbackHandler, @unchecked Sendable {
         case ended
     }
 
-    /// An honest peer causes about ten: this end's connection IDs, and the tokens of those that it uses.
+    /// The limit on a connection's routes. With an honest peer there are about ten: this end's connection IDs, and the
+    /// stateless reset tokens of the peer's IDs in use.
     private static let maxRoutes: Int = 64
 
     private let endpoint: QUICEndpoint
-    /// The peer's first address, which keeps the slot after a migration.
+    /// The peer's first address. Its slot stays counted against this address after a migration.
     private let remote: Endpoint
     private var handle: OpaquePointer?
     private var stage: Stage = .handshake
@@ -80,7 +81,7 @@ final class QUICConnection: NIOScheduledCallbackHandler, @unchecked Sendable {
 
     func receive(_ packet: inout quic_packet, now: NIODeadline) {
         guard let handle else { return }
-        // The library would ignore packets for another local address than the unspecified one that was dialed from.
+        // The library ignores packets to any local address but the dial's, which may be the unspecified address.
         var packet: quic_packet = packet
         if let dialedFrom { packet.path.local = dialedFrom }
         quic_connection_receive(handle, &packet, now.uptimeNanoseconds)
@@ -111,7 +112,7 @@ final class QUICConnection: NIOScheduledCallbackHandler, @unchecked Sendable {
         if let error = QUICError(phase) { return end(error) }
         noteMigrations(handle)
         if case .lingering = stage, backlog.unacknowledged == 0 {
-            // A node ends its stream after it has read ours, or has lost interest. A tab may still be reading.
+            // A node ends its stream once it has read ours or no longer needs it. A browser may still be reading.
             deadline = min(deadline, input.hasEnded && !isBrowser ? now : now + limits.readingGrace)
         }
         if case .opening = stage, input.hasEnded { return end(.closedByPeer) }
@@ -241,7 +242,7 @@ final class QUICConnection: NIOScheduledCallbackHandler, @unchecked Sendable {
         if case .open(let channel) = former { channel.connectionEnded(error) }
     }
 
-    /// A timer that is too early stays as it is, so a deadline that moves with every packet doesn't cost a timer each.
+    /// Keeps a timer that fires earlier, so that a deadline that moves with every packet rarely needs a new one.
     private func setTimer(_ time: NIODeadline) {
         if let timer, timer.firesAt <= time { return }
         timer?.callback.cancel()
@@ -267,7 +268,8 @@ final class QUICConnection: NIOScheduledCallbackHandler, @unchecked Sendable {
         Unmanaged<QUICConnection>.fromOpaque(owner).takeUnretainedValue()
     }
 
-    /// Peers choose some of the keys, so one connection must not replace or remove another's.
+    /// Adds or removes a route, and returns false above `maxRoutes`. Peers choose some of the keys, so one connection
+    /// must not replace or remove another's.
     private func setRoute(_ route: Route, isAdded: Bool) -> Bool {
         if isAdded, endpoint.routes[route] == nil {
             routes.append(route)
@@ -279,13 +281,14 @@ final class QUICConnection: NIOScheduledCallbackHandler, @unchecked Sendable {
         return routes.count <= Self.maxRoutes
     }
 
-    /// Refusing here costs no signature, and the client's dial fails, so that it can fall back to TCP.
+    /// Returns whether to continue an inbound handshake. A refusal at this stage costs no signature, and fails the
+    /// client's dial, so that it can fall back to TCP.
     private func admit(isBrowser: Bool) -> Bool {
         let now: NIODeadline = .now()
         let (opening, open): (ConnectionSlots.Pool, ConnectionSlots.Pool) =
             isBrowser ? (.openingBrowsers, .browsers) : (.openingNodes, .nodes)
         webTransport = isBrowser ? WebTransportParser() : nil
-        // An unvalidated address may be forged, so it takes no slot from its owner's share yet.
+        // An unvalidated address may be forged, so it doesn't count against that address's limit yet.
         let isAdmitted: Bool =
             endpoint.slots.hasCapacity(in: open, for: remote.ip, now: now)
             && (pool == .unvalidated

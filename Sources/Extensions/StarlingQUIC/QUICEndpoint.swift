@@ -119,7 +119,7 @@ final class QUICEndpoint: ChannelInboundHandler, @unchecked Sendable {
             envelope.metadata?.packetInfo.map { quic_address($0.destinationAddress) } ?? boundAddress
         let path: quic_path = quic_path(local: local, remote: quic_address(envelope.remoteAddress))
         let now: NIODeadline = .now()
-        // channelReadComplete follows.
+        // `channelReadComplete` will process the pending connections, so `schedule` needn't submit a task.
         willProcess = true
         envelope.data.withUnsafeReadableBytes { bytes in
             guard let start = bytes.baseAddress else { return }

@@ -1,6 +1,6 @@
 package import NIOCore
 
-/// The bounds on the memory, CPU time and patience that peers can claim.
+/// The bounds on the memory, CPU time and waiting time that peers can consume.
 package struct QUICLimits: Sendable {
     /// The bounds of one `ConnectionSlots.Pool`.
     package struct Slots: Sendable {
@@ -23,7 +23,7 @@ package struct QUICLimits: Sendable {
         package var libraryHeap: Int
     }
 
-    /// Beyond these, clients get Retry. Their addresses may be forged, so no address has a share to use up.
+    /// Clients beyond these limits get a Retry packet. There is no limit per address, because addresses may be forged.
     package var unvalidated: Slots = Slots(total: 32, perAddress: .max, perSecond: 32)
     package var unidentified: Slots = Slots(total: 128, perSecond: 1024)
     /// A handshake takes most of a millisecond, so the rates keep a flood below a quarter of the event loop's time.
@@ -54,7 +54,7 @@ package struct QUICLimits: Sendable {
     /// How long the peer then has to read them. Browsers and quic-go discard unread bytes on CONNECTION_CLOSE.
     package var readingGrace: TimeAmount = .milliseconds(500)
 
-    /// The time between two new certificates. It must stay below their remaining 11 days of validity.
+    /// The time between two new certificates. It must stay below the 11 days that one is valid after its first use.
     package var certificatePeriod: TimeAmount = .hours(9 * 24)
     /// How long before a rotation the next certificate is announced.
     package var certificateOverlap: TimeAmount = .hours(24)

@@ -83,7 +83,7 @@ final class QUICStreamChannel: Channel, ChannelCore, @unchecked Sendable {
     private func deliverBytes() {
         guard isActive, let bytes = connection.input.take() else { return }
         isReadPending = false
-        // Only a peer whose bytes are read earns a large window.
+        // The window grows only by the bytes that are read, so an unread stream can't occupy much memory.
         let growth: Int = max(0, min(bytes.readableBytes, buffers.receiveWindow - window))
         window += growth
         connection.allow(bytes.readableBytes + growth)

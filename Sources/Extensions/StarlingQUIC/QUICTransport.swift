@@ -57,8 +57,8 @@ public final class QUICTransport: Transport {
         self.secret = secret ?? Hash32 { for index in $0.indices { $0[index] = .random(in: .min ... .max) } }
     }
 
-    /// The RLP values that a record needs, by key, to dial a node that hasn't started yet. They cover its current and its
-    /// next certificate.
+    /// Returns the node record entries for dialing a node that hasn't started yet, as RLP values by key. They cover its
+    /// current and its next certificate.
     package static func recordEntries(port: UInt16, nodeKey: PrivateKey) throws(QUICError) -> [String: [UInt8]?] {
         if let reason = unavailability { throw .unavailable(reason) }
         let schedule: CertificateSchedule = CertificateSchedule(secret: secret(of: nodeKey), limits: QUICLimits())

@@ -2,10 +2,10 @@ import NodeRecord
 import Primitives
 import RLP
 
-/// The entries `quic` and `qh` of a node record.
+/// The node record (ENR) entries `quic`, with the UDP port, and `qh`, with the certificate hashes.
 struct RecordEntries {
     let port: UInt16
-    /// One or two SHA-256 hashes, concatenated.
+    /// The SHA-256 hash of the current certificate, followed by that of the next one if it is announced already.
     let certificateHashes: [UInt8]
 
     init(port: UInt16, certificateHashes: [Hash32]) {
@@ -13,7 +13,8 @@ struct RecordEntries {
         self.certificateHashes = certificateHashes.flatMap { hash in hash.withUnsafeBytes { Array($0) } }
     }
 
-    /// Returns nil if an entry is missing or malformed. A record must not aim dials at a well-known service's port.
+    /// Returns nil if an entry is missing or malformed. Ports up to 1024 are refused, so that a record can't direct
+    /// dials at a well-known service.
     init?(_ record: NodeRecord) {
         guard let value = record.value(of: "quic"), let hashes = record.bytes(of: "qh") else { return nil }
         var reader: RLPReader = RLPReader(value)
