@@ -236,8 +236,7 @@ struct ClusterCommand: AsyncParsableCommand {
         }
     }
 
-    /// The Ctrl-C trap that all steps share, so that no signal is lost between them. It is installed on first access,
-    /// which must precede the first child process.
+    /// Catches Ctrl-C for all steps, so that none is lost between them. First access it before any child starts.
     static let signals: SignalTrap = SignalTrap(alsoAtHangUp: true)
 
     func clusterOptions() throws -> ClusterOptions {
