@@ -1,14 +1,14 @@
 import CRocksDB
 import KeyValue
 
-/// Translates a `WriteBatch` into RocksDB's.
+/// Translates a `WriteBatch` into a RocksDB write batch.
 struct BatchEncoder {
     let store: RocksStore
 
-    /// RocksDB has no range without an end. No key of a table is as long as this.
+    /// The upper bound of an open-ended range, which RocksDB doesn't support. All real keys are shorter.
     private static let afterAllKeys: [UInt8] = [UInt8](repeating: 0xff, count: 256)
 
-    /// Adds the changes to a batch of RocksDB. No other write may happen before that batch is written.
+    /// Adds the changes to a RocksDB batch. No other write may happen before that batch is written.
     func encode(_ batch: WriteBatch, into changes: OpaquePointer?) throws(StorageError) {
         // Most changes go to the same table as the previous one.
         var last: (column: Column, handle: OpaquePointer)?

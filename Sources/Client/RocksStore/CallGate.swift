@@ -3,7 +3,7 @@ import Synchronization
 
 /// Counts the calls in progress, so that a store can be closed once there are none, and refuses calls after that.
 final class CallGate: Sendable {
-    /// The number of calls in progress, and the bit `closed`.
+    /// The number of calls in progress, with the flag `closed` in the highest bit.
     private let state = Atomic<UInt64>(0)
     private let drained = DispatchSemaphore(value: 0)
 

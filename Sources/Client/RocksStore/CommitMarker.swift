@@ -4,8 +4,8 @@ import StarlingLibC
 
 /// The content of the file COMMITTED: how far a database's write-ahead log and manifest must reach.
 ///
-/// RocksDB tracks only closed logs, and takes a shortened current log or manifest for the result of a power failure. The marker never
-/// claims more than is durable, so it needs no sync itself. A missing or damaged one claims nothing.
+/// RocksDB tracks only closed logs, and mistakes a truncated current log or manifest for the result of a power failure.
+/// The marker is only a lower bound, so it needs no fsync itself. A missing or damaged marker is ignored.
 struct CommitMarker: Equatable {
     /// A prefix of a manifest.
     struct Manifest: Equatable {
@@ -16,11 +16,11 @@ struct CommitMarker: Equatable {
 
     /// The number of the last durable batch.
     var synced: UInt64 = 0
-    /// The number of the last batch that is durable or has a successor.
+    /// The number of the last batch that is durable, or after which another batch was written.
     var written: UInt64 = 0
     var manifest: Manifest = .init()
 
-    /// Identifies the system's boot in which the batches were written.
+    /// A hash of the kernel's boot ID when the batches were written. It changes after a power failure.
     var boot: UInt64 = Self.currentBoot
 
     static let byteCount: Int = 56
@@ -46,7 +46,7 @@ extension CommitMarker {
 }
 
 extension CommitMarker.Manifest {
-    /// The empty prefix of the manifest that CURRENT names.
+    /// Creates an empty prefix of the manifest that the file CURRENT names.
     init(currentIn directory: String) {
         let name = String(decoding: [UInt8](startOf: directory + "/CURRENT"), as: UTF8.self)
         self.init(number: UInt64(name.filter(\.isNumber)) ?? 0)
@@ -56,7 +56,7 @@ extension CommitMarker.Manifest {
         "\(directory)/MANIFEST-" + String(repeating: "0", count: max(0, 6 - "\(number)".count)) + "\(number)"
     }
 
-    /// Returns a longer prefix, and whether that is durable.
+    /// Returns the prefix extended up to the offset `end`, and whether the manifest could be synced to disk.
     func extended(to end: UInt64, in directory: String) -> (prefix: Self, isDurable: Bool) {
         let descriptor = open(path(in: directory), O_RDONLY | O_CLOEXEC)
         defer { close(descriptor) }
@@ -71,7 +71,7 @@ extension CommitMarker.Manifest {
     }
 }
 
-/// The open file of a `CommitMarker`. Its lock keeps other processes from checking or writing the database meanwhile.
+/// The open file of a `CommitMarker`. Its lock keeps other processes from checking or writing the database.
 final class CommitFile {
     private let directory: String
     private var descriptor: Int32
@@ -97,7 +97,7 @@ final class CommitFile {
         close(exchange(&descriptor, with: -1))
     }
 
-    /// Replaces the claims, which may lower them.
+    /// Rewrites and syncs the marker for a batch number, which may be lower than the recorded one.
     func reset(to batch: UInt64) throws(StorageError) {
         marker = CommitMarker(manifest: .init(currentIn: directory))
         guard !record(batch, isDurable: true) || fsync(descriptor) != 0 else { return }
@@ -106,7 +106,7 @@ final class CommitFile {
         throw RocksStatus.error("while writing \(directory)/\(DatabaseCheck.markerName): \(reason)", directory)
     }
 
-    /// If this fails, the previous claims remain, and are still true.
+    /// Advances the marker to a batch. If this fails, the previous marker remains, and is still a valid lower bound.
     @discardableResult
     func record(_ batch: UInt64, isDurable: Bool) -> Bool {
         guard var next = marker else { return false }
@@ -143,7 +143,7 @@ extension [UInt8] {
         self.init(reading: descriptor, count: 64, at: 0)
     }
 
-    /// Empty after an error.
+    /// Reads up to `count` bytes at an offset. The result is empty after an error.
     fileprivate init(reading descriptor: Int32, count: Int, at offset: UInt64) {
         self.init(unsafeUninitializedCapacity: count) {
             $1 = Swift.max(0, pread(descriptor, $0.baseAddress, count, off_t(offset)))

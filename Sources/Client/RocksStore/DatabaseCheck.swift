@@ -4,7 +4,7 @@ import StarlingLibC
 
 /// Looks for damage in a closed database, and changes no file. A normal open would delete a damaged log.
 package struct DatabaseCheck {
-    /// The file of the `CommitMarker`. A copy of a live database must read it before the other files.
+    /// The file name of the `CommitMarker`. A backup of a running database must copy it before the other files.
     package static let markerName: String = "COMMITTED"
 
     private static let ownTable: String = "default"
@@ -12,7 +12,7 @@ package struct DatabaseCheck {
     package let path: String
     private let file: CommitFile
 
-    /// Keeps writers out while this value exists.
+    /// Locks the database against writers for the lifetime of this value.
     ///
     /// - Throws: `locked`.
     package init(path: String) throws(StorageError) {
@@ -45,7 +45,7 @@ package struct DatabaseCheck {
         return file.marker.map { $0.written - last } ?? 0
     }
 
-    /// Finds the damage that leaves a gap in the data, which cutting the log can't repair.
+    /// Checks for damage that leaves a gap in the data, which truncating the log can't repair.
     package func checkStructure() throws(StorageError) {
         try checkManifest()
         for name in logNames.dropLast() where Self.hasRecycledRecord("\(path)/\(name)") {
@@ -53,7 +53,8 @@ package struct DatabaseCheck {
         }
     }
 
-    /// RocksDB takes such a record for the end of the log before it verifies the checksum, and continues with the next log.
+    /// Whether a log has a record of a recyclable type (5 to 8). RocksDB treats one as the end of the log before it
+    /// verifies the checksum, and continues with the next log.
     private static func hasRecycledRecord(_ path: String) -> Bool {
         guard let file = fopen(path, "re") else { return false }
         defer { fclose(file) }
@@ -69,26 +70,26 @@ package struct DatabaseCheck {
         return false
     }
 
-    /// Oldest first.
+    /// The names of the write-ahead log files, oldest first.
     private var logNames: [String] {
         RocksStore.files(in: path).filter { $0.hasSuffix(".log") }.sorted { ($0.count, $0) < ($1.count, $1) }
     }
 
     private func checkManifest() throws(StorageError) {
         let current = CommitMarker.Manifest(currentIn: path)
-        // An interrupted open or an earlier release may have replaced it.
+        // The manifest may differ from the marker's, because an interrupted open or an earlier release replaced it.
         guard let expected = file.marker?.manifest, expected.number == current.number,
             current.extended(to: expected.size, in: path).prefix != expected
         else { return }
         throw .damaged(reason: "\(current.path(in: path)) is missing, truncated or altered")
     }
 
-    /// The names of all tables, including that of the batch number.
+    /// Returns the names of all tables, including `default`, which stores the batch number.
     package func tables() throws(StorageError) -> [String] { [Self.ownTable] + (try RocksStore.tables(in: path) ?? []) }
 
     /// Reads every data and index block of a table, which verifies its checksum.
     ///
-    /// - Parameter progress: receives the completed share, and returns whether to continue.
+    /// - Parameter progress: receives the completed fraction, and returns whether to continue.
     package func checkTable(_ name: String, progress: (Double) -> Bool) throws(StorageError) {
         let columns = name == Self.ownTable ? [] : [Column(name)]
         let store = try open(columns, .pointInTime)

@@ -2,7 +2,8 @@ import Dispatch
 package import KeyValue
 import Synchronization
 
-/// The threads on which all stores of the process prefetch. They mostly wait for the disk, so there are more than cores.
+/// The prefetch threads that all stores in the process share. They mostly wait for I/O, so they may outnumber the
+/// cores.
 enum PrefetchThreads {
     /// A serial queue gets its own thread while it has work; the global queue is limited to the number of cores.
     private static let queues: [DispatchQueue] = (0..<8).map { _ in DispatchQueue(label: "starling.prefetch") }

@@ -4,11 +4,12 @@ import CRocksDB
 ///
 /// `@unchecked Sendable`: the options are set once, in the initializer.
 final class ReadOptions: @unchecked Sendable {
+    /// For point reads and short scans, which fill the block cache.
     let short: OpaquePointer
-    /// For scans whose blocks aren't cached.
+    /// For long scans, which don't fill the block cache.
     let long: OpaquePointer
     private let snapshot: OpaquePointer?
-    /// RocksDB doesn't copy the bound.
+    /// Owned here, because RocksDB doesn't copy the bound.
     private var upperBound: UnsafeMutableBufferPointer<CChar>?
 
     /// - Parameter end: the key before which scans end; nil for the end of the table.

@@ -19,6 +19,6 @@ public struct RocksOptions: Hashable, Sendable {
         self.backgroundThreads = backgroundThreads
     }
 
-    /// The parts of `cacheBytes`: for RocksDB's blocks, for single rows, and for decoded values.
+    /// The split of `cacheBytes` between RocksDB's block cache, the `RowCache` and the cache of decoded objects.
     var cacheShares: (blocks: Int, rows: Int, objects: Int) { (cacheBytes / 2, cacheBytes / 8 * 3, cacheBytes / 8) }
 }

@@ -1,8 +1,8 @@
 import KeyValue
 
-/// The error texts of RocksDB.
+/// Converts RocksDB's error messages to `StorageError`.
 enum RocksStatus {
-    /// Translates RocksDB's error text: a status code, then a message of RocksDB or the system.
+    /// Classifies an error message, which is a status code followed by text from RocksDB or the operating system.
     static func error(_ text: String, _ path: String) -> StorageError {
         let unknown = "Column families not opened: "
         if let range = text.firstRange(of: unknown) { return .unknownColumn(String(text[range.upperBound...])) }
@@ -23,7 +23,7 @@ enum RocksStatus {
         return isDamage ? .damaged(reason: sentence(text)) : .failed(reason: sentence(text))
     }
 
-    /// Shortens `IO error: STATUS: While appending to file: PATH: STATUS`.
+    /// Removes the status codes from a message such as `IO error: STATUS: While appending to file: PATH: STATUS`.
     private static func sentence(_ text: String) -> String {
         let codes = ["No space left on device", "Disk quota exceeded", "IO error", "Corruption", "Space limit reached"]
         let rest = text.split(separator: ": ").filter { !codes.contains(String($0)) }.joined(separator: " ").split(
@@ -32,8 +32,8 @@ enum RocksStatus {
         return rest.isEmpty ? text : rest.prefix(1).lowercased() + rest.dropFirst()
     }
 
-    /// The first file of the database that an error text names. For a missing table, RocksDB gives the name of an old
-    /// version, which ends in `.ldb`.
+    /// Returns the first database file that an error message names. RocksDB reports a missing SST file with the legacy
+    /// extension `.ldb`, which is corrected here.
     private static func file(in text: String) -> String? {
         let ends = [".sst", ".ldb", ".log"]
         return text.split(separator: ": ").lazy.map(String.init).first { part in

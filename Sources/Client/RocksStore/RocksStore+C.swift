@@ -5,7 +5,7 @@ import StarlingLibC
 extension RocksStore {
     typealias ErrorText = UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>
 
-    /// Calls a function of RocksDB and throws the error text that it returns, after freeing it.
+    /// Calls a RocksDB C function. If it returns an error message, frees that and throws it as a `StorageError`.
     @discardableResult
     static func checked<R>(_ path: String = "", _ call: (ErrorText) -> R) throws(StorageError) -> R {
         var text: UnsafeMutablePointer<CChar>?

@@ -2,7 +2,7 @@ import CRocksDB
 public import KeyValue
 import Synchronization
 
-// Whole files: loading, copying, sizes, compaction.
+// Bulk loading, checkpoints, size estimates and compaction.
 extension RocksStore {
     public func loader(for column: Column) throws(StorageError) -> any SortedLoader {
         if let failure, !failure.isTemporary { throw failure }
@@ -13,22 +13,24 @@ extension RocksStore {
 
     private static let maxBatchBytes = 4 << 20
 
-    /// Whether files can be moved into the database.
+    /// Whether SST files can be ingested.
     ///
-    /// Once RocksDB has gone on after a full disk, it forgets to number such files, and a failed assertion ends the process (7.8,
-    /// `ReserveFileNumbersBeforeIngestion`: `ErrorHandler` keeps `is_db_stopped_`). So until the next start there are only batches.
+    /// After RocksDB 7.8 has recovered from a full disk, it doesn't number ingested files, and aborts on an assertion
+    /// (`ReserveFileNumbersBeforeIngestion`: `ErrorHandler` keeps `is_db_stopped_`). So loaders use write batches until
+    /// the next start.
     private func takesFiles() throws(StorageError) -> Bool {
         guard !hasFailed.load(ordering: .relaxed) else { return false }
         try enter()
         defer { gate.leave() }
         var count: UInt64 = 0
-        // Flushes and compactions may have failed, and gone on, between two writes.
+        // A flush or compaction may have failed and recovered between two writes.
         return rocksdb_property_int(database, "rocksdb.background-errors", &count) != 0 || count == 0
     }
 
-    /// Moves a sorted file into the database.
+    /// Ingests an SST file by moving it into the database.
     ///
-    /// - Throws: `diskFull` also if the disk was full since the file was begun. The next loader adds the entries in another way.
+    /// - Throws: `diskFull`, also if the disk was full at any time since the file was begun. The next loader then uses
+    ///   write batches.
     func add(file: String, to column: Column) throws(StorageError) {
         guard try takesFiles() else { throw .diskFull(reason: "it was full while \(column.name) was loaded") }
         try enter()
@@ -47,7 +49,7 @@ extension RocksStore {
         }
     }
 
-    /// Remembers whether RocksDB has failed.
+    /// Runs `body`, and sets `hasFailed` if it throws.
     private func noting(_ body: () throws(StorageError) -> Void) throws(StorageError) {
         do throws(StorageError) { try body() } catch {
             hasFailed.store(true, ordering: .relaxed)
@@ -55,7 +57,7 @@ extension RocksStore {
         }
     }
 
-    /// Copies the present state of the database to a folder that must not exist. Concurrent writes may continue.
+    /// Copies the database's current state to a directory that must not exist yet. Concurrent writes may continue.
     ///
     /// On the same file system the copy shares files with the original (hard links), and takes almost no space or time.
     ///
@@ -70,8 +72,8 @@ extension RocksStore {
         try CommitFile(in: path).reset(to: batch)
     }
 
-    /// The number of entries of a table and its size in bytes, as RocksDB estimates them: entries that were replaced or
-    /// removed count until their files are compacted.
+    /// Returns RocksDB's estimate of a table's entry count and size in bytes. Overwritten and deleted entries count
+    /// until their files are compacted.
     public func estimatedSize(of column: Column) throws(StorageError) -> (entries: UInt64, bytes: UInt64) {
         try enter()
         defer { gate.leave() }
@@ -85,7 +87,7 @@ extension RocksStore {
         guard !isReadOnly else { return }
         try enter()
         defer { gate.leave() }
-        // The compaction itself tells no errors. It flushes too, which is the part that needs space.
+        // The compaction call reports no errors. So run its flush, which is the part that needs space, separately.
         try noting { () throws(StorageError) in try Self.checked(path, table(column).flush) }
         let compaction = rocksdb_compactoptions_create()
         defer { rocksdb_compactoptions_destroy(compaction) }
@@ -94,7 +96,8 @@ extension RocksStore {
         updateMarker()
     }
 
-    /// `kForceOptimized`. By default a file with nothing below it is only moved to the last level, with what marks removed ranges. Files
-    /// that are loaded later would lie above it, so each scan would merge them, until a compaction has rewritten them all.
+    /// RocksDB's `kForceOptimized`. By default, a file that overlaps no lower file is only moved to the last level,
+    /// with its range tombstones. Files ingested later would stay above it, and each scan would have to merge them
+    /// until a compaction has rewritten them all.
     private static let rewritesLastLevel: UInt8 = 3
 }

@@ -2,9 +2,9 @@ import CRocksDB
 public import KeyValue
 import StarlingLibC
 
-// The files of a database before and after it is opened.
+// File system checks and cleanup around opening a database.
 extension RocksStore {
-    /// Creates the folder and its parents if they are absent.
+    /// Creates the directory and its parents if they don't exist.
     static func makeFolders(_ path: String) throws(StorageError) {
         guard !path.isEmpty else { throw .failed(reason: "the path of the database is empty") }
         var ends = path.indices.dropFirst().filter { path[$0] == "/" }
@@ -18,12 +18,12 @@ extension RocksStore {
         }
     }
 
-    /// Whether there is a database in the folder, or what is left of one.
+    /// Whether the directory contains a database, or remnants of one.
     package static func isPresent(at path: String) -> Bool {
         files(in: path).contains { $0 == "CURRENT" || $0.hasSuffix(".sst") || $0.hasSuffix(".log") }
     }
 
-    /// The names of the tables of the database in a folder; nil if there is no database. Nothing is opened.
+    /// Returns the table names of the database in a directory, without opening it; nil if there is no database.
     ///
     /// - Throws: `damaged` or `failed`.
     public static func tables(in path: String) throws(StorageError) -> [String]? {
@@ -35,11 +35,11 @@ extension RocksStore {
         let names = try checked(path) { rocksdb_list_column_families(options, path, &count, $0) }
         guard let names else { return nil }
         defer { rocksdb_list_column_families_destroy(names, count) }
-        // RocksDB's own table has only the batch number.
+        // The column family `default` stores only the batch number.
         return (0..<count).compactMap { names[$0].map { String(cString: $0) } }.filter { $0 != "default" }
     }
 
-    /// RocksDB finds its files by way of the file CURRENT. Without it, RocksDB would create a new database among them.
+    /// Throws if there are data files but no file CURRENT. RocksDB would create a new database among them.
     static func checkFiles(in path: String) throws(StorageError) {
         let names = files(in: path)
         guard !names.contains("CURRENT"), names.contains(where: { $0.hasSuffix(".sst") || $0.hasSuffix(".log") }) else {
@@ -48,11 +48,12 @@ extension RocksStore {
         throw .damaged(reason: "\(path)/CURRENT is missing")
     }
 
-    /// The end of the names of files with entries to load.
+    /// The extension of SST files that are being written for ingestion (`SortedFile`).
     static let loadingEnd = ".loading"
 
-    /// Removes files with entries to load, which a killed process has left, and those of RocksDB's options: with a disabled info log
-    /// it can't store them, tries it at each opening, and leaves a temporary file.
+    /// Removes the `SortedFile`s that a killed process left behind, and RocksDB's temporary OPTIONS files. RocksDB
+    /// can't write its options while its info log is disabled, but tries on every open, and leaves such a file each
+    /// time.
     static func removeTemporaryFiles(in path: String) {
         for name in files(in: path)
         where name.hasPrefix("OPTIONS-") && name.hasSuffix(".dbtmp") || name.hasSuffix(loadingEnd) {
@@ -60,7 +61,7 @@ extension RocksStore {
         }
     }
 
-    /// The names of the files in a folder; none if it can't be read.
+    /// Returns the names of a directory's entries; empty if it can't be read.
     static func files(in path: String) -> [String] {
         guard let folder = opendir(path) else { return [] }
         defer { closedir(folder) }

@@ -2,22 +2,22 @@ import CRocksDB
 package import KeyValue
 import StarlingLibC
 
-// Large changes of a whole database that are made completely or not at all, whatever ends the process meanwhile.
+// Crash-safe migrations of a whole database: they are applied completely or not at all.
 //
-// They are made in a copy beside it, `PATH.migration-new`, which shares its files with the database. When the copy is complete and synced,
-// the two directories are exchanged atomically. On file systems that can't do that, the database is `PATH.migration-old` for a moment.
-// `finishReplacing` puts in order what a killed process has left.
+// A migration runs in a hard-linked copy, `PATH.migration-new`. When the copy is complete and synced, the two
+// directories are exchanged atomically. If the file system can't do that, the original is briefly renamed to
+// `PATH.migration-old`. `finishReplacing` cleans up after a killed process.
 extension RocksStore {
-    /// Changes a copy of a database, and puts it in the place of the database.
+    /// Migrates a copy of a database, and then replaces the database with it.
     ///
-    /// A folder that is a file system of its own can't be replaced. There the database itself is changed.
+    /// A directory that is a mount point can't be replaced, so its database is migrated in place.
     ///
     /// - Parameters:
-    ///   - columns: the tables that `change` uses. The copy gets those that the database lacks.
-    ///   - dropped: tables that the result doesn't have.
-    ///   - change: returns whether all is done. If not, or if it throws, the next call begins anew; so what it has done by then must do no
-    ///     harm.
-    /// - Returns: what `change` has returned.
+    ///   - columns: the tables that `change` uses. Missing ones are created in the copy.
+    ///   - dropped: the tables to delete afterwards.
+    ///   - change: returns whether it has finished. If it hasn't, or if it throws, the next call starts over, so its
+    ///     partial work must be harmless.
+    /// - Returns: the result of `change`.
     package static func replace(
         path: String, columns: [Column], dropping dropped: [Column] = [], options: RocksOptions = RocksOptions(),
         _ change: (RocksStore) throws(StorageError) -> Bool
@@ -42,10 +42,9 @@ extension RocksStore {
         return true
     }
 
-    /// Completes a replacement that a process has begun and not finished, or removes what it has left. Call it before a database is
-    /// opened.
+    /// Completes or rolls back an interrupted `replace`. Call it before opening a database.
     ///
-    /// - Throws: `locked` if the process is still at it.
+    /// - Throws: `locked` if another process is still migrating the database.
     package static func finishReplacing(path: String) throws(StorageError) {
         let path = resolved(path)
         // Earlier releases used these names, which users also give to backups. So they are never deleted.
@@ -54,7 +53,7 @@ extension RocksStore {
         guard exists(new) || exists(old) else { return }
         let lock = try FolderLock(parent(of: path), for: path)
         defer { lock.release() }
-        // The database only leaves its place when the copy is complete.
+        // The original is renamed only after the copy is complete.
         if !exists(path), exists(old) { try rename(exists(new) ? new : old, to: path) }
         guard exists(path) else { return }
         FolderLock.sync(parent(of: path))
@@ -108,7 +107,7 @@ extension RocksStore {
         return stat(path, &status) == 0 ? status.st_dev : nil
     }
 
-    /// The folder that a path with symbolic links stands for. It needn't exist.
+    /// Follows the symbolic links at the end of a path. The target needn't exist.
     private static func resolved(_ path: String, links: Int = 16) -> String {
         var path = path
         while path.count > 1, path.hasSuffix("/") { path.removeLast() }
@@ -124,24 +123,24 @@ extension RocksStore {
         return slash == path.startIndex ? "/" : String(path[..<slash])
     }
 
-    /// Removes a folder with all that is in it, if there is one.
+    /// Removes a directory recursively, if it exists.
     private static func remove(_ folder: String) {
         for name in files(in: folder) where unlink("\(folder)/\(name)") != 0 { remove("\(folder)/\(name)") }
         rmdir(folder)
     }
 }
 
-/// Keeps other processes from replacing a database meanwhile. The system releases it at the end of the process.
+/// A lock that keeps other processes from replacing a database. The operating system releases it on exit.
 private struct FolderLock {
     private let descriptor: Int32
 
     /// - Parameters:
-    ///   - folder: the folder in which the database is.
-    ///   - path: the database.
-    /// - Throws: `locked` if another process has it.
+    ///   - folder: the database's parent directory.
+    ///   - path: the database's path, for the error.
+    /// - Throws: `locked` if another process holds the lock.
     init(_ folder: String, for path: String) throws(StorageError) {
         descriptor = open(folder, O_RDONLY | O_CLOEXEC)
-        // Some file systems can't lock folders. There RocksDB's own lock has to do.
+        // Some file systems can't lock directories. Then only RocksDB's own lock protects the database.
         guard descriptor >= 0, flock(descriptor, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK else { return }
         close(descriptor)
         throw .locked(path: path)
@@ -149,7 +148,7 @@ private struct FolderLock {
 
     func release() { if descriptor >= 0 { close(descriptor) } }
 
-    /// Makes the names in a folder durable, where the file system can do it.
+    /// Makes a directory's entries durable, if the file system supports that.
     static func sync(_ folder: String) {
         let descriptor = open(folder, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { return }

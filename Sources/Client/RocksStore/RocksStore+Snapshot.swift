@@ -29,12 +29,12 @@ extension RocksStore {
         for address in snapshots.withLock({ $0 }) { release(snapshot: address) }
     }
 
-    /// Reads after `close` throw `closed`.
+    /// A consistent view of the store. Reads throw `closed` once the store is closed.
     private final class Snapshot: ObjectCachingReader {
         private let store: RocksStore
         private let address: UInt
         private let options: ReadOptions
-        /// Nil for a table that was being written when the snapshot was taken.
+        /// The version of each cached table; nil for one that was being written when the snapshot was taken.
         private let versions: [RowCache.Version?]
 
         init(store: RocksStore, address: UInt, options: ReadOptions, versions: [RowCache.Version?]) {

@@ -2,31 +2,31 @@ import CRocksDB
 public import KeyValue
 import Synchronization
 
-/// A store on disk: RocksDB with a column family for each `Column`.
+/// An on-disk store: RocksDB with one column family, called a *table* here, for each `Column`.
 ///
-/// Every batch is in the write-ahead log before `write` returns, so the end of the process loses nothing; a durable
-/// batch is synced to disk.
+/// Every batch is in the write-ahead log before `write` returns, so a process crash loses nothing. A durable batch is
+/// also synced to disk.
 ///
-/// While the disk is full, writes throw `diskFull`, and everything written before can be read. RocksDB looks for room every
-/// five seconds: half of `RocksOptions.writeBufferBytes`. Then it begins a new log, and writes succeed again. That needs a
-/// memtable with entries; without one, a log that can't be written is a permanent failure.
+/// While the disk is full, writes throw `diskFull`, and reads still work. RocksDB checks every five seconds whether
+/// half of `RocksOptions.writeBufferBytes` is free. Then it starts a new log, and writes succeed again. This needs a
+/// non-empty memtable; without one, a failed log write is permanent.
 ///
-/// After any other failed write no other is made: the log may end in the middle of a batch, and later batches would be lost,
-/// or fail an assertion of RocksDB's. The store keeps the error, and throws it for each later batch. Batches written before
-/// can still be read, and the next process continues from them.
+/// Any other write failure is permanent: the log may end in the middle of a batch, so later batches would be lost or
+/// trigger an assertion in RocksDB. The store throws the same error for each later batch. Earlier batches can still be
+/// read, and the node resumes from them after a restart.
 ///
-/// The opener must close the store before the process ends, because RocksDB's threads may crash while its global
-/// objects are destroyed. It is closed at the latest when the last reference is released.
+/// Close the store before the process exits, because RocksDB's threads may crash while its global objects are
+/// destroyed. Releasing the last reference also closes it.
 ///
 /// `@unchecked Sendable`: the handles are set once, in the initializer, and destroyed in `close`, which waits for calls
 /// in progress and refuses later ones. RocksDB allows every call made in between from any thread.
 public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReader, @unchecked Sendable {
     let database: OpaquePointer
-    /// The folder of the database.
+    /// The database's directory.
     let path: String
     let isReadOnly: Bool
     let columns: [Column: OpaquePointer]
-    /// `default`, a column family that RocksDB requires. It has the number of the last batch.
+    /// The column family `default`, which RocksDB requires. It stores the number of the last batch.
     let ownTable: RocksTable
     private let reading: ReadOptions
     private let writing: OpaquePointer
@@ -35,23 +35,24 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
     let options: RocksOptions
     let rows: RowCache
     package let objects: HashCache<any AnyObject & Sendable>
-    /// The snapshots that exist, as addresses. RocksDB requires that they are released before it is closed.
+    /// The addresses of the open snapshots, which must be released before RocksDB is closed.
     let snapshots = Mutex<Set<UInt>>([])
-    /// The number of the newest file with entries to load.
+    /// The counter that makes the names of `SortedFile`s unique.
     let fileNumber = Atomic<UInt64>(0)
-    /// Held while the database is being closed, so that every caller of `close` waits for the end.
+    /// Held while the database is being closed, so that every caller of `close` waits until it is.
     private let closing = Mutex(())
     /// Held during each write, so that no write can begin while another one fails.
     private let turn = Mutex(())
-    /// Guarded by `turn`, like `batchNumber`. Nil for a read-only store.
+    /// The file of the `CommitMarker`; nil for a read-only store. Guarded by `turn`, like `batchNumber`.
     private var commits: CommitFile?
     private var batchNumber: UInt64 = 0
     /// The number of batches that weren't durable, and were missing when the store was opened.
     package private(set) var lostBatches: UInt64 = 0
     package let readFailures: ReadFailures = .init()
     package let writeStalls: WriteStalls = .init()
+    /// The error of the last write; nil if it succeeded.
     private let obstacle = Mutex<StorageError?>(nil)
-    /// See `limitRoom`.
+    /// The bytes left until the simulated disk is full (`limitRoom`); nil if there is no limit.
     private let room = Mutex<Int?>(nil)
     /// Whether RocksDB has ever failed to write. See `takesFiles`.
     let hasFailed = Atomic(false)
@@ -60,11 +61,11 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
     package var stalledTime: Duration { writeStalls.total }
     public var failure: StorageError? { obstacle.withLock { $0 } }
 
-    /// Opens the database in the folder `path`, and creates both if they are absent.
+    /// Opens the database in the directory `path`, and creates both if they don't exist.
     ///
     /// - Parameters:
-    ///   - columns: every table in use; those that the database lacks are created. One that it has and that is not among
-    ///     them is `unknownColumn`.
+    ///   - columns: all tables in use. Missing ones are created. If the database has any other table, the call throws
+    ///     `unknownColumn`.
     ///   - onChange: called from any thread when writes begin to fail, with the reason, and with nil when they succeed
     ///     again.
     /// - Throws: `locked`, `unknownColumn`, `damaged`, `notWritable`, `diskFull` or `failed`.
@@ -86,7 +87,7 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
         return store
     }
 
-    /// An open flushes the log, so all batches are durable.
+    /// Resets the commit marker to the last batch. Opening has flushed the log, so all batches are durable.
     func attach(_ file: CommitFile) throws(StorageError) {
         batchNumber = try ownTable.batchNumber()
         try file.reset(to: batchNumber)
@@ -98,10 +99,10 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
 
     var allTables: [RocksTable] { columns.keys.map(table) + [ownTable] }
 
-    /// Opens a database that is only read. No file is created or changed, so it may be on a read-only file system, and another process
-    /// may write to it: its later writes aren't seen.
+    /// Opens a database read-only. No file is created or changed, so the file system may be read-only. Another process
+    /// may write to the database, but its later writes aren't visible.
     ///
-    /// - Parameter columns: tables to read. Those that the database lacks are empty, and it may have others.
+    /// - Parameter columns: the tables to read, which may be a subset. Missing ones read as empty.
     /// - Throws: `damaged`, also if there is no database; `failed`.
     public static func openForReading(
         path: String, columns: [Column], options: RocksOptions = RocksOptions()
@@ -176,10 +177,10 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
         rocksdb_writeoptions_destroy(writingDurably)
     }
 
-    /// Whether there is such a table. Only a store that is read may lack one.
+    /// Whether the table exists. Only a read-only store may lack one.
     private func has(_ column: Column) -> Bool { !isReadOnly || columns[column] != nil }
 
-    /// The handle of a table, which the store was opened with.
+    /// Returns the handle of a table. Traps unless the store was opened with it.
     func handle(_ column: Column) -> OpaquePointer {
         guard let handle = columns[column] else { preconditionFailure("opened without the table \(column.name)") }
         return handle
@@ -195,7 +196,7 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
         try get(key, in: column, reading, at: nil)
     }
 
-    /// - Parameter versions: those of a snapshot; nil for the current ones.
+    /// - Parameter versions: a snapshot's table versions; nil for the current ones.
     func get(
         _ key: [UInt8], in column: Column, _ options: ReadOptions, at versions: [RowCache.Version?]?
     ) throws(StorageError) -> [UInt8]? {
@@ -230,7 +231,7 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
         if let after { throw after }
     }
 
-    /// For experiments: batches fail as on a full disk after so many more bytes, until this is called with nil.
+    /// Injects a fault: after `bytes` more bytes, writes fail as on a full disk, until this is called with nil.
     package func limitRoom(to bytes: Int?) { room.withLock { $0 = bytes } }
 
     private func writeNow(_ batch: WriteBatch, durable: Bool) throws(StorageError) {

@@ -31,8 +31,8 @@ struct RocksTable {
         return [UInt8](UnsafeRawBufferPointer(start: bytes, count: count))
     }
 
-    /// Short scans read blocks for peers, who ask for the same ones again. A longer scan reads each block once, so caching
-    /// these blocks would only evict others.
+    /// The largest scan limit that still fills the block cache. Short scans serve peers, which request the same data
+    /// again. A longer scan reads each block once, so caching would only evict other blocks.
     private static let maxCachedScan: Int = 1 << 17
 
     func scan(
@@ -91,7 +91,8 @@ struct RocksTable {
         return String(cString: text)
     }
 
-    /// RocksDB's own estimate of the number of keys leaves out the files that weren't read since the database was opened.
+    /// The estimated number of entries in SST files. RocksDB's own estimate omits files that it hasn't read since
+    /// opening.
     private var entriesInFiles: UInt64 {
         guard let text = text("aggregated-table-properties") else { return 0 }
         let fields: [Substring] = text.split(separator: ";").map { $0.drop { $0 == " " } }
@@ -112,7 +113,8 @@ struct RocksTable {
     }
 }
 
-// Each batch writes its number to `default`. RocksDB's own sequence number is in the manifest too, so it would survive the loss of the batch.
+// Each batch writes its number to `default`. RocksDB's own sequence number can't reveal a lost batch, because it is
+// also stored in the manifest.
 extension RocksTable {
     private static let batchKey: [UInt8] = Array("batch".utf8)
 
@@ -141,7 +143,8 @@ extension [RocksTable] {
         return .failed(reason: "the disk is full; free some space and restart (\(reason))")
     }
 
-    /// Flushes before a close if much is in memory. Otherwise every later open, also a read-only one, would replay it from the log.
+    /// Flushes the memtables before closing, if they exceed 4 MiB. Otherwise every later open, even a read-only one,
+    /// would replay them from the log.
     func flushIfLarge() {
         guard reduce(0, { $0 + $1.memoryBytes }) > 4 << 20 else { return }
         // After a failure, the log still has everything.

@@ -1,7 +1,7 @@
 import CRocksDB
 import KeyValue
 
-/// RocksDB's options for given `RocksOptions`. RocksDB copies them, so they are only needed until the database is open.
+/// The native options for a `RocksOptions`. RocksDB copies them, so they are only needed until the database is open.
 struct RocksTuning: ~Copyable {
     /// How an open treats damage.
     enum Recovery {
@@ -19,13 +19,13 @@ struct RocksTuning: ~Copyable {
     let tables: [OpaquePointer?]
     private let cache: OpaquePointer
 
-    /// RocksDB keeps the log from the oldest write that is only in memory, so a rarely written table would keep all of
-    /// it. At this size, or that of the write buffers if they are larger, such a table is flushed.
+    /// The write-ahead log size that forces a flush, unless the write buffers are larger. RocksDB keeps the log back to
+    /// the oldest unflushed write, so a rarely written table would otherwise retain all of it.
     private static let maxLogBytes: Int = 64 << 20
 
-    /// Disables RocksDB's info log: a level above all of its levels (`NUM_INFO_LOG_LEVELS`). RocksDB logs failed writes
-    /// there, and on a full disk the second such line is a failed assertion in its file writer (7.8,
-    /// `AssertFalseAndGetStatusForPrevError`), which ends the process. The errors returned by calls say the same.
+    /// The log level that disables RocksDB's info log (`NUM_INFO_LOG_LEVELS`). RocksDB 7.8 logs failed writes there,
+    /// and on a full disk the second such line aborts the process (`AssertFalseAndGetStatusForPrevError`). The errors
+    /// that calls return have the same information.
     private static let silence: Int32 = 6
 
     /// Bits per key: 1 % of the reads of absent keys go to disk.
@@ -42,7 +42,7 @@ struct RocksTuning: ~Copyable {
         rocksdb_options_set_create_missing_column_families(base, creates ? 1 : 0)
         rocksdb_options_set_max_open_files(base, options.maxOpenFiles)
         rocksdb_options_set_max_background_jobs(base, options.backgroundThreads)
-        // By default each opening starts 15 threads for this, even without files.
+        // By default, each open starts 15 threads to open files, even if there are none.
         rocksdb_options_set_max_file_opening_threads(base, 1)
         rocksdb_options_set_db_write_buffer_size(base, options.writeBufferBytes)
         rocksdb_options_set_max_total_wal_size(base, UInt64(max(Self.maxLogBytes, options.writeBufferBytes)))
@@ -59,13 +59,14 @@ struct RocksTuning: ~Copyable {
         tables = columns.map { Self.table($0, cache: cache, options) }
     }
 
-    /// RocksDB's options without a call in its C interface. With the first, RocksDB notes which logs there must be, and refuses
-    /// to open a database that has lost one. Otherwise some tables would lack what others have.
+    /// The options that have no setter in the C API. The first makes RocksDB track its write-ahead logs, and refuse to
+    /// open a database that has lost one. Otherwise the tables could become inconsistent with each other.
     ///
     /// RocksDB can't write `silence` to its OPTIONS file, which the node never reads. RocksDB 9 treats that as fatal by default.
     private static let others = "track_and_verify_wals_in_manifest=true;fail_if_options_file_error=false"
 
-    /// - Returns: new options in place of the old ones, which are freed; the old ones if this RocksDB doesn't know the text.
+    /// Returns `options` with the settings in `text`, and frees the original. If this RocksDB version can't parse the
+    /// text, returns `options` unchanged.
     private static func adding(_ text: String, to options: OpaquePointer!) -> OpaquePointer {
         let changed: OpaquePointer = rocksdb_options_create()
         var error: UnsafeMutablePointer<CChar>?
@@ -89,9 +90,9 @@ struct RocksTuning: ~Copyable {
         rocksdb_options_set_compression(table, Int32(isText ? rocksdb_lz4_compression : rocksdb_no_compression))
         rocksdb_options_set_write_buffer_size(table, options.writeBufferBytes / 2)
         rocksdb_options_set_level_compaction_dynamic_level_bytes(table, 1)
-        // Twice RocksDB's number: each compaction of new files rewrites the level below them too.
+        // Twice the default, because each compaction of level 0 also rewrites the base level below it.
         rocksdb_options_set_level0_file_num_compaction_trigger(table, 8)
-        // For the same reason, that level is about as large as the new files.
+        // For the same reason, the base level is about as large as level 0.
         rocksdb_options_set_max_bytes_for_level_base(table, UInt64(max(options.writeBufferBytes, 16 << 20)))
         let blocks = rocksdb_block_based_options_create()
         rocksdb_block_based_options_set_block_cache(blocks, cache)
@@ -100,8 +101,8 @@ struct RocksTuning: ~Copyable {
             rocksdb_block_based_options_set_filter_policy(
                 blocks, rocksdb_filterpolicy_create_bloom_full(bloomBitsPerKey))
         }
-        // Indices and filters in small parts. A whole filter of a million keys is larger than a part of the cache that one lock
-        // protects, so it would be read from the file again for each look-up, which takes 400 microseconds.
+        // Partition indices and filters. A whole filter for a million keys is larger than a cache shard, so each lookup
+        // would read it from the file again, which takes 400 microseconds.
         rocksdb_block_based_options_set_index_type(
             blocks, Int32(rocksdb_block_based_table_index_type_two_level_index_search))
         rocksdb_block_based_options_set_partition_filters(blocks, 1)

@@ -1,11 +1,11 @@
 package import KeyValue
 import Synchronization
 
-/// Caches the point reads of the columns that ask for it, absent keys included. RocksDB's block cache saves the disk access, but not the
-/// search of the memtables and of each level, and it spends 4 KiB on each row.
+/// Caches point reads, including those of absent keys, for the columns with `isCached`. RocksDB's block cache saves the
+/// disk access, but not the search of the memtables and of each level, and it spends 4 KiB on each row.
 ///
-/// A write updates the cached rows, so each has its current value, and the first version of its table with that value. A snapshot uses
-/// the rows that are no newer than itself.
+/// Writes update the cached rows. So each row has its current value, and the first table version that had this value. A
+/// snapshot uses only rows that are no newer than itself.
 final class RowCache: Sendable {
     /// Identifies a table's contents between two writes.
     typealias Version = UInt64
@@ -27,7 +27,8 @@ final class RowCache: Sendable {
             return writes.isMultiple(of: Self.finishedWrite) ? writes / Self.finishedWrite : nil
         }
 
-        /// During a write, a version above all earlier ones, and not above the first one that includes the write.
+        /// The version for rows that a running write updates: above all earlier versions, and at most the first version
+        /// that includes the write.
         fileprivate var nextVersion: Version { writes.load(ordering: .sequentiallyConsistent) / Self.finishedWrite + 1 }
 
         fileprivate func beginWrite() { writes.wrappingAdd(1, ordering: .sequentiallyConsistent) }
@@ -50,7 +51,7 @@ final class RowCache: Sendable {
     private static let shardCount: Int = 16
 
     private let shards: [Shard]
-    /// So few that a search is faster than a dictionary.
+    /// The cached columns. They are so few that a linear search is faster than a dictionary.
     private let columns: [Column]
     private let tables: [Table]
 
@@ -138,7 +139,7 @@ final class RowCache: Sendable {
         }
     }
 
-    /// A ring uses the highest and the lowest bits of the hash.
+    /// Selects a shard by the middle bits of the hash, because `RowRing` uses the highest and the lowest.
     private func shard(_ key: RowRing.Key) -> Shard { shards[Int(key.hash >> 16) % Self.shardCount] }
 }
 

@@ -1,11 +1,11 @@
 import StarlingLibC
 
-/// A fixed amount of memory for rows. They are appended to a ring buffer, where they overwrite the oldest ones, and are found through a
-/// set-associative index. There is no allocation or reference count per row.
+/// A fixed-size cache of rows. Rows are appended to a ring buffer, where they overwrite the oldest ones, and are found
+/// through a set-associative index. There is no allocation or reference count per row.
 struct RowRing: ~Copyable {
     /// Identifies a row.
     struct Key {
-        /// Stands for a table and its contents since its last bulk change.
+        /// Identifies the table and the number of times that it was invalidated, so that older rows no longer match.
         let generation: UInt32
         let bytes: [UInt8]
         let hash: UInt64
@@ -42,7 +42,7 @@ struct RowRing: ~Copyable {
 
     /// The maximum size of a key with its value.
     static let maxRowBytes: Int = 1_024
-    /// The entries of a set fill one cache line.
+    /// The number of index entries per set. They fill one cache line.
     private static let ways: Int = 8
     /// An index entry has a row's position in its upper bits, and this many bits of its hash.
     private static let tagBits: UInt64 = 10
@@ -52,7 +52,8 @@ struct RowRing: ~Copyable {
     private let rows: UnsafeMutableRawBufferPointer
     private let index: UnsafeMutablePointer<UInt64>
     private let setCount: Int
-    /// The position of the next row. Positions only grow, and are taken modulo the buffer's size. Position 0 is overwritten from the start.
+    /// The position of the next row. Positions only grow, and are taken modulo the buffer's size. The initial value
+    /// makes position 0, which empty index entries have, count as overwritten.
     private var end: Int
 
     init(bytes: Int) {
@@ -74,7 +75,7 @@ struct RowRing: ~Copyable {
             return nil
         }
         let value = header.valueCount < 0 ? nil : Array(valueBytes(at: position))
-        // A row that is in use moves away from the end that is overwritten next.
+        // Re-append a row that is about to be overwritten, which approximates LRU eviction.
         if end - position > rows.count / 4 * 3 { append(value, for: key, since: header.since, as: entry) }
         return .some(value)
     }

@@ -2,12 +2,12 @@ import CRocksDB
 import KeyValue
 import StarlingLibC
 
-/// A sorted file that is written beside the database, and then becomes one of its own.
+/// An SST file that is written in the database's directory, and then ingested.
 final class SortedFile: SortedLoader {
     private let store: RocksStore
     private let column: Column
     private let path: String
-    /// Nil before the first entry: RocksDB has no files without any.
+    /// Nil before the first entry, because RocksDB can't write an empty SST file.
     private var writer: OpaquePointer?
 
     init(of store: RocksStore, _ column: Column, path: String) {

@@ -2,7 +2,7 @@ import Dispatch
 import KeyValue
 import Synchronization
 
-/// The time that the writes of a store have lost. RocksDB slows down or stops all writes while its flushes or compactions are behind.
+/// Measures the time lost in write stalls. RocksDB slows or stops all writes while flushes or compactions lag behind.
 package final class WriteStalls: Sendable {
     private struct State {
         var total: Duration = .zero
@@ -53,6 +53,6 @@ extension RocksStore: CompactingStore {
 }
 
 extension [RocksTable] {
-    /// RocksDB slows down when a table has 20 uncompacted files.
+    /// Whether writes are throttled or about to be. RocksDB throttles them once a table has 20 files in level 0.
     fileprivate var areBehind: Bool { first?.isThrottled == true || contains { $0.uncompactedFiles >= 14 } }
 }
