@@ -14,7 +14,7 @@ package struct DevelopmentSetup: Sendable {
             (self.mnemonic, self.accountCount, self.codeSizeLimit) = (mnemonic, accountCount, codeSizeLimit)
         }
 
-        /// Checks each option by itself.
+        /// Checks each option on its own, without comparing it to a stored chain.
         package func validate() throws(DevelopmentSetupError) {
             if let mnemonic, (try? Mnemonic(literal: mnemonic)) == nil { _ = try Mnemonic(mnemonic) }
             if let accountCount, !(1...DevelopmentSetup.maxAccounts).contains(accountCount) {

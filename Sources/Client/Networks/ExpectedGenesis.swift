@@ -10,7 +10,7 @@ public struct ExpectedGenesis: Hashable, Sendable {
         public var number: UInt64
         /// The first time at which it applies, in seconds since the Unix epoch.
         public var time: UInt64
-        /// The fork id.
+        /// The fork id (EIP-2124).
         public var forkID: ForkID
 
         public init(number: UInt64, time: UInt64, forkID: ForkID) {
@@ -27,7 +27,7 @@ public struct ExpectedGenesis: Hashable, Sendable {
     /// All fork ids, from genesis on.
     public var forkIDs: [Entry]
 
-    /// Computes the values of a genesis whose state has this root.
+    /// Computes the expected values from a genesis and its state root.
     public init(genesis: Genesis, stateRoot: Hash32) {
         let header = genesis.header(stateRoot: stateRoot)
         hash = header.hash
@@ -36,7 +36,7 @@ public struct ExpectedGenesis: Hashable, Sendable {
             .map { Entry(number: $0.number, time: $0.time, forkID: $0.forkID) }
     }
 
-    /// Parses the form of `json`.
+    /// Parses the content of an `expected.json`.
     ///
     /// - Parameter path: the name of the file in errors.
     /// - Throws: `expectation`.

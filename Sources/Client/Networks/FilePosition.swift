@@ -2,7 +2,7 @@
 public struct FilePosition: Hashable, Sendable, CustomStringConvertible {
     /// The path of the file, as the user gave it.
     public var file: String
-    /// The line.
+    /// The line number.
     public var line: Int
     /// The column, in characters.
     public var column: Int

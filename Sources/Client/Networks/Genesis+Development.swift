@@ -2,12 +2,12 @@ package import Chain
 import Primitives
 
 extension Genesis {
-    /// The first block of a development chain: the accounts of `DevAccounts` have a million ether each, and contracts see a chain like
-    /// Ethereum's, with its system contracts, and randomness in place of a difficulty.
+    /// Returns the genesis of a post-merge development chain, with the fork's system contracts. The accounts of
+    /// `DevAccounts` have a million ether each.
     ///
     /// - Parameters:
-    ///   - timestamp: the time of the block, in seconds since the Unix epoch.
-    ///   - fork: whose rules apply from the first block on.
+    ///   - timestamp: the genesis timestamp, in seconds since the Unix epoch.
+    ///   - fork: the fork that is active at genesis.
     ///   - settings: the mnemonic's accounts, which have 10,000 ether each, the CREATE2 factory and the code size limit.
     package static func development(
         chainID: UInt64, timestamp: UInt64, fork: Fork, settings: DevelopmentSettings = DevelopmentSettings()
@@ -18,7 +18,7 @@ extension Genesis {
         genesis.difficulty = .zero
         genesis.extraData = []
         genesis.begin(with: fork)
-        // Test suites give a transaction the gas of a whole block, and it must be valid (EIP-7825).
+        // Test suites give a transaction the whole block's gas, so that must not exceed the cap of EIP-7825.
         if fork >= .osaka { genesis.gasLimit = Transaction.maxGasLimit }
         var added = settings.fundedAccounts.map(GenesisRecipe.testAllocation)
         if settings.hasCreate2Factory { added.append(create2Factory) }

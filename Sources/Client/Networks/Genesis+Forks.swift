@@ -2,26 +2,27 @@ package import Chain
 import Execution
 import Primitives
 
-// The rules that a new chain begins with.
+// The forks that are active at the genesis of a new chain.
 extension Fork {
-    /// The newest fork whose blocks this program makes and executes on every consensus that it has.
+    /// The newest fork for which all consensus engines can produce and execute blocks.
     package static let newest = Fork.osaka
 
-    /// The forks that a new chain can begin with. In receipts before Byzantium there is a state root, which clients of today don't expect.
+    /// The forks that a new chain can start with. Receipts before Byzantium contain a state root, which current clients
+    /// don't expect.
     package static let ofNewChains = allCases.filter { (.byzantium ... .newest).contains($0) }
 
     package static var namesOfNewChains: String { ofNewChains.map(\.name).joined(separator: ", ") }
 
-    /// The name on command lines, as compilers of contracts write it.
+    /// The name on the command line, in the style of Solidity's `evmVersion`.
     package var name: String { "\(self)" }
 
-    /// A fork that a new chain can begin with; nil if none has this name.
+    /// Looks up one of `ofNewChains` by name; nil if there is none.
     package init?(name: String) {
         guard let fork = Self.ofNewChains.first(where: { $0.name == name.lowercased() }) else { return nil }
         self = fork
     }
 
-    /// A fork of a development chain, also under the names that anvil and Hardhat use; nil if none has this name.
+    /// Like `init(name:)`, but also accepts the names that anvil and Hardhat use.
     package init?(developmentName name: String) {
         switch name.lowercased().filter({ $0 != "-" && $0 != "_" }) {
         case "latest": self = .newest
@@ -35,7 +36,8 @@ extension Fork {
 }
 
 extension Genesis {
-    /// Has the rules of a fork, and of all before it, apply from the first block on, and no others. Call this last.
+    /// Activates a fork and all earlier ones at genesis, and disables the later ones. Call this after other changes to
+    /// the genesis, because the system contracts that it adds depend on them.
     package mutating func begin(with fork: Fork) {
         for (first, path) in Self.beginnings { config[keyPath: path] = first <= fork ? 0 : nil }
         config.blobSchedule = Self.blobSchedule.filter { $0.fork <= fork }.reduce(into: [:]) {
@@ -51,7 +53,7 @@ extension Genesis {
         setAlloc(alloc + SystemContracts.genesisAccounts + amsterdam + alloc.filter { !$0.account.code.isEmpty })
     }
 
-    /// Activates a fork from Prague on, and those before it that aren't active, at a time. Call `begin` before, with
+    /// Schedules Prague or a later fork, together with all earlier forks that aren't set. Call `begin` first, with
     /// Cancun or later.
     ///
     /// - Parameter time: seconds since the Unix epoch.
@@ -71,7 +73,8 @@ extension Genesis {
         (.prague, \.pragueTime), (.osaka, \.osakaTime), (.amsterdam, \.amsterdamTime),
     ]
 
-    /// Mainnet's. go-ethereum wants an entry for Osaka too, which changes nothing (EIP-4844, EIP-7691).
+    /// Mainnet's blob schedule (EIP-4844, EIP-7691). go-ethereum also requires an entry for Osaka, which changes
+    /// nothing.
     static let blobSchedule = [
         (fork: Fork.cancun, blobs: BlobParameters(target: 3, max: 6, baseFeeUpdateFraction: 3_338_477)),
         (fork: Fork.prague, blobs: BlobParameters(target: 6, max: 9, baseFeeUpdateFraction: 5_007_716)),
@@ -80,8 +83,8 @@ extension Genesis {
 }
 
 extension NetworkDefinition {
-    /// The network that `starling node` begins without other options. The public `devnet` is that of earlier releases, with the rules of
-    /// London: chains that have begun with it go on.
+    /// The default network of `starling node`. The public `devnet()` keeps the London rules of earlier releases, so
+    /// that their chains can continue.
     package static func devnet(from fork: Fork) -> NetworkDefinition {
         var network = devnet()
         network.genesis.begin(with: fork)

@@ -6,7 +6,8 @@ import Foundation
 import Primitives
 import RLP
 
-/// Keeps the parsed accounts and the state root of a large genesis file in `DATADIR/genesis-cache`. The settings are parsed every time.
+/// Caches the parsed accounts and the state root of a large genesis file in `DATADIR/genesis-cache`. The rest of the
+/// file is parsed every time.
 ///
 /// The cache is a checksum, and then the RLP items `start, end, line count, state root` and `[address, balance, nonce, code, slot,
 /// value, …]` for each account. The first three locate `alloc` in the text. The checksum covers the text too, so a cache that is damaged
@@ -65,7 +66,7 @@ package struct GenesisCache {
         var reader = RLPReader(content)
         let before = text.prefix(Int(clamping: try reader.read(UInt64.self)))
         let after = text.dropFirst(Int(clamping: try reader.read(UInt64.self)))
-        // Notes keep their line numbers.
+        // Replace `alloc` with as many newlines, so that warnings keep their line numbers.
         let lines = [UInt8](repeating: 0x0a, count: min(text.count, Int(clamping: try reader.read(UInt64.self))))
         var parsed = try GenesisFile.parse(Array(before) + lines + after, file: file)
         let root = try reader.read(Hash32.self)

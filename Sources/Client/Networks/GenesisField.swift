@@ -28,7 +28,7 @@ struct GenesisField {
 
     var isObject: Bool { if case .object? = json?.value { true } else { false } }
 
-    /// Whether the value switches nothing on: false, 0, or empty.
+    /// Whether the value is absent, null, false, 0 or empty.
     var isOff: Bool {
         switch json?.value {
         case .bool(let flag): !flag

@@ -9,7 +9,7 @@ extension GenesisFile {
         "ecCurve", "constantinopleFixBlock", "discovery", "checkpoint",
     ]
 
-    /// Whether a config has Besu's form. go-ethereum refuses half a fork, and forks by time without those by number.
+    /// Whether a config is in Besu's dialect: it has a Besu-only key, or a fork schedule that go-ethereum would refuse.
     static func isBesu(_ config: GenesisField) throws(GenesisFileError) -> Bool {
         for name in besuMembers where try config.member(name).isPresent { return true }
         for (section, names) in [("clique", besuCliqueMembers), ("ethash", ["fixeddifficulty"])] {
@@ -17,23 +17,24 @@ extension GenesisFile {
             guard section.isObject else { continue }
             for name in names where try section.member(name).isPresent { return true }
         }
-        // Besu has one name for both halves of this fork.
+        // Besu enables both parts of Spurious Dragon with `eip158Block`.
         if try config.member("eip158Block").isPresent, try !config.member("eip155Block").isPresent { return true }
         guard try !config.member("londonBlock").isPresent else { return false }
         for fork in ChainConfig.timeForks where try config.member(fork.key).isPresent { return true }
         return false
     }
 
-    /// Sets what Besu's files leave out: a fork includes all before it, and blobs have the parameters of Ethereum.
+    /// Fills in what Besu's files leave implicit: a fork implies all earlier ones, and the blob schedule is mainnet's.
     static func completeBesu(_ genesis: inout Genesis) {
         let (london, timestamp) = (genesis.config.londonBlock, genesis.timestamp)
         var next = addForks(before: nil, ChainConfig.timeForks, to: &genesis.config)
         let firstTime = next
-        // If no fork by time is active yet, those by number that have none begin with the first.
+        // Unset block-number forks activate at genesis if a timestamp fork does, and otherwise with the first such
+        // fork.
         next = next.flatMap { $0 <= timestamp ? 0 : nil }
         _ = addForks(before: next, ChainConfig.blockForks, to: &genesis.config)
         if genesis.config.londonBlock == nil { genesis.config.unnumberedForksTime = firstTime }
-        // Only the file's own `londonBlock` counts.
+        // Besu gives the genesis block a default base fee only if the file itself sets `londonBlock` to 0.
         genesis.lacksBaseFee = london != 0 && genesis.config.londonBlock == 0
         if let london, london > 0 { genesis.config.initialBaseFee = genesis.baseFeePerGas }
         for (name, at, parameters) in [
@@ -44,17 +45,17 @@ extension GenesisFile {
         }
     }
 
-    /// Besu's blocks of such a chain lack the fields for blobs and all after them.
+    /// Refuses a fixed base fee with Cancun, because Besu's headers then lack the blob gas fields and all later ones.
     static func checkFixedBaseFee(_ config: ChainConfig, _ field: GenesisField) throws(GenesisFileError) {
         guard config.fixedBaseFee, !config.zeroBaseFee, config.cancunTime != nil else { return }
         throw try field.member("fixedBaseFee").invalid(
             "false or absent when Cancun is enabled; use config.zeroBaseFee, or omit both")
     }
 
-    /// Sets the forks that are missing to where the one after them begins.
+    /// Activates each unset fork together with the next one that is set. Optional forks stay unset.
     ///
-    /// - Parameter next: where the fork after all of them begins; nil if there is none.
-    /// - Returns: where the first fork begins.
+    /// - Parameter next: the activation of the fork that follows `forks`; nil if there is none.
+    /// - Returns: the activation of the earliest fork.
     private static func addForks(
         before next: UInt64?, _ forks: [ChainConfig.ForkField], to config: inout ChainConfig
     ) -> UInt64? {
@@ -71,7 +72,7 @@ extension GenesisFile {
 
     // MARK: QBFT
 
-    /// Checks the genesis of a QBFT chain: mix hash and extra data have the form that all its blocks have.
+    /// Checks the genesis of a QBFT chain: its settings, and the format of its mix hash and extra data.
     static func checkQBFT(_ genesis: Genesis, _ document: GenesisField) throws(GenesisFileError) {
         let section = try document.member("config").member("qbft")
         guard section.isPresent else { return }
@@ -89,8 +90,8 @@ extension GenesisFile {
         }
     }
 
-    /// Refuses values that `QBFTConfig` couldn't read or doesn't know. It refuses other settings itself, so that the hash of such
-    /// a genesis can be computed.
+    /// Refuses values that `QBFTConfig` can't read or doesn't know. Other unsupported settings are left to
+    /// `QBFTConfig`, so that the hash of such a genesis can still be computed.
     private static func checkQBFTSettings(_ section: GenesisField, hasOsaka: Bool) throws(GenesisFileError) {
         let seconds: ClosedRange<UInt64> = 0...UInt64(UInt32.max)
         for name in [
@@ -105,7 +106,7 @@ extension GenesisFile {
             _ = try section.member(name).optional { (value) throws(GenesisFileError) in try value.uint64() }
         }
         let limit = try section.member("pertxgaslimit")
-        // 0 lifts the limit of Osaka.
+        // From Osaka on, 0 isn't the default: it would disable the per-transaction gas cap.
         guard !limit.isPresent || limit.isOff && !hasOsaka else {
             throw limit.invalid("absent; Starling supports only the per-transaction gas limit of the active fork")
         }

@@ -1,7 +1,7 @@
 import Chain
 import Primitives
 
-// Clique's settings, by the names of go-ethereum and of Besu, and its genesis block.
+// Parses Clique's settings, under go-ethereum's and Besu's names, and checks its genesis block.
 extension GenesisFile {
     static let besuCliqueMembers = ["blockperiodseconds", "epochlength", "createemptyblocks"]
 

@@ -18,7 +18,7 @@ extension GenesisFile {
                 try at.uint64()
             }
         }
-        // As in Besu (`isBesu`).
+        // As in Besu, `eip158Block` also enables EIP-155 (see `isBesu`).
         config.eip155Block = config.eip155Block ?? config.eip158Block
         try parsePetersburg(field, into: &config)
         try parseOthers(field, into: &config)
@@ -29,7 +29,7 @@ extension GenesisFile {
         return config
     }
 
-    /// Besu also knows this fork by its first name.
+    /// Reads `constantinopleFixBlock`, Besu's other name for Petersburg.
     private static func parsePetersburg(
         _ field: GenesisField, into config: inout ChainConfig
     ) throws(GenesisFileError) {
@@ -65,7 +65,7 @@ extension GenesisFile {
             try field.member("contractSizeLimit").optional { (limit) throws(GenesisFileError) in
                 try limit.uint64(in: 1...UInt64(Int32.max), "a number of bytes, from 1 to 2^31 - 1")
             }
-        // The second is Besu's newer name for it.
+        // `fixeddifficulty` is Besu's newer name for the `ethash` section.
         for section in [try field.member("ethash"), try field.member("fixeddifficulty")] where section.isPresent {
             config.isEthash = true
             let difficulty = try section.member("fixeddifficulty")
@@ -91,13 +91,14 @@ extension GenesisFile {
         "bpo2Time", "bpo3Time", "bpo4Time", "bpo5Time", "amsterdamTime", "bogotaTime", "ubtTime",
     ]
 
-    /// Checks that no fork comes before those that must precede it.
+    /// Checks that the forks are scheduled in order.
     static func checkForkOrder(_ config: ChainConfig, _ field: GenesisField) throws(GenesisFileError) {
         guard let (fork, earlier) = misplacedFork(config) else { return }
         throw .forkOrder(at: try field.member(fork.key).position, fork: fork.key, mustFollow: earlier.key)
     }
 
-    /// The first fork that comes before one which must precede it, and that one; nil if all are in order.
+    /// Returns the first fork that is scheduled before its predecessor or without it, and that predecessor; nil if all
+    /// are in order.
     static func misplacedFork(
         _ config: ChainConfig
     ) -> (fork: ChainConfig.ForkField, mustFollow: ChainConfig.ForkField)? {

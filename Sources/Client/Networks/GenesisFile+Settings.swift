@@ -1,7 +1,8 @@
 import Chain
 import JSONText
 
-// The members of a config besides forks and consensus, in lower case. Whatever changes the rules of a chain is used or refused.
+// The config keys other than forks and consensus sections, in lower case. A key that is known to change the chain's
+// rules is either applied or refused.
 extension GenesisFile {
     /// The members that `parseConfig` reads.
     private static let used: Set<String> = [
@@ -11,7 +12,7 @@ extension GenesisFile {
         "amsterdamdraftuntil",
     ]
 
-    /// Members that are no rules, or repeat what others say.
+    /// Members that don't affect the rules, or are redundant.
     private static let withoutEffect: Set<String> = [
         "eip150hash", "terminaltotaldifficultypassed", "terminalblockhash", "terminalblocknumber", "mergeforkblock",
         "premergeforkblock", "parisblock", "builderdepositrequestcontractaddress", "builderexitrequestcontractaddress",
@@ -20,7 +21,7 @@ extension GenesisFile {
 
     private static let quorum = "absent; Starling doesn't support GoQuorum's extensions, and can't join its chains"
 
-    /// Members whose rules aren't supported, and what they must be.
+    /// Unsupported members, each with the expected value for the error message.
     private static let unsupported: [String: String] = [
         "eccurve": "secp256k1 or absent; Starling supports no other curve",
         "evmstacksize": "1024 or absent; Starling supports no other stack size",
@@ -32,13 +33,13 @@ extension GenesisFile {
         "privacyenhancementsblock": quorum, "privacyprecompileblock": quorum, "enablegaspriceblock": quorum,
     ]
 
-    /// The members of `unsupported` that begin with block 0 or time 0 if they are 0.
+    /// Whether a key names a fork activation. For such a key, 0 means "from genesis" rather than "off".
     private static func isFork(_ key: String) -> Bool { key.hasSuffix("block") || key.hasSuffix("time") }
 
-    /// Refuses settings that change the rules and aren't supported, and notes those that aren't known. Objects are checked by
-    /// `sections`.
+    /// Refuses unsupported settings that change the rules, and adds a warning for each unknown one. Objects are checked
+    /// by `sections`.
     static func checkSettings(_ config: GenesisField, notes: inout [String]) throws(GenesisFileError) {
-        // No node here can run these, whatever else the file says. Their genesis blocks can be computed.
+        // Starling can't run these consensus protocols in any case, but can still compute their genesis blocks.
         for name in ["ibft", "ibft2", "istanbul"] where try config.member(name).isPresent { return }
         let isQuorum = try config.member("isQuorum")
         if !isQuorum.isOff { throw isQuorum.invalid("false or " + quorum) }
@@ -62,7 +63,8 @@ extension GenesisFile {
         }
     }
 
-    /// The objects that no property of `ChainConfig` stands for: the settings of a consensus, each under its name.
+    /// Returns the config's objects that have no `ChainConfig` property, by name. They are the settings of consensus
+    /// engines.
     static func sections(_ config: GenesisField) throws(GenesisFileError) -> [String: ConfigSection] {
         var sections = try GenesisTransitions.sections(in: config)
         for (name, section) in try config.members() where section.isObject {
@@ -83,7 +85,7 @@ extension GenesisFile {
             if let number = try? value.uint64() {
                 settings.numbers[key] = number
             } else if try value.string().map({ !$0.allSatisfy(\.isWhitespace) }) ?? true {
-                // As in Besu, a blank text is none.
+                // As in Besu, a blank string counts as absent.
                 settings.others[key] = value.json?.value.settingText
             }
         }

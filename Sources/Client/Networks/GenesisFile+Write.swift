@@ -6,7 +6,7 @@ extension GenesisFile {
     ///
     /// The same genesis gives the same text. Zero values in storage are omitted, as in the state.
     public static func json(_ genesis: Genesis) -> String {
-        // Besu's rule for the base fee of the genesis block: the file mustn't name London.
+        // In Besu, a genesis block lacks the base fee only if the file omits `londonBlock`.
         var config = genesis.config
         if genesis.lacksBaseFee { config.londonBlock = nil }
         var lines = ["  \"config\": " + json(config)]

@@ -3,17 +3,17 @@ import Files
 import JSONText
 import Primitives
 
-/// go-ethereum's genesis.json (core/genesis.go), and Besu's form of it: reading and writing.
+/// Reads and writes go-ethereum's genesis.json (core/genesis.go), and Besu's dialect of it.
 ///
-/// Numbers may be JSON numbers, or strings in decimal or hexadecimal. The case of keys is ignored. Settings that change the rules
-/// of a chain are used or refused; of unknown ones there is a note.
+/// Numbers may be JSON numbers, or strings in decimal or hexadecimal. The case of keys is ignored. Settings that change
+/// the chain's rules are either applied or refused, and unknown ones produce a warning, called a *note*.
 public enum GenesisFile {
     /// Reads the file at a path.
     public static func load(_ path: String) throws(GenesisFileError) -> Genesis { try loadWithNotes(path).genesis }
 
     /// Reads the file at a path.
     ///
-    /// - Returns: the genesis, and notes to the author of the file that are not errors, one sentence each.
+    /// - Returns: the genesis, and warnings about the file, one sentence each.
     public static func loadWithNotes(_ path: String) throws(GenesisFileError) -> (genesis: Genesis, notes: [String]) {
         try parse(text(of: path), file: path)
     }
@@ -33,7 +33,7 @@ public enum GenesisFile {
         return (parsed.genesis, parsed.notes)
     }
 
-    /// Also returns where the text has the members of `alloc`.
+    /// Like `parse`, but also returns the byte range of the members of `alloc`.
     static func parseLocating(_ json: [UInt8], file: String) throws(GenesisFileError) -> (
         genesis: Genesis, notes: [String], alloc: Range<Int>
     ) {
@@ -69,7 +69,7 @@ public enum GenesisFile {
         return (genesis, notes, start..<(json[start..<next].lastIndex(of: brace) ?? start))
     }
 
-    /// Outside of this range no valid block can follow (go-ethereum's `MinGasLimit` and `MaxGasLimit`). As in
+    /// Parses the gas limit. No valid block can follow one outside go-ethereum's `MinGasLimit` and `MaxGasLimit`. As in
     /// go-ethereum, 0 stands for the default.
     private static func parseGasLimit(_ document: GenesisField) throws(GenesisFileError) -> UInt64 {
         let field = try document.member("gasLimit")
@@ -125,7 +125,7 @@ public enum GenesisFile {
 
     private static func parseAccount(_ field: GenesisField, isBesu: Bool) throws(GenesisFileError) -> GenesisAccount {
         let balance = try field.member("balance")
-        // Besu's files may leave it out.
+        // Besu's files may omit the balance.
         var account = GenesisAccount(balance: isBesu && !balance.isPresent ? .zero : try balance.uint256())
         account.nonce =
             try field.member("nonce").optional { (nonce) throws(GenesisFileError) in try nonce.uint64() } ?? 0
@@ -151,7 +151,7 @@ public enum GenesisFile {
         text.lowercased().hasPrefix("0x") ? text.dropFirst(2) : text[...]
     }
 
-    /// The hash with these at most 64 digits, padded with zeros on the left.
+    /// Parses up to 64 hexadecimal digits, padded with zeros on the left.
     private static func paddedHash(_ text: String) -> Hash32? {
         let digits = digits(text)
         guard digits.utf8.count <= 64 else { return nil }

@@ -16,7 +16,7 @@ public enum GenesisFileError: Error, Hashable, Sendable, CustomStringConvertible
     /// A fork is set to a block or time before a fork that must precede it, or that fork is not set.
     case forkOrder(at: FilePosition, fork: String, mustFollow: String)
 
-    /// Why the file couldn't be read. What isn't said by `unreadable` is said of the file's beginning.
+    /// Converts a read error. Any problem other than a missing file is reported at line 1, column 1.
     init(_ error: InputError, file: String) {
         self =
             error.isMissing
@@ -26,7 +26,7 @@ public enum GenesisFileError: Error, Hashable, Sendable, CustomStringConvertible
                 expected: "a genesis; it \(error.problem)")
     }
 
-    /// Names in the file may be a stranger's.
+    /// The message, with control characters escaped, because keys in the file are untrusted.
     public var description: String { sentence.visible }
 
     private var sentence: String {

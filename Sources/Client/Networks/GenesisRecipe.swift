@@ -21,7 +21,7 @@ package struct GenesisRecipe: Sendable {
     package static let ether: UInt256 = 1_000_000_000_000_000_000
     /// The default balance of a funded account, as in anvil.
     package static let testBalance: UInt256 = ether &* 10_000
-    /// In the order of their activation.
+    /// The forks that `--schedule-fork` accepts, in activation order.
     package static let schedulableForks: [String] = [
         "shanghai", "cancun", "prague", "osaka", "bpo1", "bpo2", "bpo3", "bpo4", "bpo5", "amsterdam",
     ]

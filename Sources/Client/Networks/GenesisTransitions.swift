@@ -17,7 +17,7 @@ enum GenesisTransitions {
         let transitions = try config.member("transitions")
         guard !transitions.isOff else { return [:] }
         guard transitions.isObject else {
-            // No node here can run these, but their genesis blocks can be computed.
+            // Starling can't run these consensus protocols, but can still compute their genesis blocks.
             for name in olderBFT where try config.member(name).isPresent { return [:] }
             for name in ["qbft", "clique"] where try config.member(name).isPresent {
                 return try sections(of: transitions, consensus: name)

@@ -12,7 +12,7 @@ struct Mnemonic {
 
     private init(words: [Substring]) { self.words = words }
 
-    /// Ignores case, punctuation, invisible characters and the numbers of a list, which no BIP-39 word list has.
+    /// Parses a phrase, ignoring case, punctuation, invisible characters and list numbering, which no BIP-39 word has.
     init(_ phrase: String) throws(DevelopmentSetupError) {
         let visible = phrase.decomposedStringWithCompatibilityMapping.unicodeScalars.filter {
             $0.properties.generalCategory != .format
@@ -21,7 +21,8 @@ struct Mnemonic {
         try self.init(counting: tokens.filter { !$0.allSatisfy(\.isNumber) })
     }
 
-    /// Takes the words as they are typed, as releases up to 0ddab948 did. Their stored chains fund those accounts.
+    /// Takes the words without that cleanup, as releases up to 0ddab948 did. Chains that they created fund the accounts
+    /// derived this way.
     init(literal phrase: String) throws(DevelopmentSetupError) {
         try self.init(counting: phrase.decomposedStringWithCompatibilityMapping.split(whereSeparator: \.isWhitespace))
     }

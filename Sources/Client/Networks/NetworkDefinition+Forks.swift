@@ -2,10 +2,10 @@ package import Chain
 import Primitives
 
 extension NetworkDefinition {
-    /// Moves forks that begin by time, whatever the genesis file says; all nodes of the network must do the same. Adds a note for
-    /// each.
+    /// Overrides the activation times of timestamp forks, and adds a note for each. All nodes of the network must use
+    /// the same overrides.
     ///
-    /// - Parameter times: seconds since the Unix epoch by the fork's key in genesis files, such as `osakaTime`.
+    /// - Parameter times: each fork's key in genesis files, such as `osakaTime`, with its Unix time in seconds.
     /// - Returns: why this isn't possible, as a clause; nil if it is.
     package mutating func moveForks(_ times: [(key: String, time: UInt64)]) -> String? {
         var (moved, changes) = (genesis, [String]())
@@ -27,8 +27,8 @@ extension NetworkDefinition {
         return replaceGenesis(with: moved, changes)
     }
 
-    /// Takes the forks and blob parameters of a newer genesis file of this network, and adds a note for each changed fork.
-    /// Forks that the file omits are kept, because published files often lack some.
+    /// Adopts the forks and blob parameters of a newer genesis file of this network, and adds a note for each changed
+    /// fork. Forks that the file omits are kept, because published files often lack some.
     ///
     /// - Returns: why this isn't possible, as a clause; nil if it is.
     package mutating func adoptForks(of newer: Genesis) -> String? {

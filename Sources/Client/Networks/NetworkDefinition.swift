@@ -5,21 +5,21 @@ public import Primitives
 
 /// A network to join: its genesis, bootnodes and node lists.
 public struct NetworkDefinition: Hashable, Sendable {
-    /// The network's name: that of the folder or file of its genesis, or `devnet`.
+    /// The network's name: `devnet`, or the name of its genesis file or directory.
     public var name: String
     /// The genesis block and its accounts.
     public var genesis: Genesis
     /// The nodes to contact first.
     public var bootnodes: [EnodeURL]
-    /// Records of bootnodes, which may have an address of each family; a URL has one.
+    /// The bootnodes' node records. Unlike an enode URL, a record can have both an IPv4 and an IPv6 address.
     var records: [NodeRecord] = []
-    /// Lists of its nodes in DNS.
+    /// The network's DNS node lists (EIP-1459).
     public var nodeLists: [NodeListURL] = []
     /// The network id in eth's Status message; by default the chain id.
     public var networkID: UInt64
     /// The expected hashes and fork ids, if the network has an `expected.json`.
     public var expected: ExpectedGenesis?
-    /// Notes to the author of the genesis file that are not errors, one sentence each.
+    /// Warnings about the genesis file, and reports of overridden forks, one sentence each.
     public var notes: [String] = []
 
     public init(
@@ -57,10 +57,10 @@ public struct NetworkDefinition: Hashable, Sendable {
 
     /// Loads a network by name or path.
     ///
-    /// The name `devnet` is built in. Any other name, such as `mainnet`, is looked up as a subfolder of the folder in
-    /// the environment variable `STARLING_GENESIS`, if that is set; otherwise of a folder `Genesis` in the working
-    /// directory, in the executable's folder, or in any parent of one of them; and last among the networks embedded in
-    /// the program. A path is that of a genesis.json, or of a folder with one.
+    /// The name `devnet` is built in. Any other name, such as `mainnet`, is looked up as a subdirectory of
+    /// `$STARLING_GENESIS` if that is set, and otherwise of each directory `Genesis` in or above the working directory
+    /// and the executable's directory. The networks embedded in the binary come last. A path names a genesis.json, or a
+    /// directory that contains one.
     ///
     /// - Throws: `unknown`, or the error of one of the files.
     public static func named(_ name: String) throws(NetworkError) -> NetworkDefinition {

@@ -2,7 +2,7 @@ public import Primitives
 
 /// Why a network can't be used; `description` is one sentence for the user who named it.
 public enum NetworkError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// Neither a known network nor a file; `searched` are the folders in which the name was looked up.
+    /// The name is neither a known network nor a file; `searched` lists the directories in which it was looked up.
     case unknown(name: String, searched: [String])
     /// The genesis file is invalid, or a file can't be read.
     case genesis(GenesisFileError)

@@ -10,7 +10,7 @@ struct NetworkFolder {
     let name: String
     /// The path on disk, or among the embedded files.
     let genesisPath: String
-    /// Whether the files are embedded in the program.
+    /// Whether the files are embedded in the binary.
     var isEmbedded = false
 
     private func sibling(_ file: String) -> String {
@@ -41,7 +41,7 @@ struct NetworkFolder {
         }
         var network = NetworkDefinition(name: name, genesis: genesis)
         network.notes = notes
-        // Nothing is beside the standard input.
+        // Standard input has no sibling files.
         guard genesisPath != "-" else { return network }
         let (bootnodes, expected) = (sibling("bootnodes.txt"), sibling("expected.json"))
         if let text = try optional(bootnodes, .nodes) {
@@ -118,14 +118,14 @@ struct NetworkFolder {
     }
 
     private static func kind(of path: String) -> Kind? {
-        // Files whose name isn't UTF-8, and the standard input, are known to the reader only.
+        // `FileManager` can't see standard input, or files whose name isn't UTF-8. Leave those to `InputFile`.
         guard path != "-", FileName.isExact(path) else { return .file }
         var isFolder: ObjCBool = false
         guard FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) else { return nil }
         return isFolder.boolValue ? .folder : .file
     }
 
-    /// The existing folders named `Genesis`, the nearest first.
+    /// Returns `$STARLING_GENESIS` if it is set, and otherwise the existing directories named `Genesis`, nearest first.
     static func genesisFolders() -> [String] {
         if let folder = ProcessInfo.processInfo.environment["STARLING_GENESIS"], !folder.isEmpty { return [folder] }
         var starts = [URL(fileURLWithPath: UserPath(".").absolute)]
@@ -145,7 +145,7 @@ struct NetworkFolder {
         return folders
     }
 
-    /// The names of the networks embedded in the program, sorted.
+    /// The names of the networks embedded in the binary, sorted.
     static var embeddedNames: [String] {
         EmbeddedFiles.paths.filter { $0.hasSuffix("/genesis.json") }.map { String($0.split(separator: "/")[1]) }
     }

@@ -4,10 +4,10 @@ import JSONText
 public import Primitives
 import RLP
 
-/// All accounts of a state, as `geth dump` writes them (core/state/dump.go): the root and then an account on each line, or with
-/// `--iterative=false` one object.
+/// A state dump from `geth dump` (core/state/dump.go): the root followed by one account per line, or a single object
+/// with `--iterative=false`.
 public struct StateDump: Sendable {
-    /// An account with what belongs to it.
+    /// An account with its code and storage.
     public struct Entry: Sendable {
         /// The Keccak-256 hash of the address. A dump may lack the address itself.
         public let hash: Hash32
@@ -15,7 +15,7 @@ public struct StateDump: Sendable {
         public let account: Account
         /// The code; empty for none.
         public let code: [UInt8]
-        /// The slots that aren't 0 by ascending hash, with their values as in the storage trie.
+        /// The nonzero slots, sorted by hash, with their values RLP-encoded as in the storage trie.
         public let slots: [(hash: Hash32, value: [UInt8])]
     }
 
@@ -56,7 +56,7 @@ public struct StateDump: Sendable {
         let storage = try field.member("storage")
         for (slot, value) in storage.isPresent ? try storage.members() : [] {
             guard let slot = Hash32(hex: slot) else { throw value.invalid("keyed by a slot of 64 hexadecimal digits") }
-            // Without leading zeros, and without 0x.
+            // The dump writes values without leading zeros, and without 0x.
             guard let number = try value.string().flatMap({ UInt256("0x" + $0) }) else {
                 throw value.invalid("a string of at most 64 hexadecimal digits")
             }

@@ -3,8 +3,8 @@ import Execution
 import Primitives
 
 extension SystemContracts {
-    /// The contracts as accounts of a genesis block, with the code that the EIPs give. A chain that has them from the beginning needn't
-    /// create them by transactions.
+    /// The system contracts as genesis accounts, with the bytecode from their EIPs, so that a new chain needn't deploy
+    /// them.
     static let genesisAccounts = [
         allocation(beaconRoots, beaconRootsCode),
         allocation(blockHashes, blockHashesCode),
