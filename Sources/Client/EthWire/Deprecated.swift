@@ -2,7 +2,7 @@ public import Chain
 public import DevP2P
 public import Primitives
 
-// Names of earlier releases, for programs that were written with them.
+// Deprecated names, kept for source compatibility.
 
 /// The version of `eth` before ranges of blocks were announced.
 @available(*, deprecated, message: "use EthVersion.eth68")

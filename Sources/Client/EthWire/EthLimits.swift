@@ -22,8 +22,8 @@ public enum EthLimits {
     /// The maximum number of items in a BlockAccessLists response (`maxBALsServe`).
     public static let maxAccessLists = 1024
 
-    /// The number of hashes of a request that are decoded, since a response has no more items. A request may have more,
-    /// as far as its size is allowed: like go-ethereum, we respond to the first 1024.
+    /// The maximum number of hashes that are decoded from a request, since a response has no more items. A longer
+    /// request is valid: like go-ethereum, the node responds to its first 1024 hashes.
     public static let maxRequestedHashes = 1024
 
     /// The maximum number of transactions in a message (go-ethereum eth/handler_eth.go, 5000).
@@ -33,7 +33,7 @@ public enum EthLimits {
     /// go-ethereum sends about 3200.
     public static let maxAnnouncedHashes = 8192
 
-    /// The maximum number of blocks in NewBlockHashes; go-ethereum, while it had the message, kept 256 per peer.
+    /// The maximum number of blocks in NewBlockHashes. Before go-ethereum dropped the message, it kept 256 per peer.
     public static let maxAnnouncedBlocks = 1024
 
     /// The maximum number of transactions in a block, checked before they are decoded. Far above any gas limit in use:
@@ -72,8 +72,8 @@ public enum EthLimits {
     /// The sum of announced sizes in bytes at which a GetPooledTransactions request ends (`maxTxRetrievalSize`).
     public static let requestedTransactionBytes = 128 << 10
 
-    /// The maximum size in bytes of a transaction that is sent unasked; larger ones are only announced (go-ethereum
-    /// eth/handler.go, `txMaxBroadcastSize`).
+    /// The maximum size in bytes of a transaction that is broadcast in full; larger ones are only announced
+    /// (go-ethereum eth/handler.go, `txMaxBroadcastSize`).
     public static let maxBroadcastTransactionBytes = 4096
 
     /// The size in bytes to which Transactions and NewPooledTransactionHashes messages are filled

@@ -6,11 +6,11 @@ public enum EthVersion: UInt64, CaseIterable, Comparable, Sendable {
     case eth68 = 68
     /// EIP-7642: Status and BlockRangeUpdate with the range of blocks, receipts without bloom.
     case eth69 = 69
-    /// EIP-7975: the receipts of a block may come in parts.
+    /// EIP-7975: a block's receipts may be split across responses.
     case eth70 = 70
-    /// EIP-8159: access lists of blocks (EIP-7928).
+    /// EIP-8159: block access lists (EIP-7928).
     case eth71 = 71
-    /// EIP-8070: blob transactions come without their blobs, and these as cells.
+    /// EIP-8070: blob transactions are sent without their blobs, which are fetched separately as cells.
     case eth72 = 72
 
     /// The version negotiated with a peer of the `eth` capability.
@@ -55,8 +55,8 @@ public enum EthVersion: UInt64, CaseIterable, Comparable, Sendable {
     /// Whether blobs are announced and fetched as cells.
     public var hasCells: Bool { self >= .eth72 }
 
-    /// Whether peers state in Status and BlockRangeUpdate which blocks they have. In older versions NewBlock and
-    /// NewBlockHashes show it, which newer versions don't have.
+    /// Whether peers announce their block range in Status and BlockRangeUpdate. In eth/68 they announce their head with
+    /// NewBlock and NewBlockHashes instead.
     public var hasBlockRange: Bool { self >= .eth69 }
 
     /// The limits on messages received and not yet handled.

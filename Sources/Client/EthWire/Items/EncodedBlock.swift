@@ -5,8 +5,8 @@ public import RLP
 
 /// A block whose body is still encoded: the header is decoded and hashed, the items of the body are only counted.
 ///
-/// So a body costs memory and time only after its header was verified, and then in a job instead of on the home loop.
-/// It is a slice of the message in which it came, which it keeps in memory.
+/// The body is decoded only after the header is verified, and on a worker thread rather than the node's event loop. The
+/// value is a slice of the received message, and keeps all of it in memory.
 public struct EncodedBlock: Sendable {
     /// The lists of a body, with each item in the encoding that the header's roots cover.
     public struct Items: Sendable {

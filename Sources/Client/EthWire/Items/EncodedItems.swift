@@ -2,7 +2,7 @@ public import RLP
 
 /// A list of RLP items of any kind, still encoded.
 ///
-/// It is a slice of the message in which it came, which it keeps in memory.
+/// It is a slice of the received message, and keeps all of it in memory.
 public struct EncodedItems: Hashable, Sendable {
     /// The concatenated items, without the list header.
     public let payload: ArraySlice<UInt8>

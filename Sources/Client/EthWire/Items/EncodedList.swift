@@ -3,7 +3,7 @@ public import RLP
 
 /// A list whose items are still encoded: they are counted and known to be complete RLP items, but not decoded.
 ///
-/// It is a slice of the message in which it came, which it keeps in memory.
+/// It is a slice of the received message, and keeps all of it in memory.
 public struct EncodedList<Element: WireItem>: Sendable {
     /// The concatenated items, without the list header.
     public let payload: ArraySlice<UInt8>
@@ -85,7 +85,7 @@ extension RLPReader {
         return items
     }
 
-    /// As `countItems`, ending with `tooMany` at the first item beyond the limit.
+    /// Counts the remaining items, and throws `tooMany` at the first one beyond the limit.
     func countItems(limit: Int) throws(RLPError) -> Int {
         var copy = self
         var count = 0

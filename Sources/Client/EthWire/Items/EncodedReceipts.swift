@@ -12,7 +12,7 @@ public enum ReceiptForm: Hashable, Sendable {
 
 /// The receipts of several blocks, one list per block, still encoded.
 ///
-/// It is a slice of the message in which it came, which it keeps in memory.
+/// It is a slice of the received message, and keeps all of it in memory.
 public struct EncodedReceipts: Hashable, Sendable {
     /// The encoding of each receipt.
     public let form: ReceiptForm
@@ -43,7 +43,7 @@ public struct EncodedReceipts: Hashable, Sendable {
         count = blocks.count
     }
 
-    /// The lists of blocks that are already encoded in this form, for instance as stored.
+    /// Creates a value from each block's receipt list, already encoded in `form`, for example as stored.
     public init(encoded blocks: some Collection<some Collection<UInt8>>, form: ReceiptForm) {
         var bytes: [UInt8] = []
         bytes.reserveCapacity(blocks.reduce(0) { $0 + $1.count })
@@ -53,7 +53,7 @@ public struct EncodedReceipts: Hashable, Sendable {
         count = blocks.count
     }
 
-    /// The lists of `count` blocks that are already encoded in this form, and concatenated.
+    /// Creates a value from the concatenated receipt lists of `count` blocks, already encoded in `form`.
     package init(payload: [UInt8], count: Int, form: ReceiptForm) {
         (self.payload, self.count, self.form) = (payload[...], count, form)
     }

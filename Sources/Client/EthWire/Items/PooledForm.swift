@@ -19,18 +19,19 @@ extension EthVersion {
         return (try? transaction.sidecar?.check(hashes: hashes, isElided: hasCells)) != nil
     }
 
-    /// The size to announce, in bytes: of what PooledTransactions carries, so from eth/72 on without the blobs, but with
-    /// commitments and proofs. go-ethereum ends the connection if it isn't (eth/fetcher/tx_fetcher.go, `sizeForVersion`).
+    /// Returns the size to announce in bytes, which is the size in PooledTransactions. From eth/72 on, it excludes the
+    /// blobs, but includes commitments and proofs. go-ethereum disconnects on a mismatch (eth/fetcher/tx_fetcher.go,
+    /// `sizeForVersion`).
     public func announcedSize(of transaction: PooledTransaction) -> Int {
         guard hasCells, let sidecar = transaction.sidecar else { return transaction.size }
         let plain = transaction.transaction.size
         return Self.size(plain, version: sidecar.version, commitments: sidecar.commitments.count, blobs: 0)
     }
 
-    /// Whether a peer of this version may announce this size. Some bytes are tolerated, as in go-ethereum.
+    /// Whether a peer of this version may announce this size, within `EthLimits.announcedSizeTolerance`.
     ///
-    /// In eth/72, this program's earlier releases announce the transaction alone, as devp2p's caps/eth.md has it. In all
-    /// versions, the proofs may be those of either version of the sidecar.
+    /// In eth/72, earlier Starling releases announce the size without the sidecar, as devp2p's caps/eth.md specifies.
+    /// In all versions, the size may be that of either sidecar version.
     public func allows(announcedSize size: UInt32, of transaction: PooledTransaction) -> Bool {
         let plain = transaction.transaction.size
         let blobs = transaction.sidecar == nil ? 0 : transaction.transaction.blobHashes.count

@@ -1,8 +1,8 @@
 public import Chain
 public import RLP
 
-/// An element of the lists of `eth` messages. Before an item is decoded its own counts are checked, so that a message
-/// can't become values of many times its size.
+/// An element of a list in an `eth` message. Its nested lists are counted before it is decoded, so that a message can't
+/// expand to many times its size in memory.
 public protocol WireItem: RLPEncodable, RLPDecodable, Sendable {
     /// Checks the counts within an encoded item.
     ///

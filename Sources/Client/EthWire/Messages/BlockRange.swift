@@ -16,8 +16,7 @@ public struct BlockRange: Hashable, Sendable {
         self.latestHash = latestHash
     }
 
-    /// Whether the range is valid. go-ethereum disconnects if it isn't. EIP-7642's text has the comparison of the
-    /// numbers the wrong way round.
+    /// Whether the range is valid; go-ethereum disconnects otherwise. The text of EIP-7642 has the comparison reversed.
     public var isValid: Bool { earliest <= latest && !latestHash.isZero }
 
     func encodeFields(to list: inout RLPWriter) {

@@ -2,7 +2,7 @@ public import Chain
 public import Primitives
 import RLP
 
-/// The cells that GetCells requests: the same ones of each blob of these transactions (EIP-8070). On the wire it is
+/// A GetCells request for the same cell indices of every blob of some transactions (EIP-8070). On the wire it is
 /// `request-id, [hash, …], cells`.
 public struct CellsRequest: Hashable, Sendable {
     /// The hashes of the transactions.
@@ -20,7 +20,7 @@ public struct CellsRequest: Hashable, Sendable {
         list.write(cells)
     }
 
-    /// Of too many hashes the first ones are read.
+    /// Decodes a request, and ignores hashes beyond `EthLimits.maxCellTransactions`.
     init(fieldsFrom list: inout RLPReader) throws(RLPError) {
         hashes = try list.readFirstHashes(EthLimits.maxCellTransactions)
         cells = try list.read()

@@ -6,14 +6,14 @@ import RLP
 /// Cells of blobs (EIP-8070), one group for each transaction, still encoded. On the wire it is
 /// `request-id, [hash, …], [[cell, …], …], cells`.
 ///
-/// Of a transaction with several blobs, go-ethereum sends all cells of the first blob first; the specification says the first
-/// cells of all blobs first. `BlobSidecar.transposedBlobs` leads from one order to the other.
+/// For a transaction with several blobs, go-ethereum orders the cells by blob, but the specification orders them by
+/// cell index. `BlobSidecar.transposedBlobs` restores blobs that were assembled from the latter order.
 public struct CellsResponse: Hashable, Sendable {
     /// The hashes of the transactions.
     public var hashes: [Hash32]
     /// For each transaction the list of its cells.
     public var groups: EncodedItems
-    /// The cells of each blob that the response has: those requested, or a part of them.
+    /// The cell indices that the response has for each blob: all or some of those requested.
     public var cells: CellMask
 
     /// - Parameter groups: for each transaction its cells, 2,048 bytes each.

@@ -45,7 +45,7 @@ extension EthMessage {
         }
     }
 
-    /// The messages of the form `[request-id, body]`.
+    /// Decodes a request or response, which has the form `[request-id, body]`.
     private static func exchange(
         _ id: EthMessageID, requestID: UInt64, _ list: inout RLPReader, _ version: EthVersion
     ) throws(RLPError) -> Self {
@@ -106,7 +106,7 @@ extension EthMessage {
 }
 
 extension RLPReader {
-    /// The first hashes of a list that may have more. The rest is ignored.
+    /// Reads up to `limit` hashes from a list, and ignores the rest.
     mutating func readFirstHashes(_ limit: Int = EthLimits.maxRequestedHashes) throws(RLPError) -> [Hash32] {
         var list = try readList()
         var hashes: [Hash32] = []

@@ -59,7 +59,7 @@ extension RLPWriter {
         }
     }
 
-    /// The same for a response that may be large, with about `count` bytes.
+    /// Like `request(_:_:)`, for a response that may be large, with about `count` bytes.
     fileprivate mutating func request(_ id: UInt64, ofAbout count: Int, _ body: (inout RLPWriter) -> Void) {
         list(ofAbout: count) { list in
             list.write(id)

@@ -29,7 +29,7 @@ extension EthMessage: VersionedMessage {
         try self.init(messageID, payload, version)
     }
 
-    /// Decodes a payload; as `init(id:payload:version:)` with a number.
+    /// Decodes a payload, like the overload that takes a version number.
     public init(id: UInt8, payload: ArraySlice<UInt8>, version: EthVersion) throws(WireError) {
         try self.init(id: id, payload: payload, version: version.number)
     }

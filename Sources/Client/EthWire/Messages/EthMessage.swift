@@ -9,15 +9,14 @@ public import Primitives
 public enum EthMessage: Sendable {
     /// The first message on each side.
     case status(EthStatus)
-    /// Blocks that are new to the sender. go-ethereum disconnects from senders of it, so it is sent only to peers of
-    /// eth/68.
+    /// Announces new blocks. It is sent only to eth/68 peers, because go-ethereum disconnects peers that send it.
     case newBlockHashes([BlockID])
     case transactions(EncodedList<Transaction>)
     case getBlockHeaders(requestID: UInt64, HeadersRequest)
     case blockHeaders(requestID: UInt64, EncodedList<Header>)
     case getBlockBodies(requestID: UInt64, [Hash32])
     case blockBodies(requestID: UInt64, EncodedList<BlockBody>)
-    /// A new block. go-ethereum disconnects from senders of it, so it is sent only to peers of eth/68.
+    /// A new block. It is sent only to eth/68 peers, because go-ethereum disconnects peers that send it.
     case newBlock(EncodedBlock, totalDifficulty: UInt256)
     case newPooledTransactionHashes(TransactionAnnouncements)
     case getPooledTransactions(requestID: UInt64, [Hash32])
@@ -30,9 +29,10 @@ public enum EthMessage: Sendable {
     case blockRangeUpdate(BlockRange)
     /// From eth/71 on (EIP-8159).
     case getBlockAccessLists(requestID: UInt64, [Hash32])
-    /// One item for each requested block, as far as the response reaches; the empty string for one that the sender lacks.
+    /// One item per requested block, up to the response's size limit. The item is an empty string if the sender lacks
+    /// the list.
     case blockAccessLists(requestID: UInt64, EncodedItems)
-    /// Asks for cells of blobs, from eth/72 on (EIP-8070).
+    /// Requests cells of blobs, from eth/72 on (EIP-8070).
     case getCells(requestID: UInt64, CellsRequest)
     /// From eth/72 on.
     case cells(requestID: UInt64, CellsResponse)

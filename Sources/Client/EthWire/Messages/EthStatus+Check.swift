@@ -3,18 +3,18 @@ public import DevP2P
 
 /// Why a peer's Status ends the session. The cases are in the order of the checks, which is go-ethereum's.
 public enum StatusRefusal: Error, Hashable, Sendable {
-    /// Another network id, which the peer stated.
+    /// The peer's network id, which differs from this node's.
     case wrongNetwork(UInt64)
-    /// Another version than negotiated, which the peer stated.
+    /// The version in the peer's Status, which isn't the negotiated one.
     case wrongVersion(UInt64)
-    /// Another genesis block.
+    /// The peer has a different genesis block.
     case wrongGenesis
     /// An incompatible fork id (EIP-2124).
     case wrongFork(ForkCompatibility)
     /// An invalid range (eth/69).
     case invalidRange
 
-    /// A token for counters: it doesn't change when the words of `description` do.
+    /// A stable label for metrics, independent of the wording of `description`.
     public var label: String {
         switch self {
         case .wrongNetwork: "wrongNetwork"

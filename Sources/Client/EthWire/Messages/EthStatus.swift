@@ -71,7 +71,7 @@ extension EthStatus: RLPEncodable {
         }
     }
 
-    /// Decodes the form of `version`, whichever version the message states.
+    /// Decodes the layout of the negotiated `version`, regardless of the version that the message states.
     init(from reader: inout RLPReader, _ version: EthVersion) throws(RLPError) {
         var list = try reader.readList()
         self.version = try list.read()

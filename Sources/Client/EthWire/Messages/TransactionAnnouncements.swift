@@ -41,8 +41,8 @@ public struct TransactionAnnouncements: Hashable, Sendable {
     public private(set) var sizes: [UInt32]
     /// The hashes.
     public private(set) var hashes: [Hash32]
-    /// The cells that the sender has of each announced blob transaction, from eth/72 on. EIP-8070 leaves them out where there
-    /// is no blob transaction; like go-ethereum, we send zeros.
+    /// The cells that the sender has of each announced blob transaction, from eth/72 on. EIP-8070 omits the mask if no
+    /// blob transaction is announced; like go-ethereum, the node sends zeros instead.
     public private(set) var cells: CellMask
 
     /// The announcement of these transactions.

@@ -36,11 +36,11 @@ public enum SnapMessage: Sendable {
     case response(SnapMessageID, id: UInt64, [UInt8])
 }
 
-/// A request for a part of the state, or for what has changed it. `bytes` is the soft limit of the response.
+/// A request for a part of the state, or for block access lists. `bytes` is the soft limit on the response's size.
 public enum SnapRequest: Hashable, Sendable {
     /// Accounts from `origin` on, up to the first one at or after `limit`.
     case accounts(root: Hash32, origin: Hash32, limit: Hash32, bytes: UInt64)
-    /// All slots of each account; of the first one those from `origin` to `limit`.
+    /// The storage slots of each account. `origin` and `limit` apply only to the first account.
     case slots(root: Hash32, accounts: [Hash32], origin: Hash32, limit: Hash32, bytes: UInt64)
     case codes([Hash32], bytes: UInt64)
     /// Sets of paths: one path in the account trie, or an account and paths in its storage trie.
@@ -48,7 +48,7 @@ public enum SnapRequest: Hashable, Sendable {
     /// The access lists of blocks.
     case accessLists([Hash32], bytes: UInt64)
 
-    /// The maximum number of hashes or sets of paths that is read; go-ethereum answers no more.
+    /// The maximum number of hashes or paths that are decoded from a request; go-ethereum serves no more either.
     public static let maxCount = 1_024
 
     /// The greatest hash.
@@ -152,7 +152,7 @@ extension SnapRequest {
         }
     }
 
-    /// Nil for the id of a response.
+    /// Decodes a request; nil if `id` is that of a response.
     fileprivate init?(_ id: SnapMessageID, from list: inout RLPReader) throws(RLPError) {
         switch id {
         case .getAccountRange:
@@ -162,7 +162,7 @@ extension SnapRequest {
             let root = try list.read(Hash32.self)
             let accounts = try list.readFirstHashes(Self.maxCount)
             let (origin, limit) = (try list.readBytes(limit: 32), try list.readBytes(limit: 32))
-            // Both may be empty, which stands for all slots.
+            // An empty origin or limit leaves that end of the range open.
             self = .slots(
                 root: root, accounts: accounts, origin: Hash32(origin) ?? .zero,
                 limit: Hash32(limit) ?? Self.lastHash, bytes: try list.read())
