@@ -3,7 +3,8 @@ import Files
 import StarlingLibC
 
 extension BlockFile {
-    /// Returns the blocks that an archive claims to have, from its first header and the count that ends its index.
+    /// Returns the block numbers that an archive claims to have, from its first header and the count at the end of its
+    /// index.
     ///
     /// - Returns: nil unless the path is an uncompressed era1 or ere file. A pipe isn't opened.
     package static func blocks(ofArchive path: String) -> Range<UInt64>? {

@@ -2,26 +2,26 @@ package import Chain
 import Files
 package import Primitives
 
-/// A block as it is in a file.
+/// A block read from a file, with the extra data that the format provides.
 package struct FiledBlock: Sendable {
     package let block: Block
-    /// Nil if the file has none. Otherwise they have the root that the header names.
+    /// The receipts, verified against the header's receipts root; nil if the file has none.
     package let receipts: [Receipt]?
-    /// The total difficulty up to the block; nil if the file doesn't say.
+    /// The total difficulty including this block; nil if the file doesn't have it.
     package let totalDifficulty: UInt256?
 }
 
-/// A file of blocks in ascending order: RLP as `geth export` writes it, or era1 or ere as `geth export-history` writes them. It may be
-/// compressed, or come by a pipe.
+/// A file of blocks in ascending order: RLP from `geth export`, or era1 or ere from `geth export-history`. It may be
+/// compressed, or be a pipe.
 package enum BlockFile: Sendable {
     case rlp(RLPBlockFile)
     case era(EraFile)
     case ere(EreFile)
 
-    /// Opens a file, whose content tells its format.
+    /// Opens a file, and detects its format from the content.
     ///
     /// - Parameter path: `-` for the standard input.
-    /// - Throws: if it can't be read or is empty, or if it is an archive that contradicts itself.
+    /// - Throws: if the file is unreadable or empty, or is an inconsistent archive.
     package init(_ path: String) throws(BlockFileError) {
         let (reader, start): (FileReader, [UInt8])
         do throws(InputError) { (reader, start) = try Self.begin(path) } catch { throw BlockFileError("\(error)") }
@@ -30,7 +30,7 @@ package enum BlockFile: Sendable {
             let file: FileBytes = try FileBytes(path, reader, after: start)
             self = EreFile.isEre(file) ? .ere(try EreFile(file)) : .era(try EraFile(file))
         } else if start[0] >= 0xc0 {
-            // A list of RLP.
+            // The first byte of an RLP list.
             self = .rlp(RLPBlockFile(path, reader, after: start))
         } else {
             throw BlockFileError(
@@ -38,7 +38,7 @@ package enum BlockFile: Sendable {
         }
     }
 
-    /// Reads the bytes that tell the format.
+    /// Opens a file, and reads enough bytes to detect its format.
     private static func begin(_ path: String) throws(InputError) -> (FileReader, start: [UInt8]) {
         var reader = try FileReader(path, .blocks)
         var start: [UInt8] = []
@@ -53,7 +53,7 @@ package enum BlockFile: Sendable {
     /// Whether the bodies are compared with their headers when they are read.
     package var hasCheckedBodies: Bool { if case .rlp = self { false } else { true } }
 
-    /// The share of the file that was read, from 0 to 1; nil if it isn't known.
+    /// The fraction of the file that was read, from 0 to 1; nil if it is unknown.
     package var progress: Double? {
         switch self {
         case .rlp(let file): file.progress
@@ -66,7 +66,7 @@ package enum BlockFile: Sendable {
     package mutating func next() throws(BlockFileError) -> FiledBlock? {
         switch self {
         case .rlp(var file):
-            // Only one copy may change the buffer, or it would be copied for each block.
+            // Keep the buffer uniquely referenced, or copy-on-write would copy it for each block.
             self = .rlp(.empty)
             defer { self = .rlp(file) }
             return try file.next().map { FiledBlock(block: $0, receipts: nil, totalDifficulty: nil) }

@@ -1,6 +1,6 @@
 import Files
 
-/// A file that is read at any position.
+/// A file with random access.
 struct FileBytes: Sendable {
     let path: String
     /// The size of the file in bytes.
@@ -8,8 +8,8 @@ struct FileBytes: Sendable {
     private let reader: FileReader
 
     /// - Parameters:
-    ///   - reader: the file, or what is packed or comes by a pipe; then the rest of it is copied to a temporary file.
-    ///   - start: what was read already.
+    ///   - reader: the open file. Compressed or piped input is first copied to a temporary file.
+    ///   - start: the bytes that were already read from `reader`.
     init(_ path: String, _ reader: FileReader, after start: [UInt8]) throws(BlockFileError) {
         self.path = path
         do throws(InputError) {
@@ -22,7 +22,7 @@ struct FileBytes: Sendable {
         size = self.reader.plainSize ?? 0
     }
 
-    /// The bytes from a position on: `count` of them, or fewer at the end of the file.
+    /// Reads `count` bytes at a position, or fewer at the end of the file.
     func read(_ count: Int, at position: Int) throws(BlockFileError) -> [UInt8] {
         do throws(InputError) { return try reader.read(count, at: position) } catch { throw BlockFileError("\(error)") }
     }

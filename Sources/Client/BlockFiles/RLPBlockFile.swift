@@ -3,10 +3,10 @@ import Files
 import Primitives
 import RLP
 
-/// A file of RLP-encoded blocks, one after the other, as `geth export` writes it. It is read piece by piece.
+/// A file of concatenated RLP-encoded blocks, as `geth export` writes it. It is read in chunks.
 package struct RLPBlockFile: Sendable {
     private static let pieceBytes = 1 << 20
-    /// More than any block: a message of `eth` has at most 10 MiB.
+    /// The size limit for a block. It is well above the 10 MiB that an `eth` message can carry.
     private static let maxBlockBytes = 32 << 20
     /// The size of the longest header of an RLP item.
     private static let maxHeaderBytes = 9
@@ -19,12 +19,12 @@ package struct RLPBlockFile: Sendable {
     /// The number of bytes decoded so far.
     private var position = 0
 
-    /// - Parameter start: what was read already.
+    /// - Parameter start: the bytes that were already read from `reader`.
     init(_ path: String, _ reader: FileReader?, after start: [UInt8]) {
         (self.path, self.reader, buffer) = (path, reader, start[...])
     }
 
-    /// The share of the file that was read, from 0 to 1; nil if it isn't known.
+    /// The fraction of the file that was read, from 0 to 1; nil if it is unknown.
     var progress: Double? { reader?.progress }
 
     /// Decodes the next block; nil at the end of the file.
@@ -54,7 +54,7 @@ package struct RLPBlockFile: Sendable {
         }
     }
 
-    /// Reads until there are so many bytes, or the file ends.
+    /// Reads until the buffer has `count` bytes, or the file ends.
     private mutating func fill(_ count: Int) throws(BlockFileError) {
         while buffer.count < count {
             let piece: [UInt8]
@@ -68,7 +68,8 @@ package struct RLPBlockFile: Sendable {
         }
     }
 
-    /// The size of the list that begins here, with its header; nil if there is none.
+    /// Returns the size of the RLP list at the start of `bytes`, including its header; nil if they don't start with a
+    /// list.
     private static func listLength(_ bytes: ArraySlice<UInt8>) -> Int? {
         guard let first = bytes.first, first >= 0xc0 else { return nil }
         guard first > 0xf7 else { return 1 + Int(first - 0xc0) }

@@ -35,7 +35,8 @@ enum CRC32C {
         }
     }
 
-    /// The form in which a frame has it (framing_format.txt, section 3), so that a checksum of checksums isn't trivial.
+    /// Returns the masked checksum that frames store (framing_format.txt, section 3). Masking matters for data that
+    /// itself contains checksums.
     static func masked(_ bytes: UnsafeRawBufferPointer) -> UInt32 {
         let sum = sum(bytes)
         return (sum >> 15 | sum << 17) &+ 0xa282_ead8

@@ -11,19 +11,19 @@ enum EraEntry: UInt16 {
     case proof = 0x0b
     case dynamicBlockIndex = 0x3267
 
-    /// The size of an entry's head: type, length, and two bytes of zero.
+    /// The size of an entry's *head*, the e2store record header: type, length, and two zero bytes.
     static let headBytes = 8
 
     /// Whether era1 doesn't define this type.
     var isEreOnly: Bool { [.slimReceipts, .proof, .dynamicBlockIndex].contains(self) }
 
-    /// The head of an entry with this many bytes.
+    /// Returns the head of an entry with `count` bytes of content.
     func head(_ count: Int) -> [UInt8] { rawValue.bytes + UInt32(count).bytes + [0, 0] }
 }
 
 /// The head of an entry in a file.
 struct EraEntryHead: Sendable {
-    /// Nil for a type that this program doesn't know, and skips.
+    /// Nil for an unknown type, which readers skip.
     let type: EraEntry?
     let count: Int
 

@@ -7,15 +7,15 @@ import Trie
 ///
 ///     version | (header | body | receipts | total difficulty)* | accumulator | index
 ///
-/// When it is opened, all headers are read: they must follow each other and have the accumulator's root. A body and its receipts
-/// are compared with the header when they are read.
+/// Opening it verifies that the headers form a chain and match the accumulator's root. A body and its receipts are
+/// verified against their header when they are read.
 package struct EraFile: Sendable {
     private let file: FileBytes
     /// The number of the first block.
     package let first: UInt64
     /// The number of blocks.
     package let count: Int
-    /// The root of the accumulator, whose first four bytes are in the names of such files.
+    /// The accumulator's root. Its first four bytes are part of the file name.
     package let root: Hash32
     private var left: Int
     /// The number of bytes read so far.
@@ -90,7 +90,7 @@ package struct EraFile: Sendable {
         return FiledBlock(block: Block(header: header, body: body), receipts: receipts, totalDifficulty: total)
     }
 
-    /// Decodes receipts in the form of eth/68, and computes their root from the bytes as they are.
+    /// Decodes receipts in the eth/68 encoding, and computes their root from the original bytes.
     private static func receipts(_ bytes: [UInt8]) throws(RLPError) -> ([Receipt], root: Hash32) {
         var reader = RLPReader(bytes)
         var list = try reader.readList()

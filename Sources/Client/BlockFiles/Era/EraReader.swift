@@ -21,7 +21,7 @@ struct EraReader {
         return head
     }
 
-    /// Goes to the next entry of a type that era1 defines.
+    /// Advances to the next entry of a type that era1 defines, and returns that type.
     mutating func skipUnknown() throws(BlockFileError) -> EraEntry {
         while true {
             let head = try head()

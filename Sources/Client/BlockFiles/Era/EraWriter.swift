@@ -2,7 +2,7 @@ package import Chain
 package import Primitives
 import RLP
 
-/// Makes the bytes of an era1 file, block by block.
+/// Produces an era1 file, block by block.
 package struct EraWriter: Sendable {
     /// The maximum number of blocks in a file. Files begin at multiples of it.
     package static let capacity = HeaderAccumulator.capacity
@@ -17,9 +17,9 @@ package struct EraWriter: Sendable {
     /// The number of blocks so far.
     package var count: Int { positions.count }
 
-    /// The bytes that a block adds to the file.
+    /// Adds a block, and returns the bytes to append to the file.
     ///
-    /// - Parameter totalDifficulty: that of the chain up to this block.
+    /// - Parameter totalDifficulty: the chain's total difficulty, including this block.
     package mutating func append(_ block: Block, receipts: [Receipt], totalDifficulty: UInt256) -> [UInt8] {
         precondition(count < Self.capacity, "a file is finished when it is full")
         var bytes = first == nil ? EraEntry.version.head(0) : []
@@ -38,7 +38,7 @@ package struct EraWriter: Sendable {
         return bytes
     }
 
-    /// The bytes that end the file, and the accumulator's root, which belongs in its name.
+    /// Returns the file's last bytes, and the accumulator's root for its name.
     package func finish() -> (bytes: [UInt8], root: Hash32) {
         let root = accumulator.root
         var bytes = EraEntry.accumulator.head(32) + root.bytes

@@ -21,7 +21,7 @@ package struct EreFile: Sendable {
 
     /// Whether an e2store file is ere rather than era1, which begins with a header, a body and full receipts.
     ///
-    /// The index would tell too, but a truncated file has lost it.
+    /// The index also identifies the format, but a truncated file has none.
     static func isEre(_ file: FileBytes) -> Bool {
         var reader: EraReader = EraReader(file: file, position: EraEntry.headBytes)
         var types: [EraEntry?] = []

@@ -40,7 +40,7 @@ package struct EreWriter: Sendable {
         starling_sha256_init(&digest)
     }
 
-    /// The completed share of the work, from 0 to 1.
+    /// The completed fraction of the work, from 0 to 1.
     package var progress: Double { Double(step) / Double(Self.passes.count * count) }
 
     /// The SHA-256 of the file, once `next()` has returned nil.

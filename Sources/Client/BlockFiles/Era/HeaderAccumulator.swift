@@ -7,7 +7,7 @@ import Primitives
 struct HeaderAccumulator: Sendable {
     /// The maximum number of blocks.
     static let capacity = 8_192
-    /// 2 to the power of this is `capacity`.
+    /// The depth of the Merkle tree: log2 of `capacity`.
     private static let depth = 13
 
     private var leaves: [Hash32] = []

@@ -1,10 +1,10 @@
 import CSnappy
 
-/// Snappy's framing format (google/snappy, framing_format.txt): a stream of chunks, each with a checksum. Messages of devp2p have
-/// the raw format instead.
+/// Snappy's framing format (google/snappy, framing_format.txt): a stream of chunks, each with a checksum. devp2p
+/// messages use the raw block format instead.
 package enum SnappyFrames {
     enum Failure: Error, Hashable {
-        /// The stream isn't snappy's, or is cut.
+        /// The stream is truncated, or isn't in the framing format.
         case malformed
         case wrongChecksum
         case tooLarge(limit: Int)
@@ -80,7 +80,8 @@ package enum SnappyFrames {
             let piece = content[start..<min(start + chunkBytes, content.count)]
             start = piece.endIndex
             let block = compress(block: piece)
-            // As in go-ethereum's library: what saves less than an eighth isn't worth the decompression.
+            // As in go-ethereum's snappy library, store the chunk uncompressed unless compression saves more than an
+            // eighth.
             let isCompressed = block.count < piece.count - piece.count / 8
             let data = isCompressed ? block[...] : piece
             let sum = piece.withUnsafeBytes(CRC32C.masked)
