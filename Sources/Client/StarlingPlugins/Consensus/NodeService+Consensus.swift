@@ -4,9 +4,9 @@ import EthNode
 public import NodeNIO
 public import Primitives
 
-// The `ChainPort` for a consensus outside the node's home loop, for instance in another process.
+// The equivalent of `ChainPort` for a consensus engine outside the node's event loop, for example in another process.
 extension NodeService {
-    /// Requests a change of the chain: to build, judge or commit a block, to set the head, or to declare finality.
+    /// Asks the node to build, validate (`judge`) or commit a block, to set the head, or to declare finality.
     ///
     /// Requests are performed one at a time, between imports. The event `EthNodeEvent.newHead` reports changes of
     /// the head.
@@ -20,7 +20,7 @@ extension NodeService {
 
     /// Calls one of the methods that the consensus offers to the operator (`ConsensusDriver.methods`).
     ///
-    /// - Parameter arguments: as many as the method has parameters; null for those that are left out.
+    /// - Parameter arguments: one for each of the method's parameters; null for omitted ones.
     /// - Throws: `notRunning`; `noSuchCapability` if the node has no chain.
     public func call(
         _ method: ConsensusMethod, _ arguments: [ConsensusValue]
@@ -28,10 +28,10 @@ extension NodeService {
         try await ask(EthNode.name) { ChainCommand.call(ConsensusCall(method.name, arguments, $0)) }
     }
 
-    /// Follows the chain that leads to a block which isn't in the store: its headers are searched for, then its blocks are
-    /// downloaded. This has no effect on a chain whose blocks the node checks itself.
+    /// Syncs towards a block that isn't in the store: downloads its chain's headers, and then the blocks. This has no
+    /// effect on a chain whose consensus rules the node verifies itself.
     ///
-    /// - Parameter blocks: the block and its ancestors, ascending, as far as the caller has them; 32 at most.
+    /// - Parameter blocks: the block and those of its ancestors that the caller has, ascending; 32 at most.
     /// - Throws: as `request`.
     public func follow(_ hash: Hash32, _ blocks: [HandedBlock]) async throws(NodeServiceError) {
         try await ask(EthNode.name) { ChainCommand.follow(hash, blocks, $0) }

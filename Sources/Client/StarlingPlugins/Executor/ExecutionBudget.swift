@@ -37,6 +37,7 @@ struct ExecutionBudget: Sendable {
 
     private var transactions: [Hash32: Backoff] = [:]
     private var kinds: [Kind: Backoff] = [:]
+    /// The kinds of transaction that have finished in time before.
     private var proven = RecentSet<Kind>(capacity: 4096)
     /// The transactions during which the plugin became unresponsive.
     private var suspects = RecentSet<Hash32>(capacity: 1024)
