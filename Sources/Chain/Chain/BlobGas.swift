@@ -2,7 +2,7 @@ public import Primitives
 
 /// The rules of blob gas in headers (EIP-4844), with the parameters of each fork (EIP-7691, EIP-7892, EIP-7918).
 public enum BlobGas {
-    /// The gas of a transaction's execution that a blob must pay for at least, by EIP-7918's comparison of fees.
+    /// `BLOB_BASE_COST` of EIP-7918: a blob's reserve price, in units of execution gas.
     private static let baseCost: UInt64 = 8_192
 
     /// The price of a unit of blob gas in a block, in wei; nil before Cancun, if the genesis file has no schedule for the
@@ -43,7 +43,7 @@ public enum BlobGas {
             let reserve = baseFee.multiplied(by: UInt256(baseCost)), let price = price(excess, parameters),
             let blobPrice = price.multiplied(by: UInt256(GasRules.gasPerBlob)), reserve > blobPrice
         else { return sum - target }
-        // Execution costs more than blobs, so the price doesn't fall (EIP-7918).
+        // The blob price is below the reserve price, so the excess doesn't decrease (EIP-7918).
         let (product, isTooLarge) = used.multipliedReportingOverflow(by: parameters.max - parameters.target)
         return isTooLarge ? nil : excess &+ product / parameters.max
     }
@@ -67,14 +67,15 @@ public enum BlobGas {
         return fraction > 0 ? exponential(excess, over: fraction) : nil
     }
 
-    /// e to the power of `numerator / denominator`, by the EIP's Taylor series in integers.
+    /// Approximates e to the power of `numerator / denominator` with integers (`fake_exponential` in EIP-4844).
     private static func exponential(_ numerator: UInt64, over denominator: UInt64) -> UInt256? {
         guard numerator > 0 else { return .one }
         var sum = UInt256.zero
         var term = UInt256(denominator)
         var step: UInt64 = 1
         while !term.isZero {
-            // The terms shrink once `step` is past the quotient, and overflow before it is too large to wait for.
+            // The terms shrink once `step` exceeds the exponent. A large exponent overflows early, so the loop is
+            // short.
             guard let total = sum.adding(term), let product = term.multiplied(by: UInt256(numerator)),
                 let divisor = UInt256(denominator).multiplied(by: UInt256(step)),
                 let next = product.dividedBy(divisor)?.quotient

@@ -1,8 +1,8 @@
 /// The rule of the chain that a transaction or header breaks.
 public enum ChainError: Error, Hashable, Sendable {
-    /// `v`, `r` or `s` is out of range, `s` is above half the group's order (EIP-2), or no key made the signature.
+    /// `v`, `r` or `s` is out of range, `s` is above half the group's order (EIP-2), or no public key can be recovered.
     case invalidSignature
-    /// The transaction's type, or a feature that it uses, is not enabled before a later fork.
+    /// The transaction's type, or a feature that it uses, isn't enabled until a later fork.
     case notEnabled(transactionType: UInt8)
     /// The transaction was signed for another chain (EIP-155).
     case wrongChainID(expected: UInt64, found: UInt64)

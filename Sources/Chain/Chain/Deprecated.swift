@@ -1,4 +1,4 @@
-// Names of earlier releases, for programs that were written with them.
+// Deprecated names, kept for source compatibility.
 
 extension BlobSidecar {
     /// The number of blobs.

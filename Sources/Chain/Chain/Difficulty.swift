@@ -1,11 +1,11 @@
 package import Primitives
 
-/// The difficulty of Ethereum's proof of work: it follows the time that blocks take, and grows with the "bomb" (EIP-2, EIP-100).
+/// Ethash's difficulty adjustment, including the difficulty bomb (EIP-2, EIP-100).
 package enum Difficulty {
     private static let minimum: UInt256 = 131_072
-    /// A step is this part of the parent's difficulty.
+    /// One adjustment step is the parent's difficulty divided by this.
     private static let stepDivisor: UInt256 = 2_048
-    /// The bomb doubles after as many blocks.
+    /// The number of blocks after which the bomb doubles.
     private static let bombPeriod: UInt64 = 100_000
 
     /// The difficulty of the block after `parent`.
@@ -24,7 +24,7 @@ package enum Difficulty {
 
     private static func steps(after elapsed: UInt64, _ parent: Header, at fork: Fork) -> Int64 {
         guard fork >= .homestead else { return elapsed < 13 ? 1 : -1 }
-        // More than 99 steps down make no difference.
+        // The adjustment is capped at 99 steps down.
         guard fork >= .byzantium else { return max(1 - Int64(min(elapsed / 10, 100)), -99) }
         let hasOmmers = parent.ommersHash != .emptyListHash
         return max((hasOmmers ? 2 : 1) - Int64(min(elapsed / 9, 101)), -99)
@@ -36,7 +36,7 @@ package enum Difficulty {
         return periods > 1 ? UInt256.one << Int(min(periods - 2, 256)) : .zero
     }
 
-    /// By how many blocks the forks have delayed the bomb altogether (EIP-649, EIP-1234, EIP-2384, EIP-3554, EIP-4345, EIP-5133).
+    /// The bomb's total delay in blocks as of each fork (EIP-649, EIP-1234, EIP-2384, EIP-3554, EIP-4345, EIP-5133).
     private static let delays: [(fork: any KeyPath<ChainConfig, UInt64?> & Sendable, blocks: UInt64)] = [
         (\.byzantiumBlock, 3_000_000), (\.constantinopleBlock, 5_000_000), (\.muirGlacierBlock, 9_000_000),
         (\.londonBlock, 9_700_000), (\.arrowGlacierBlock, 10_700_000), (\.grayGlacierBlock, 11_400_000),

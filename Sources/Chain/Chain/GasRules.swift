@@ -22,11 +22,12 @@ public enum GasRules {
     public static func nextBaseFee(parent: Header, config: ChainConfig) -> UInt256? {
         if config.zeroBaseFee { return .zero }
         guard config.isLondon(parent) else {
-            // As in Besu, there is no first London block by number then, and a missing base fee counts as 0.
+            // London activates by timestamp here. As in Besu, there is no initial base fee, and a missing one counts as
+            // 0.
             if config.londonBlock == nil, config.unnumberedForksTime != nil { return .zero }
             return config.initialBaseFee ?? initialBaseFee
         }
-        // Besu's genesis block may lack it (`Genesis.lacksBaseFee`).
+        // A Besu genesis block may lack the base fee (`Genesis.lacksBaseFee`).
         guard let baseFee = parent.baseFeePerGas ?? (parent.number == 0 ? .zero : nil) else { return nil }
         if config.fixedBaseFee { return baseFee }
         let target = parent.gasLimit / elasticityMultiplier
@@ -52,12 +53,13 @@ public enum GasRules {
             return
         }
         guard let baseFee = header.baseFeePerGas else { throw .wrongBaseFee }
-        // As in Besu: older blocks may have another one, and each node of a chain with a fixed base fee may choose it.
+        // As in Besu, accept any base fee: older blocks may have another one, and with a fixed base fee each node may
+        // choose it.
         if config.zeroBaseFee || config.fixedBaseFee { return }
         guard baseFee == nextBaseFee(parent: parent, config: config) else { throw .wrongBaseFee }
     }
 
-    /// The gas limit that a block's is compared with: its parent's, doubled at the first London block.
+    /// Returns the reference for a block's gas limit: the parent's, doubled at the first London block.
     static func gasLimitReference(parent: Header, number: UInt64, config: ChainConfig) -> UInt64 {
         guard config.isLondon(number), !config.isLondon(parent.number) else { return parent.gasLimit }
         let (doubled, overflow) = parent.gasLimit.multipliedReportingOverflow(by: elasticityMultiplier)

@@ -3,7 +3,7 @@ public import Primitives
 
 /// The blobs, commitments and proofs that accompany a blob transaction in the pool (EIP-4844, EIP-7594).
 ///
-/// All parts are slices of the transaction's encoding. Whether the proofs are right is a question for a `BlobVerifier`.
+/// All parts are slices of the transaction's encoding. A `BlobVerifier` checks the proofs; this type doesn't.
 public struct BlobSidecar: Sendable {
     /// Version 0 has a proof per blob, version 1 (Osaka) a proof for each of a blob's 128 cells.
     public var version: UInt8
@@ -58,10 +58,11 @@ public struct BlobSidecar: Sendable {
     /// The number of proofs that a sidecar of a version has.
     public static func proofCount(version: UInt8, blobs: Int) -> Int { version == 0 ? blobs : blobs * cellsPerBlob }
 
-    /// The blobs if their cells were put together in the other order: not all cells of the first blob first, but the first
-    /// cells of all blobs first.
+    /// The blobs that result if the cells were received by cell index (cell 0 of every blob, then cell 1, and so on),
+    /// but assembled as if they came blob by blob.
     ///
-    /// The specification of eth/72 has the latter order, go-ethereum the former. With one blob they are the same.
+    /// The eth/72 specification orders cells by index, and go-ethereum by blob. With one blob, both orders are the
+    /// same.
     public var transposedBlobs: [[UInt8]] {
         blobs.indices.map { blob in
             (0..<Self.dataCells).flatMap { cell in
@@ -71,7 +72,7 @@ public struct BlobSidecar: Sendable {
         }
     }
 
-    /// A cell of the first half, which is a part of the blob itself.
+    /// Returns one of the first 64 cells, which are slices of the blob itself.
     public static func cell(_ index: Int, of blob: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         let start = blob.startIndex + index * bytesPerCell
         return blob[start..<start + bytesPerCell]

@@ -2,25 +2,26 @@
 ///
 /// Its methods run on worker threads, and may block.
 public protocol BlobVerifier: Sendable {
-    /// Judges blobs and proofs. The commitments are those of the transaction, and the numbers of all parts are right.
+    /// Verifies a sidecar's blobs and proofs. The caller has checked that the commitments match the transaction, and
+    /// that the number of each part is correct.
     ///
-    /// - Throws: if the verifier can't tell.
+    /// - Throws: if the verifier can't reach a verdict.
     func verdict(on sidecar: BlobSidecar) throws(BlobVerifierError) -> BlobVerdict
 
-    /// The 128 cells of a blob with its erasure code, 2,048 bytes each, one after the other.
+    /// Returns the 128 cells of the erasure-coded blob, 2,048 bytes each, concatenated.
     ///
     /// - Throws: if the verifier can't compute them.
     func cells(of blob: ArraySlice<UInt8>) throws(BlobVerifierError) -> [UInt8]
 }
 
-/// What a `BlobVerifier` has found.
+/// The result of verifying a sidecar.
 ///
-/// In eth/72 blobs and proofs may come from different peers, so it matters which of them are false.
+/// In eth/72, blobs and proofs may come from different peers, so it matters which of them are invalid.
 public enum BlobVerdict: UInt8, Hashable, Sendable {
     case valid = 0
-    /// A blob doesn't have its commitment.
+    /// A blob doesn't match its commitment.
     case falseBlobs = 1
-    /// The blobs have their commitments, but a proof is wrong.
+    /// The blobs match their commitments, but a proof is invalid.
     case falseProofs = 2
 }
 

@@ -1,6 +1,6 @@
 public import RLP
 
-/// A set of the 128 cells that a blob has with its erasure code (EIP-7594), as in eth/72 (EIP-8070).
+/// A subset of the 128 cells of an erasure-coded blob (EIP-7594), as used in eth/72 (EIP-8070).
 ///
 /// On the wire it has 16 bytes; cell `i` is bit `i % 8` of byte `i / 8`.
 public struct CellMask: Hashable, Sendable {
@@ -8,7 +8,7 @@ public struct CellMask: Hashable, Sendable {
 
     private init(bits: UInt128) { self.bits = bits }
 
-    /// - Parameter indices: of the cells, below 128; others are left out.
+    /// - Parameter indices: the cell indices. Those outside `0..<128` are ignored.
     public init(_ indices: some Sequence<Int>) {
         bits = indices.reduce(0) { $0 | (0..<BlobSidecar.cellsPerBlob ~= $1 ? 1 << UInt128($1) : 0) }
     }

@@ -1,6 +1,7 @@
 import Curves
 
-/// Verifies blobs by itself, with the module `Curves`. False ones take several times as long as valid ones, however many there are.
+/// The built-in blob verifier, based on the `Curves` module. Invalid blobs take several times as long to check as valid
+/// ones, however many there are.
 package struct KZGVerifier: BlobVerifier {
     package init() {}
 

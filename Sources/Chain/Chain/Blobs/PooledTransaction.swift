@@ -25,7 +25,7 @@ public struct PooledTransaction: Sendable {
     ///
     /// - Parameters:
     ///   - version: 1 from Osaka on.
-    ///   - proofs: as many as `BlobSidecar.proofCount` says.
+    ///   - proofs: `BlobSidecar.proofCount` proofs.
     /// - Throws: `wrongLength` if a blob, commitment or proof has another size.
     public init(
         _ transaction: Transaction, version: UInt8 = 1, blobs: [[UInt8]], commitments: [[UInt8]], proofs: [[UInt8]]
@@ -60,7 +60,7 @@ public struct PooledTransaction: Sendable {
     /// The size of the envelope in bytes, sidecar included.
     public var size: Int { encoded.count }
 
-    /// The envelope with other blobs in place of the sidecar's; without any, it is the form of eth/72.
+    /// Returns the envelope with its blobs replaced. An empty array gives the eth/72 encoding.
     public func encoded(replacingBlobsBy blobs: [some Collection<UInt8>]) -> [UInt8] {
         guard let sidecar else { return encoded }
         return Self.envelope(

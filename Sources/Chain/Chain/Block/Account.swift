@@ -49,10 +49,10 @@ extension Account: RLPEncodable, RLPDecodable {
     }
 }
 
-// The short form that the `snap` protocol and the database use: an empty string in place of the root of no storage and of
-// the hash of no code. It has a fifth of the size for an account without either.
+// The slim encoding that `snap` and the database use: an empty string replaces the empty storage root and the empty
+// code hash. For an account without storage and code, it is a fifth of the size.
 extension Account {
-    /// Decodes the short form.
+    /// Decodes the slim encoding.
     public init(slim bytes: [UInt8]) throws(RLPError) {
         func hash(_ bytes: ArraySlice<UInt8>, orEmpty empty: Hash32) throws(RLPError) -> Hash32 {
             if bytes.isEmpty { return empty }
@@ -69,7 +69,7 @@ extension Account {
         try list.expectEnd()
     }
 
-    /// The short form.
+    /// The slim encoding.
     public var slim: [UInt8] {
         var writer = RLPWriter()
         writer.list { list in

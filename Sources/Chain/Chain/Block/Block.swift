@@ -5,7 +5,7 @@ public import RLP
 ///
 /// The hash is that of the header; `Consensus` checks whether the body belongs to the header.
 public struct Block: Hashable, Sendable {
-    /// The header.
+    /// The block's header.
     public let header: Header
     /// The transactions, ommers and withdrawals.
     public let body: BlockBody
@@ -16,7 +16,8 @@ public struct Block: Hashable, Sendable {
     public init(header: Header, body: BlockBody) {
         hash = header.hash
         let known = SharedResults.current.get()?.result(for: hash.bytes) { (header, body) }
-        // The hash doesn't tell false bodies apart, nor the seals of validators.
+        // A simulation's nodes share equal blocks to save memory. Compare the content, because the hash covers neither
+        // validators' seals nor a forged body.
         (self.header, self.body) = known.flatMap { $0 == (header, body) ? $0 : nil } ?? (header, body)
     }
 

@@ -4,7 +4,7 @@ public import Primitives
 /// The requests of a block to the beacon chain (EIP-7685): byte strings that begin with their type, ascending by type. They aren't
 /// part of the block; only their hash is, from Prague on.
 public enum ExecutionRequests {
-    /// The `requestsHash` of the header: SHA-256 of the hashes of all requests that aren't empty.
+    /// Returns the header's `requestsHash`: the SHA-256 of the concatenated hashes of all non-empty requests.
     public static func hash(_ requests: [[UInt8]]) -> Hash32 {
         SHA256.hash(requests.filter { $0.count > 1 }.flatMap { SHA256.hash($0).bytes })
     }

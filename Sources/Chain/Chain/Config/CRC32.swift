@@ -4,10 +4,10 @@ enum CRC32 {
         (0..<8).reduce(UInt32(index)) { sum, _ in sum & 1 == 0 ? sum >> 1 : sum >> 1 ^ 0xedb8_8320 }
     }
 
-    /// The only number below 2^32 whose eight big-endian bytes lead from one checksum to another.
+    /// Returns the only number below 2^32 whose eight big-endian bytes update the checksum `start` to `end`.
     static func number(from start: UInt32, to end: UInt32) -> UInt64 {
         let beforeLow = ~update(start, [0, 0, 0, 0])
-        // Each step of the checksum is undone by the entry of the table whose highest byte is the same.
+        // Run the CRC backwards: the highest byte of the checksum identifies the table entry that each step used.
         let afterLow = (0..<4).reduce(~end) { sum, _ in
             let index = table.firstIndex { $0 >> 24 == sum >> 24 } ?? 0
             return (sum ^ table[index]) << 8 | UInt32(index)

@@ -29,7 +29,7 @@ extension ChainConfig {
     public func isActive(_ fork: Fork, number: UInt64, time: UInt64) -> Bool {
         let appliesUnnumbered = unnumberedForksTime.map { $0 <= time } ?? false
         func block(_ at: UInt64?) -> Bool { at.map { $0 <= number } ?? appliesUnnumbered }
-        // As in go-ethereum, forks by time need London.
+        // As in go-ethereum, timestamp forks require London.
         func moment(_ at: UInt64?) -> Bool { block(londonBlock) && (at.map { $0 <= time } ?? false) }
         return switch fork {
         case .frontier: true
@@ -61,8 +61,8 @@ extension ChainConfig {
     /// Whether the block with this number and time has withdrawals (EIP-4895).
     public func isShanghai(number: UInt64, time: UInt64) -> Bool { isActive(.shanghai, number: number, time: time) }
 
-    /// Whether authors of blocks with a difficulty get Ethereum's reward, because no other consensus is named. `isEthash` says more: that
-    /// the config names Ethash, so that its rules about headers apply.
+    /// Whether the chain defaults to Ethash, because the config names no other consensus. Blocks with a difficulty then
+    /// earn Ethereum's block reward. `isEthash` is stricter: the config names Ethash, so its header rules apply too.
     package var usesEthash: Bool { clique == nil && sections.isEmpty }
 
     /// The config without forks that are activated by time.

@@ -53,7 +53,7 @@ public struct ChainConfig: Hashable, Sendable {
         var initialBaseFee: UInt256?
     }
 
-    /// Most jobs carry a copy of the config.
+    /// Stored indirectly, because most jobs carry a copy of the config.
     @Indirect private var fields: Fields
 
     /// The chain id that transactions are signed for (EIP-155).
@@ -136,7 +136,7 @@ public struct ChainConfig: Hashable, Sendable {
         get { fields.grayGlacierBlock }
         set { fields.grayGlacierBlock = newValue }
     }
-    /// The fork id of the merge, without rules of its own (EIP-3675).
+    /// The merge's netsplit block, which changes only the fork id (EIP-3675).
     public var mergeNetsplitBlock: UInt64? {
         get { fields.mergeNetsplitBlock }
         set { fields.mergeNetsplitBlock = newValue }
@@ -216,12 +216,12 @@ public struct ChainConfig: Hashable, Sendable {
         get { fields.depositContractAddress }
         set { fields.depositContractAddress = newValue }
     }
-    /// The contract that takes requests for withdrawals (EIP-7002); nil for the EIP's.
+    /// The withdrawal request contract (EIP-7002); nil for the EIP's address.
     public var withdrawalRequestContractAddress: Address? {
         get { fields.withdrawalRequestContractAddress }
         set { fields.withdrawalRequestContractAddress = newValue }
     }
-    /// The contract that takes requests to merge validators (EIP-7251); nil for the EIP's.
+    /// The consolidation request contract (EIP-7251); nil for the EIP's address.
     public var consolidationRequestContractAddress: Address? {
         get { fields.consolidationRequestContractAddress }
         set { fields.consolidationRequestContractAddress = newValue }
@@ -236,7 +236,8 @@ public struct ChainConfig: Hashable, Sendable {
         get { fields.fixedBaseFee }
         set { fields.fixedBaseFee = newValue }
     }
-    /// The maximum size of a contract's code in bytes; nil for EIP-170's. It is applied by the executor of contracts (Besu).
+    /// The maximum size of a contract's code in bytes (Besu); nil for EIP-170's limit. The contract executor enforces
+    /// it.
     public var contractSizeLimit: UInt64? {
         get { fields.contractSizeLimit }
         set { fields.contractSizeLimit = newValue }
@@ -257,7 +258,7 @@ public struct ChainConfig: Hashable, Sendable {
         get { fields.isEthash }
         set { fields.isEthash = newValue }
     }
-    /// The difficulty of all blocks with proof of work, in place of the one that follows the time (Besu).
+    /// A constant proof-of-work difficulty, which disables the difficulty adjustment (Besu).
     package var fixedDifficulty: UInt64? {
         get { fields.fixedDifficulty }
         set { fields.fixedDifficulty = newValue }
@@ -267,15 +268,15 @@ public struct ChainConfig: Hashable, Sendable {
         get { fields.clique }
         set { fields.clique = newValue }
     }
-    /// The sections of the config that aren't named here, by name as written: the settings of other consensus.
+    /// The config's other sections, by name as written. They are the settings of other consensus engines.
     ///
     /// A transition of Clique or QBFT is a section too: `qbft@100` has the settings that change at block 100.
     public var sections: [String: ConfigSection] {
         get { fields.sections }
         set { fields.sections = newValue }
     }
-    /// The time from which those forks by number apply that have none: that of the first fork by time (Besu). Nil if they
-    /// never apply.
+    /// The time at which unset block-number forks activate, which is that of the first timestamp fork (Besu). Nil if
+    /// they never activate.
     package var unnumberedForksTime: UInt64? {
         get { fields.unnumberedForksTime }
         set { fields.unnumberedForksTime = newValue }

@@ -1,5 +1,5 @@
-/// A section of a genesis file's config that no property of `ChainConfig` stands for: the settings of a consensus, such
-/// as `"rotation": {"period": 1}`.
+/// A section of a genesis file's config that has no `ChainConfig` property: the settings of a consensus engine, such as
+/// `"rotation": {"period": 1}`.
 public struct ConfigSection: Hashable, Sendable, ExpressibleByDictionaryLiteral {
     /// The numbers of at most 64 bits, by key as written.
     public var numbers: [String: UInt64]

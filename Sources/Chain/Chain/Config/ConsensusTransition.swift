@@ -2,6 +2,7 @@
 ///
 /// A config holds it as the section `CONSENSUS@BLOCK`, such as `qbft@100`, so that an engine reads it like its initial settings.
 package struct ConsensusTransition: Hashable, Sendable {
+    /// The time of mainnet's Shanghai fork. A lower `block` is never read as a timestamp.
     package static let minTimestamp: UInt64 = 1_681_338_455
 
     /// The name of the consensus, in lower case.
@@ -66,7 +67,7 @@ extension ChainConfig {
         block >= ConsensusTransition.minTimestamp && shanghaiTime.map { $0 <= block } ?? false
     }
 
-    /// The value that the latest transition up to a block gives a setting; nil if none changes it.
+    /// Returns a setting's value from the latest transition at or before a block; nil if no such transition sets it.
     package func transitioned(_ key: String, at number: UInt64, time: UInt64 = 0) -> UInt64? {
         transitions.last {
             $0.block <= ($0.consensus == "qbft" && isTimestamp(transition: $0.block) ? time : number)

@@ -1,20 +1,20 @@
 extension ForkSchedule {
-    /// The number or time of a fork that a node with this fork id knows and this schedule doesn't; nil if the fork id
-    /// is known, or if it is that of another chain.
+    /// Returns the block number or time of a fork that a remote node knows and this schedule lacks; nil if its fork id
+    /// is known, or belongs to another chain.
     ///
-    /// A fork id has the checksum of all passed forks, and a checksum of 32 bits can be reversed: there is exactly one
-    /// number below 2^32 by which a known checksum leads to the given one. Another chain's leads to a random number,
-    /// which rarely lies between the last known fork and now.
+    /// A fork id has a CRC-32 of all passed forks, which can be inverted: exactly one number below 2^32 turns a known
+    /// checksum into the remote one. For another chain that number is random, and rarely lies between the last known
+    /// fork and now.
     ///
     /// - Parameters:
     ///   - number: the number of this node's head.
     ///   - time: the time of this node's head.
-    ///   - unixTime: the time of day in seconds.
+    ///   - unixTime: the current time, in seconds since the Unix epoch.
     public func unknownFork(in remote: ForkID, number: UInt64, time: UInt64, unixTime: UInt64) -> UInt64? {
         let own = forkID(number: number, time: time)
         let sums = forkIDs.map(\.forkID.hash)
         if sums.drop(while: { $0 != own.hash }).contains(remote.hash) {
-            // The same chain so far, which this node may still be syncing, and the other node expects a fork.
+            // The remote node is on this chain, possibly ahead of this node. Only its next fork can be unknown.
             return remote.next == 0 || forks.contains(remote.next) ? nil : remote.next
         }
         guard !sums.contains(remote.hash) else { return nil }

@@ -63,8 +63,8 @@ public struct ForkSchedule: Hashable, Sendable {
         return sums[(index + 1)...].contains(remote.hash) ? .compatible : .localIncompatibleOrStale
     }
 
-    /// The fork ids from genesis to the last known fork, each with the number and time at which it begins. A fork by
-    /// time has the number of the last fork by number.
+    /// The fork ids from genesis to the last known fork, each with the block number and time at which it begins. A
+    /// timestamp fork has the number of the last block-number fork.
     public var forkIDs: [(number: UInt64, time: UInt64, forkID: ForkID)] {
         let lastBlockFork = blockForkCount > 0 ? forks[blockForkCount - 1] : 0
         return (0...forks.count).map { index in

@@ -13,7 +13,7 @@ public struct Genesis: Hashable, Sendable {
     public var timestamp: UInt64 = 0
     /// The header's extra data; with Clique, the list of signers.
     public var extraData: [UInt8] = []
-    /// Zero stands for 4 712 388.
+    /// The header's gas limit. Zero selects go-ethereum's default, 4,712,388.
     public var gasLimit: UInt64
     /// The header's difficulty.
     public var difficulty: UInt256
@@ -30,7 +30,8 @@ public struct Genesis: Hashable, Sendable {
     public var parentHash = Hash32()
     /// The header's base fee in wei. Nil stands for 1 gwei if London is active at block 0, else for none.
     public var baseFeePerGas: UInt256?
-    /// Whether nil stands for none even if London is active at block 0, because the config doesn't name London (Besu).
+    /// Whether a nil `baseFeePerGas` means no base fee although London is active at block 0. Besu does this if the
+    /// config doesn't name London.
     package var lacksBaseFee = false
     /// The header's excess blob gas (EIP-4844); nil stands for 0.
     public var excessBlobGas: UInt64?
@@ -91,8 +92,8 @@ public struct Genesis: Hashable, Sendable {
         return header
     }
 
-    /// The genesis that earlier releases read from the same file, where its base fee is another one; nil if it is the same. A
-    /// chain that has begun with it goes on.
+    /// The genesis as earlier releases parsed the same file, if its base fee differs; otherwise nil. Chains that were
+    /// created with it can continue.
     package var ofEarlierReleases: Genesis? {
         guard lacksBaseFee || baseFeePerGas != nil && !config.isLondon(0) else { return nil }
         var earlier = self
@@ -125,9 +126,9 @@ public struct Genesis: Hashable, Sendable {
 
 /// An address and its account at genesis.
 public struct GenesisAllocation: Hashable, Sendable {
-    /// The address.
+    /// The account's address.
     public var address: Address
-    /// The account.
+    /// The account's initial state.
     public var account: GenesisAccount
 
     public init(address: Address, account: GenesisAccount) {
@@ -140,7 +141,7 @@ public struct GenesisAllocation: Hashable, Sendable {
 public struct GenesisAccount: Hashable, Sendable {
     /// In wei.
     public var balance: UInt256
-    /// The nonce.
+    /// The account's initial nonce.
     public var nonce: UInt64
     /// The contract code; empty for none.
     public var code: [UInt8]

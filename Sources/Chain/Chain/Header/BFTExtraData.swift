@@ -2,7 +2,7 @@ public import EthCrypto
 public import Primitives
 public import RLP
 
-/// The extra data of a block whose validators agree on it, in the format of QBFT in Besu and GoQuorum.
+/// The extra data of a BFT block, in the QBFT format of Besu and GoQuorum.
 ///
 ///     [vanity, [validator, ...], vote, round, [seal, ...]]
 ///
@@ -10,7 +10,8 @@ public import RLP
 /// has agreed. Different nodes may collect different seals, so the hash of the block covers neither the round nor the
 /// seals (`Header.hash`).
 ///
-/// A consensus of one's own may append its `content`. The vanity is the hash of it then, so the hash of the block covers it.
+/// A custom consensus engine may append its `content`. The vanity is then the content's hash, so the block hash covers
+/// it.
 public struct BFTExtraData: Hashable, Sendable {
     /// A proposer's vote to change the validators.
     public struct Vote: Hashable, Sendable {
@@ -25,7 +26,7 @@ public struct BFTExtraData: Hashable, Sendable {
         }
     }
 
-    /// Free data of the proposer, 32 bytes.
+    /// 32 arbitrary bytes chosen by the proposer.
     public var vanity = Hash32()
     /// The validators that decide on this block, ascending.
     public var validators: [Address]
@@ -35,12 +36,12 @@ public struct BFTExtraData: Hashable, Sendable {
     public var round: UInt64 = 0
     /// The commit seals: signatures of validators over the digest.
     public var seals: [Signature] = []
-    /// What a consensus of one's own says in the header; empty for nothing.
+    /// A custom consensus engine's data in the header; empty if there is none.
     package private(set) var content: [UInt8] = []
 
     public init(validators: [Address]) { self.validators = validators }
 
-    /// Extra data that lists no validators.
+    /// Creates extra data with a custom engine's content, and no validators.
     package init(content: [UInt8]) {
         (validators, self.content) = ([], content)
         if !content.isEmpty { vanity = Keccak256.hash(content) }
@@ -54,7 +55,7 @@ public struct BFTExtraData: Hashable, Sendable {
     /// fewer.
     private static let maxValidators = 1024
 
-    /// The values that the hash of the block covers: round 0, no seals, and of the content only its hash.
+    /// The extra data as the block hash covers it: round 0, no seals, and the content only through the vanity.
     var hashed: BFTExtraData {
         var hashed = self
         hashed.round = 0
@@ -101,13 +102,12 @@ extension BFTExtraData: RLPEncodable, RLPDecodable {
 }
 
 extension Header {
-    /// The extra data of a block whose validators agree on it; nil for other blocks.
+    /// The decoded extra data of a BFT block; nil for other blocks.
     ///
     /// - Complexity: O(validators).
     public var bft: BFTExtraData? { mixHash == .bftMixHash ? try? BFTExtraData(rlp: extraData) : nil }
 
-    /// Whether the hash doesn't cover the seals. Then another copy with the same hash may have valid seals if this
-    /// one hasn't.
+    /// Whether the hash excludes the seals. If so, a copy with invalid seals doesn't prove that the block is invalid.
     public var hashOmitsSeals: Bool { mixHash == .bftMixHash }
 
     /// The hash that validators sign in a round. It covers the round, but no seals. Nil for other blocks.
@@ -119,8 +119,8 @@ extension Header {
 
     /// The accounts that have sealed the block in its round.
     ///
-    /// - Complexity: the recovery of a public key for each seal, of which a peer may send 1,024. Limit their number first,
-    ///   or use `SealedHeader`.
+    /// - Complexity: one public key recovery per seal, and a peer may send 1,024 seals. Limit their number first, or
+    ///   use `SealedHeader`.
     public var bftSealers: Set<Address> {
         guard let extra = bft, let digest = bftDigest(round: extra.round) else { return [] }
         return Set(extra.seals.compactMap { (try? $0.recover(digest))?.address })

@@ -1,7 +1,7 @@
 public import Primitives
 
 extension Hash32 {
-    /// The hash of four big-endian words.
+    /// Creates a hash from four big-endian words.
     private init(words a: UInt64, _ b: UInt64, _ c: UInt64, _ d: UInt64) {
         self = UInt256(limbs: (d, c, b, a)).bigEndian
     }
@@ -22,7 +22,7 @@ extension Hash32 {
     public static let emptyRequestsHash = Hash32(
         words: 0xe3b0_c442_98fc_1c14, 0x9afb_f4c8_996f_b924, 0x27ae_41e4_649b_934c, 0xa495_991b_7852_b855)
 
-    /// The mix hash of blocks on which validators have agreed (QBFT, IBFT): "ctical byzantine fault tolerance".
+    /// The mix hash that marks BFT blocks (QBFT, IBFT): "ctical byzantine fault tolerance" in ASCII.
     public static let bftMixHash = Hash32(
         words: 0x6374_6963_616c_2062, 0x797a_616e_7469_6e65, 0x2066_6175_6c74_2074, 0x6f6c_6572_616e_6365)
 }

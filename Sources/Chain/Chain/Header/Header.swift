@@ -7,7 +7,8 @@ import RLP
 /// The fields from `baseFeePerGas` on were added by forks, in this order: a header that has one of them has all before
 /// it.
 ///
-/// It is a single reference that is copied on write, because its fields have 800 bytes and nearly all that a node handles has one.
+/// The fields are in copy-on-write storage, because they take 800 bytes and most values that a node handles contain a
+/// header.
 public struct Header: Sendable {
     struct Fields: Hashable {
         var parentHash = Hash32()
@@ -35,7 +36,7 @@ public struct Header: Sendable {
         var slotNumber: UInt64?
     }
 
-    /// Changed only while one header has it.
+    /// `@unchecked Sendable`: it is mutated only while it is uniquely referenced.
     private final class Storage: @unchecked Sendable {
         @exclusivity(unchecked) var fields: Fields
 
@@ -124,7 +125,7 @@ public struct Header: Sendable {
         set { fields.timestamp = newValue }
     }
 
-    /// Free data of the author, at most 32 bytes; under Clique vanity, signers and seal (EIP-225).
+    /// Up to 32 arbitrary bytes from the proposer; under Clique, the vanity, signers and seal (EIP-225).
     public var extraData: [UInt8] {
         get { storage.fields.extraData }
         set { fields.extraData = newValue }
@@ -195,9 +196,9 @@ public struct Header: Sendable {
 
     init(_ fields: Fields) { storage = Storage(fields) }
 
-    /// Keccak-256 of the header's RLP; of a block with the seals of validators without these (`BFTExtraData`).
+    /// Keccak-256 of the header's RLP. For a BFT block, it excludes the round and the seals (`BFTExtraData`).
     ///
-    /// - Complexity: encodes the header and hashes it, about 5 permutations; keep the result.
+    /// - Complexity: encodes and hashes the header, about 5 Keccak permutations. Cache the result.
     public var hash: Hash32 {
         // As in Besu, the genesis block is hashed as it is.
         if number > 0, let bft { return hash(extraData: bft.hashed.rlp) }

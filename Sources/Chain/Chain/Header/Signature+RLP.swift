@@ -1,7 +1,7 @@
 public import EthCrypto
 public import RLP
 
-/// A string of 65 bytes, as the seals of a header are.
+/// Encodes as a string of 65 bytes, like the seals in a header.
 extension Signature: RLPEncodable, RLPDecodable {
     public func encode(to writer: inout RLPWriter) { writer.write(bytes) }
 

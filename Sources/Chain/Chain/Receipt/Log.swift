@@ -29,7 +29,7 @@ extension Log: RLPEncodable, RLPDecodable {
     public init(from reader: inout RLPReader) throws(RLPError) {
         var list = try reader.readList()
         address = try list.read()
-        // Not limited to the EVM's four topics, as in go-ethereum: the receipts' root decides.
+        // As in go-ethereum, the EVM's limit of four topics isn't enforced here: the receipts root verifies the logs.
         topics = try list.readList(of: Hash32.self)
         data = Array(try list.readBytes())
         try list.expectEnd()

@@ -18,7 +18,7 @@ public struct Authorization: Hashable, Sendable {
     /// `s` of the signature.
     public var s: UInt256
 
-    /// An authorization with a signature that is there already, valid or not.
+    /// Creates an authorization with an existing signature, which isn't verified.
     package init(
         chainID: UInt256, address: Address, nonce: UInt64, yParity: UInt8, r: UInt256, s: UInt256
     ) {

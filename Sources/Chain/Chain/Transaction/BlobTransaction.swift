@@ -20,7 +20,7 @@ public struct BlobTransaction: UnsignedTransaction {
     public var to: Address
     /// The amount to transfer, in wei.
     public var value: UInt256
-    /// The input data; the init code if the transaction creates a contract.
+    /// The call data.
     public var data: [UInt8]
     /// The declared accounts and storage slots (EIP-2930).
     public var accessList: [AccessListEntry]

@@ -55,7 +55,7 @@ public struct LegacyTransaction: Hashable, Sendable {
             r: UInt256(bigEndian: signature.r), s: UInt256(bigEndian: signature.s))
     }
 
-    /// The transaction with zeros in place of a signature, for calls that nobody signs.
+    /// The transaction with a zero signature, for simulated calls.
     package var unsigned: Transaction { Transaction(fields: encodeFields, v: 0, r: .zero, s: .zero) }
 
     /// The value of `v` for the recovery ID 0 (EIP-155).
@@ -72,7 +72,7 @@ public struct LegacyTransaction: Hashable, Sendable {
 }
 
 extension RLPWriter {
-    /// 20 bytes, or the empty string.
+    /// Writes a recipient: 20 bytes, or the empty string for a contract creation.
     mutating func write(recipient: Address?) {
         if let recipient { write(recipient) } else { write([]) }
     }

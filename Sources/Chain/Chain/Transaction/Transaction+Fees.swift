@@ -12,8 +12,8 @@ extension Transaction {
         return min(maxFeePerGas, withTip)
     }
 
-    /// The author's share of the price of a unit of gas, in wei; nil if the transaction's maximum fee is below the base
-    /// fee.
+    /// The priority fee that the block's proposer earns per unit of gas, in wei; nil if the transaction's maximum fee
+    /// is below the base fee.
     public func effectiveTip(baseFee: UInt256?) -> UInt256? {
         guard let baseFee else { return maxFeePerGas }
         return maxFeePerGas.subtracting(baseFee).map { min(maxPriorityFeePerGas, $0) }

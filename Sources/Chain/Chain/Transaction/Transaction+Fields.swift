@@ -22,7 +22,7 @@ extension Transaction {
         number(at: isDynamicFee ? end(of: layout.fees) : layout.fees)
     }
 
-    /// The maximum share of the block's author per unit of gas in wei: for types 0 and 1, the gas price.
+    /// The maximum priority fee per unit of gas in wei: for types 0 and 1, the gas price.
     public var maxPriorityFeePerGas: UInt256 { number(at: layout.fees) }
 
     /// The access list; empty for a legacy transaction. Decoded at each call.

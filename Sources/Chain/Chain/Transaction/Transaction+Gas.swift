@@ -28,7 +28,7 @@ extension Transaction {
     /// The cost of any transaction, without its data and lists.
     private func baseGas(at fork: Fork, sender: Address?) -> UInt64 {
         guard fork >= .amsterdam else { return to == nil && fork >= .homestead ? 53_000 : 21_000 }
-        // EIP-2780. Without a sender, the recipient counts as such.
+        // EIP-2780. If the sender is unknown, assume a transfer to self, which is the cheapest case.
         guard let to else { return 12_000 + 12_000 }
         return to == sender ?? to ? 12_000 : 12_000 + 3_000 + (value.isZero ? 0 : 6_000)
     }
@@ -67,6 +67,6 @@ extension Transaction {
 }
 
 extension Fork {
-    /// The gas of the cheapest transaction: a transfer, or from Amsterdam on a call of the sender itself (EIP-2780).
+    /// The gas of the cheapest transaction: a transfer, from Amsterdam on one to the sender itself (EIP-2780).
     package var minTransactionGas: UInt64 { self >= .amsterdam ? 12_000 : 21_000 }
 }

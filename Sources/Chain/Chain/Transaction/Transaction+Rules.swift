@@ -64,7 +64,7 @@ extension Transaction {
         guard gasLimit >= required else { throw .intrinsicGasTooLow(required: required) }
         let floor = floorDataGas(at: fork, sender: sender)
         guard gasLimit >= floor else { throw .floorDataGasTooLow(required: floor) }
-        // Amsterdam limits what a transaction must use, in place of what it may use: gas for state is limited separately.
+        // Amsterdam caps the required gas instead of the gas limit, because state gas is limited separately.
         guard fork < .osaka || (fork == .osaka ? gasLimit : max(required, floor)) <= Self.maxGasLimit else {
             throw .gasLimitAboveCap
         }

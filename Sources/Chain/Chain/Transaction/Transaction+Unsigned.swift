@@ -1,10 +1,10 @@
 package import Primitives
 
-// A development chain executes transactions of accounts whose keys nobody has. In place of a signature they name their sender: r is the
-// address, and s is 0, which no signature has. So every other chain refuses them.
+// A development chain executes transactions of impersonated accounts. They carry their sender in place of a signature:
+// r is the address, and s is 0. No valid signature has s = 0, so every other chain refuses them.
 
 extension UnsignedTransaction {
-    /// The transaction in the name of an account that doesn't sign it.
+    /// Returns the transaction of an impersonated account.
     package func unsigned(from sender: Address) -> Transaction { transaction(v: 0, r: UInt256(sender), s: .zero) }
 }
 
@@ -16,9 +16,9 @@ extension LegacyTransaction {
 }
 
 extension Transaction {
-    /// The account in whose name the transaction is, if nobody has signed it; nil if somebody has.
+    /// The impersonated sender; nil for a signed transaction.
     ///
-    /// It proves nothing. Use it only for transactions that are in the chain already.
+    /// It isn't authenticated, so use it only for transactions that are already in the chain.
     package var unsignedSender: Address? {
         s.isZero && !r.isZero ? Address(r) : nil
     }

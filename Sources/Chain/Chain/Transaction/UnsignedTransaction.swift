@@ -25,7 +25,7 @@ extension UnsignedTransaction {
             v: UInt64(signature.recoveryID), r: UInt256(bigEndian: signature.r), s: UInt256(bigEndian: signature.s))
     }
 
-    /// The transaction with zeros in place of a signature, for calls that nobody signs.
+    /// The transaction with a zero signature, for simulated calls.
     package var unsigned: Transaction { transaction(v: 0, r: .zero, s: .zero) }
 
     func transaction(v: UInt64, r: UInt256, s: UInt256) -> Transaction {
