@@ -1,30 +1,34 @@
 public import Primitives
 
-/// Transactions of one's own, which blocks carry beside Ethereum's, and the state that they change (docs/guides/applications.md).
+/// A custom state machine, whose transactions blocks carry alongside Ethereum's (docs/guides/applications.md).
 ///
-/// A transaction of an application is a signed transaction to `Address(application:)`, whose data is the payload. The methods run on
-/// worker threads, and must give the same result on all nodes: they depend on their arguments only. Anybody chooses the payload, so
-/// they throw and never trap.
+/// An application's transaction is a signed transaction to `Address(application:)`, with the payload as its data. The
+/// methods run on worker threads. They must be deterministic, so that all nodes get the same result. The payload is
+/// untrusted, so they must throw rather than trap.
 public protocol Application: Sendable {
-    /// The name by which the genesis and users know it: 1 to 16 of `a-z`, `0-9` and `-`.
+    /// The name in the genesis and for users: 1 to 16 characters from `a-z`, `0-9` and `-`.
     var name: String { get }
 
-    /// Decides whether a transaction may enter the pool, on the state of the head. What it writes is dropped, so it may call `execute`.
+    /// Checks whether a transaction may enter the pool, against the head's state. Its writes are discarded, so it may
+    /// call `execute`.
     ///
-    /// - Throws: `refused` with the reason, which the sender gets.
+    /// - Throws: `refused`, with a reason that is returned to the sender.
     func check(_ payload: [UInt8], from sender: Address, on state: inout ApplicationState) throws(ApplicationError)
 
-    /// Executes a transaction of a block. It can't rely on `check`: the state has changed since, and an author can put anything into a block.
+    /// Executes a transaction in a block. It can't rely on `check`: the state may have changed since, and a proposer
+    /// can include any transaction.
     ///
-    /// - Throws: `refused`. The transaction is in the block then, has failed, and changes nothing but its sender's balance and nonce.
+    /// - Throws: `refused`. The transaction then stays in the block as failed: it only pays its fee, and increments its
+    ///   sender's nonce.
     func execute(_ payload: [UInt8], from sender: Address, on state: inout ApplicationState) throws(ApplicationError)
 
-    /// Answers a question about the state after a block. What it writes is dropped.
+    /// Responds to a query about the state after a block. Its writes are discarded.
     func query(_ request: [UInt8], on state: inout ApplicationState) throws(ApplicationError) -> [UInt8]
 }
 
-/// An application whose answers take an unknown time, such as a program outside the node.
+/// An application with unpredictable response times, such as an external plugin.
 package protocol RemoteApplication: Application {
-    /// The application for a block that is made here, and whose transactions should take no more than `time` together.
+    /// Returns the application for a block that this node builds, in which its transactions should take at most `time`
+    /// in total.
     func forNewBlock(within time: Duration) -> any Application
 }

@@ -1,4 +1,4 @@
-/// Why an application hasn't done what it was asked.
+/// The reason why an application didn't complete a check, transaction or query.
 public struct ApplicationError: Error, Hashable, Sendable, CustomStringConvertible {
     package enum Kind: Sendable {
         case refused
@@ -8,7 +8,7 @@ public struct ApplicationError: Error, Hashable, Sendable, CustomStringConvertib
         case postponed
     }
 
-    /// The maximum size of a reason in bytes; the rest is cut off.
+    /// The maximum size of a reason in bytes; a longer one is truncated.
     private static let maxReasonBytes = 256
 
     package let kind: Kind
@@ -19,10 +19,11 @@ public struct ApplicationError: Error, Hashable, Sendable, CustomStringConvertib
         description = String(decoding: reason.utf8.prefix(Self.maxReasonBytes), as: UTF8.self)
     }
 
-    /// The transaction or query breaks a rule of the application. All nodes must say so.
+    /// The transaction or query breaks a rule of the application. All nodes must reach the same verdict.
     public static func refused(_ reason: String) -> ApplicationError { ApplicationError(.refused, reason) }
 
-    /// This node can't tell now. The transaction stays out of its blocks, a block with it isn't accepted yet, and nobody is blamed.
+    /// This node can't get a result right now. It leaves the transaction out of its blocks, doesn't accept a block with
+    /// it yet, and penalizes no peer.
     public static func unavailable(_ reason: String) -> ApplicationError { ApplicationError(.unavailable, reason) }
 
     static let outOfGas = ApplicationError(.outOfGas, "out of gas")

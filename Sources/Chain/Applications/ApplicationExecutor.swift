@@ -2,18 +2,20 @@ public import Chain
 public import Execution
 public import Primitives
 
-/// The executor of a chain with applications: it gives each its transactions, and all others to an executor of contracts.
+/// The executor of a chain with applications. It routes each transaction to its application, or else to a contract
+/// executor.
 public struct ApplicationExecutor: ContractExecutor {
-    /// Executes what isn't an application's.
+    /// Executes the transactions that belong to no application.
     package let contracts: any ContractExecutor
-    /// `contracts`, or what takes its place in a block that is made here.
+    /// `contracts`, or its time-limited variant while this node builds a block.
     private var blocks: any BlockExecutor
     private var runs: [Address: ApplicationRun] = [:]
-    /// Whether the time for the block that is being made is over.
+    /// Returns whether the time for building the current block has run out.
     private var isLate: (@Sendable () -> Bool)?
 
     /// - Parameters:
-    ///   - applications: at least those that the genesis names; the others aren't part of this chain. Of two with one name the first counts.
+    ///   - applications: at least those that the genesis names; others are ignored. If two have the same name, the
+    ///     first is used.
     ///   - contracts: executes all other transactions.
     /// - Throws: `missing`, `unsupportedFork`.
     public init(
@@ -41,10 +43,11 @@ public struct ApplicationExecutor: ContractExecutor {
     /// Whether an application executes this transaction.
     package func isForApplication(_ transaction: Transaction) -> Bool { run(of: transaction) != nil }
 
-    /// Asks an application about a state.
+    /// Queries an application on a state.
     ///
-    /// - Parameter gas: how much the answer may take.
-    /// - Returns: `returned` with the answer, `reverted` with the application's reason as `Error(string)`, or `halted`.
+    /// - Parameter gas: the query's gas limit.
+    /// - Returns: `returned` with the response, `reverted` with the application's reason as `Error(string)`, or
+    ///   `halted`.
     /// - Throws: `refused` if the chain has no such application; `executorFailed`; errors of the state.
     public func query(
         _ name: String, _ request: [UInt8], on state: inout WorldState, in context: BlockContext,
@@ -97,7 +100,7 @@ public struct ApplicationExecutor: ContractExecutor {
     }
 
     package func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor {
-        // A plugin that hangs could use up a shorter time before any contract has its turn.
+        // Ignore `fillTime` with plugins: one that hangs could use it up before any contract runs.
         let hasPlugins = runs.values.contains { $0.application is any RemoteApplication }
         return limited(
             to: hasPlugins ? time : fillTime,
@@ -110,14 +113,15 @@ public struct ApplicationExecutor: ContractExecutor {
         executor.isLate = contracts.underlyingEVM?.timer?(time)
         executor.runs = runs.mapValues { run in
             guard let remote = run.application as? any RemoteApplication else { return run }
-            // One that hangs leaves time for the other transactions.
+            // Each plugin gets only a share of the time, so that one that hangs leaves time for other transactions.
             return ApplicationRun(
                 application: remote.forNewBlock(within: time / (runs.count + 1)), address: run.address)
         }
         return executor
     }
 
-    /// Nil for a transaction with more than a payload too: it calls the account's code, which reverts.
+    /// Returns the application that executes a transaction, if any. A transaction with ether, blobs or authorizations
+    /// has none: it calls the account's code, which reverts.
     private func run(of transaction: Transaction) -> ApplicationRun? {
         guard transaction.value.isZero, transaction.type != .blob, transaction.type != .setCode else { return nil }
         return transaction.to.flatMap { runs[$0] }

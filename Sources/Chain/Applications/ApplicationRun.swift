@@ -2,12 +2,12 @@ import Chain
 import Execution
 import Primitives
 
-/// Executes the transactions of one application. Signature, nonce, fees and receipt are those of every transaction.
+/// Executes the transactions of one application. Signature, nonce, fees and receipt work as for any other transaction.
 struct ApplicationRun: ContractExecutor {
     let application: any Application
     let address: Address
 
-    /// What a call of the application has done.
+    /// The result of one call to the application.
     private struct Outcome {
         var ending: TransactionResult.Ending
         var gasLeft: UInt64
@@ -64,7 +64,7 @@ struct ApplicationRun: ContractExecutor {
         }.ending
     }
 
-    /// The gas that is left for the application, and the least that the transaction is charged (EIP-7623).
+    /// Returns the gas left after the intrinsic gas, and the minimum that the transaction is charged (EIP-7623).
     private static func gas(
         of recovered: RecoveredTransaction, in context: BlockContext, _ config: ChainConfig
     ) throws(ExecutionError) -> (left: UInt64, floor: UInt64) {
@@ -78,7 +78,8 @@ struct ApplicationRun: ContractExecutor {
         return (transaction.gasLimit - intrinsic, floor)
     }
 
-    /// The state is only read. It is moved in and out, not copied, so that its caches grow in place.
+    /// Runs `body` on the application's state. `state` is only read; it is moved in and out rather than copied, so that
+    /// its caches grow in place.
     private func call(
         on state: inout WorldState, in context: BlockContext, gas: UInt64,
         _ body: (inout ApplicationState) throws(ApplicationError) -> [UInt8]

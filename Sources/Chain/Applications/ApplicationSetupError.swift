@@ -1,10 +1,10 @@
 public import Chain
 
-/// Why a chain can't have an application, or a program can't follow a chain that has one.
+/// The reason why a chain's applications can't be set up.
 public enum ApplicationSetupError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// No application can have this name.
+    /// The name isn't a valid application name.
     case invalidName(String)
-    /// The genesis names this application, and the program lacks it.
+    /// The genesis names this application, but the binary doesn't include it.
     case missing(String)
     /// The genesis schedules a fork whose blocks can't have applications.
     case unsupportedFork(Fork)

@@ -3,17 +3,18 @@ import EthCrypto
 import Execution
 public import Primitives
 
-/// The keys and values of one application, during one call of it. Each access costs gas, which bounds the work and the growth.
+/// An application's key-value store during one call. Each access costs gas, which bounds both the work and the state's
+/// growth.
 ///
-/// They are in the storage of the application's account. Four bytes with a value's size plus one, and then the value, fill the slots from
-/// the Keccak-256 of the key on.
+/// The values are in the storage of the application's account. Each fills consecutive slots, starting at the Keccak-256
+/// of its key: four bytes with the value's size plus one, followed by the value.
 public struct ApplicationState: ~Copyable {
     /// The maximum size of a key in bytes.
     public static let maxKeyBytes = 1_024
-    /// The maximum size of a value in bytes. To write one takes 10.3 million gas, which a transaction may have (EIP-7825).
+    /// The maximum size of a value in bytes. Writing that much costs 10.3 million gas, within the cap of EIP-7825.
     public static let maxValueBytes = 16_384
 
-    /// The prices of the EVM for a slot that a transaction uses for the first time (EIP-2929), and for a log.
+    /// The EVM's prices for a cold slot (EIP-2929) and for a log.
     private enum Gas {
         static let read: UInt64 = 2_100
         static let write: UInt64 = 5_000
@@ -25,18 +26,18 @@ public struct ApplicationState: ~Copyable {
     private static let sizeBytes = 4
     private static let maxTopics = 4
 
-    /// The number of the block. In `check` it is that of the next one.
+    /// The block number. In `check`, it is the number of the next block.
     public let number: UInt64
-    /// The time of the block in seconds since the Unix epoch. In `check` it is that of the head.
+    /// The block's timestamp in seconds since the Unix epoch. In `check`, it is the head's.
     public let timestamp: UInt64
 
     private let address: Address
-    /// It is only read.
+    /// The underlying state, which is only read. Writes are collected in `written`.
     var world = WorldState()
     private(set) var gasLeft: UInt64
     private(set) var written: [Hash32: UInt256] = [:]
     private(set) var logs: [Log] = []
-    /// These two decide how the call ends, even if the application has caught their errors.
+    /// This flag and `failure` decide how the call ends, even if the application catches their errors.
     private(set) var isOutOfGas = false
     private(set) var failure: ExecutionError?
 
@@ -60,8 +61,8 @@ public struct ApplicationState: ~Copyable {
         return Array(bytes.dropFirst(Self.sizeBytes).prefix(size))
     }
 
-    /// Sets the value of a key; nil removes it. Costs 20,000 gas for each slot that was zero and isn't any more, and 5,000 for each other
-    /// slot of the old or the new value.
+    /// Sets the value of a key; nil removes it. Costs 20,000 gas for each slot that changes from zero to nonzero, and
+    /// 5,000 for each other slot of the old or the new value.
     public mutating func set(_ value: [UInt8]?, for key: some Collection<UInt8>) throws(ApplicationError) {
         let first = try Self.firstSlot(of: key)
         var bytes: [UInt8] = []
@@ -83,7 +84,8 @@ public struct ApplicationState: ~Copyable {
         }
     }
 
-    /// Adds a log to the transaction's receipt, for `eth_getLogs` and subscriptions. Costs 375 gas, as much for each topic, and 8 a byte.
+    /// Adds a log to the transaction's receipt, for `eth_getLogs` and subscriptions. Costs 375 gas, plus 375 per topic
+    /// and 8 per byte.
     ///
     /// - Parameter topics: at most four.
     public mutating func log(topics: [Hash32], data: [UInt8] = []) throws(ApplicationError) {
@@ -92,7 +94,7 @@ public struct ApplicationState: ~Copyable {
         logs.append(Log(address: address, topics: topics, data: data))
     }
 
-    /// Takes gas for work of the application's own, before it is done. The EVM takes 3,000 for a signature.
+    /// Charges gas for the application's own work. Call it before the work. For comparison, `ecrecover` costs 3,000.
     public mutating func charge(_ gas: UInt64) throws(ApplicationError) {
         guard gas <= gasLeft, !isOutOfGas else {
             gasLeft = 0
@@ -117,7 +119,8 @@ public struct ApplicationState: ~Copyable {
         return UInt256(bigEndian: Keccak256.hash(key))
     }
 
-    /// The size of the value that begins in a slot; nil if none does. A genesis file can put anything there.
+    /// Returns the size of the value that begins in a slot; nil if none does. It is clamped, because a genesis file can
+    /// put anything there.
     private static func size(in slot: [UInt8]) -> Int? {
         let number = slot.prefix(sizeBytes).reduce(0) { $0 << 8 | Int($1) }
         return number == 0 ? nil : min(number - 1, maxValueBytes)

@@ -13,7 +13,7 @@ extension Genesis {
         alloc.compactMap { $0.account.code == Self.applicationCode ? $0.address.applicationName : nil }
     }
 
-    /// Gives the chain applications, as accounts of `alloc`. So nodes that disagree on them have different genesis hashes.
+    /// Adds applications as accounts in `alloc`, so that nodes that disagree on them have different genesis hashes.
     ///
     /// - Throws: `invalidName`.
     public mutating func addApplications(_ names: [String]) throws(ApplicationSetupError) {
@@ -30,7 +30,8 @@ extension Genesis {
 extension Address {
     private static let applicationPrefix = Array("app/".utf8)
 
-    /// The address of an application: the bytes of `app/` and of its name, then zeros. Nil unless the name has 1 to 16 of `a-z`, `0-9` and `-`.
+    /// Creates an application's address: the bytes of `app/` and the name, padded with zeros. Nil unless the name has 1
+    /// to 16 characters from `a-z`, `0-9` and `-`.
     public init?(application name: String) {
         let bytes = Self.applicationPrefix + Array(name.utf8)
         guard !name.isEmpty, bytes.count <= Self.byteCount,
