@@ -33,7 +33,8 @@ public enum MessageError: Error, Hashable, Sendable, CustomStringConvertible {
     public static let connectionRefused: Self = .connectionFailed(
         "connection refused; check that the other node is running, and listens on the address and port in its URL")
 
-    /// The `connectionFailed` error for a node without a free slot. Discovery has started from it, so topics still get neighbours.
+    /// The `connectionFailed` error for a node without a free slot. Discovery still bootstraps from that node, so
+    /// topics can find neighbours.
     public static let peerFull: Self = .connectionFailed(
         "the other node is full (too many peers); retry later, connect to another node, or raise the other node's maxPeers"
     )

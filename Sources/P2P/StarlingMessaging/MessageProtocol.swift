@@ -190,7 +190,7 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         server.stop(&node)
     }
 
-    /// Whether both sides have sent their first Credit.
+    /// Whether both sides have sent their first Credit frame.
     func isEstablished(_ peer: Peer) -> Bool { sessions[peer.connection]?.isEstablished ?? false }
 
     /// Fails an operation, and frees its place in a queue.

@@ -131,7 +131,8 @@ private struct CheckedKey<Key: Decodable & Hashable>: Decodable, BuiltInDecodabl
         try checked(nanCount: decoder.session.nanCount) { try decoder.value(Key.self) }
     }
 
-    /// An array equals itself whatever it contains, so a key with NaN is compared with a second decoding.
+    /// Checks that a key equals itself. An array with shared storage always does, so a key that contains NaN is
+    /// compared with a second decoding.
     private static func checked(nanCount: @autoclosure () -> Int, decode: () throws -> Key) throws -> Self {
         let before = nanCount()
         let key = try decode()

@@ -12,7 +12,7 @@ extension EncodedValue {
                 return (try? PositionalDecoder.decode(type, from: values, session: session)) != nil
             }
             let tree = try ValueShape.parse(self)
-            // A type that only encodes says nothing about how the peer's type decodes.
+            // If even decoding by key fails, the type doesn't round-trip, so this says nothing about the peer's type.
             return survivesByPosition(type, tree: tree, session: session) || (try? decodeByKey(type, from: tree)) == nil
         }
         guard !survives else { return }
@@ -32,7 +32,8 @@ extension EncodedValue {
 
         guard let result = byPosition(session) else { return false }
         if result.matches(tree) { return true }
-        // In this order, a property that reads a clock can't differ only in the positional decoding.
+        // Decode by position between two decodings by key, so that a property that reads a clock can't differ only in
+        // the positional one.
         guard let before = byKey(), let between = byPosition(.init()), let after = byKey() else { return false }
         return between.matches(before, after)
     }

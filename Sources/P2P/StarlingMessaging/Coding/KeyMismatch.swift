@@ -1,6 +1,6 @@
 import Primitives
 
-/// A key that only the sender's type has, beside one that only the receiver's has. They may be one property with two names.
+/// A key that only the sender's type has, and one that only the receiver's has. This may indicate a renamed property.
 package struct KeyMismatch: Hashable, Sendable, CustomStringConvertible {
     let unknown: String
     let missing: String

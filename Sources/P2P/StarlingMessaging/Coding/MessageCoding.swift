@@ -13,9 +13,11 @@ public enum MessageCoding {
     /// The maximum number of values in a message. A byte string counts as one.
     public static let maxValues: Int = 1 << 18
 
-    /// Bounds the stack. It exceeds `maxDepth`, because a single value container nests calls but not values.
+    /// The maximum nesting of coder calls. It exceeds `maxDepth`, because a single value container nests calls but not
+    /// values.
     static let maxRecursion: Int = 3 * maxDepth
-    /// Begins a byte string that contains values and their shape. It is neither UTF-8 nor the start of an integer.
+    /// The prefix of a byte string that contains values and their shape. It is neither UTF-8 nor the start of an
+    /// integer.
     private static let marker: [UInt8] = [0x00, 0xff] + Array("shaped".utf8)
 
     /// Returns the RLP encoding of a value. Throws for a `Codable` value that exceeds the decoder's limits.

@@ -1,6 +1,7 @@
 import RLP
 
-/// The `Decoder` for values without a shape. Each instance reads one RLP item, and properties are read in order.
+/// The `Decoder` for values without keys and types (`ValueShape`). Each instance reads one RLP item, and properties are
+/// read in order.
 struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
     /// The state that the decoders of one message share.
     final class Session {

@@ -1,6 +1,7 @@
 import RLP
 
-/// The `Decoder` for values with a shape. It finds properties by key and checks types, as a JSON decoder does.
+/// The `Decoder` for values that come with a *shape*, which lists their keys and types (`ValueShape`). It finds
+/// properties by key and checks types, as a JSON decoder does.
 final class ValueDecoder: Decoder {
     /// The state that the decoders of one message share.
     final class Session {

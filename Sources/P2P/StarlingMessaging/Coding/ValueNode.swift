@@ -55,7 +55,7 @@ final class ValueNode {
             || children.contains(where: \.hasRepeatedKey)
     }
 
-    /// A lower bound of the values that earlier releases count, for which each byte of `Data` is one.
+    /// A lower bound on the number of values as earlier releases count them: each byte of a `Data` is one value.
     var releasedCount: Int { children.reduce(kind == .data ? 1 + bytes.count : 1) { $0 + $1.releasedCount } }
 
     /// Returns the RLP item of the value.

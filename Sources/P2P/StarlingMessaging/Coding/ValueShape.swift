@@ -1,6 +1,7 @@
 import RLP
 
-/// The codec of shapes (docs/specs/message-values.md).
+/// Encodes and parses *shapes*: the keys and types that accompany a message's RLP values
+/// (docs/specs/message-values.md).
 ///
 /// A shape gives each value a label: its kind and its key. A label is predicted to be the one that last occurred in the
 /// same context, and only wrong predictions take space. So the shape of an array doesn't grow with its length, even if

@@ -2,7 +2,7 @@ import RLP
 
 /// An encoded message with the name of its type, as it is on the wire.
 struct Envelope: Hashable, Sendable {
-    /// The bytes that each message counts besides its value, so that empty messages aren't free.
+    /// The bytes that each message is charged in addition to its value, so that empty messages aren't free.
     static let overhead: Int = 256
 
     let name: String

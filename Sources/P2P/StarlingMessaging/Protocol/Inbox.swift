@@ -22,7 +22,7 @@ struct Inbox: Sendable {
         var entries: Deque<Entry> = []
         var dropped: Int = 0
         var readers: Deque<UInt64> = []
-        /// False if only a peer has named the mailbox.
+        /// Whether the application has ever asked for this type of message.
         var isRead: Bool = false
         var isReported: Bool = false
     }
@@ -33,7 +33,7 @@ struct Inbox: Sendable {
     /// Above this number of mailboxes, an empty one that was never read is forgotten with its count of dropped messages.
     private static let maxIdleQueues: Int = 256
 
-    /// The unread bytes of each peer that has disconnected.
+    /// The unread bytes of each peer that has disconnected. Its messages are *orphans*.
     private var orphans: [ConnectionID: Int] = [:]
     private(set) var orphanedBytes: Int = 0
     private var queues: [Mailbox: Queue] = [:]
@@ -62,6 +62,7 @@ struct Inbox: Sendable {
         return mailbox
     }
 
+    /// Whether a mailbox has never had a reader, and `UnreadWatch` hasn't reported that yet.
     func awaitsReport(_ mailbox: Mailbox) -> Bool { queues[mailbox].map { !$0.isRead && !$0.isReported } ?? false }
 
     /// Returns the name of a mailbox that has never had a reader, once.
@@ -87,7 +88,8 @@ struct Inbox: Sendable {
         return mailbox
     }
 
-    /// Moves the messages that arrived for a type under another nesting, before its first reader.
+    /// Moves messages to a type's mailbox if they arrived before its first reader, under a name that matches by
+    /// `MessageAlias`.
     private mutating func adoptAliases(of name: MessageName) {
         for case .qualified(let other) in queues.keys.sorted() {
             guard var queue = queues[.qualified(other)], !queue.isRead else { continue }

@@ -4,7 +4,7 @@ struct MessageAlias: Hashable, Sendable {
 
     /// The unqualified name.
     let name: String
-    /// The start of the name of the type's module; empty if the application chose the message's name.
+    /// The name of the type's module, truncated to `maxBytes`; empty if the application chose the message's name.
     let module: [UInt8]
 
     /// Whether a peer's type with this alias and the name `qualified` is the same message as `local`.

@@ -39,7 +39,7 @@ public struct MessageFrame: CapabilityMessage {
         }
     }
 
-    /// The class `relay` may drop a frame, so the protocol waits for upload capacity itself.
+    /// Always `control`, because `relay` frames may be dropped. The protocol waits for upload capacity itself.
     public var uploadClass: UploadClass { .control }
 
     public func encode(into writer: inout RLPWriter) {

@@ -32,7 +32,8 @@ struct PeerSession: Sendable {
     var sentRequests: [UInt64: Int] = [:]
     /// The type that this node has sent under each default name.
     var sentNames: [String: MessageName] = [:]
-    /// The qualified name of the first type that this node has sent with each unqualified name. Only it has the alias.
+    /// For each unqualified name, the qualified name of the first type that this node has sent with it. Only that
+    /// type's messages carry an alias.
     var aliasOwners: [String: String] = [:]
 
     /// The bytes of the peer's messages in the inbox.
@@ -90,7 +91,8 @@ struct PeerSession: Sendable {
                 guard sentRequests.count < requestLimit, sentRequests.values.reduce(0, +) < Self.maxRequestBytes
                 else { return }
                 do throws(MessageError) {
-                    // A version 1 peer with the same handlers has kept only one of the two.
+                    // A version 1 peer can't have handlers for two types with this unqualified name, so it may run the
+                    // wrong one.
                     if isLegacy, let conflict = handlers.legacyConflict(over: message.name.legacy) {
                         throw .coding(conflict)
                     }

@@ -6,7 +6,8 @@ struct UploadAllowance {
 
     init(_ bytes: Int) { self.bytes = bytes }
 
-    /// The size for a frame that can be split. A larger one would make all other frames wait for the overdraft.
+    /// The size for a frame that can be split. A larger one would overdraw the upload limit, and delay all other
+    /// frames.
     var frameBytes: Int { max(bytes, 1 << 10) }
 
     /// Returns whether a frame may be sent now, and if so, counts it.

@@ -7,7 +7,7 @@ package struct HandlerResult: Hashable, Sendable {
     let status: Status
     var value: EncodedValue = .init(values: [], shape: [])
 
-    /// For this node's log. Neither is sent.
+    /// The handler's error. Like `mismatch`, it is only logged on this node, and never sent.
     package var failure: String?
     package var mismatch: KeyMismatch?
 

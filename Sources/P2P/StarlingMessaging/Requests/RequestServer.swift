@@ -36,7 +36,8 @@ struct RequestServer: Sendable {
         var next: Request? { waiting.first { synchronous == nil || !$0.handler.isSynchronous } }
     }
 
-    /// A connection's output holds 16 responses, and reports congestion late. With more requests in flight, responses are paced.
+    /// The response bytes that a peer gets per `burstTime` if `requestLimit` is raised. A connection's output buffer
+    /// holds only 16 full responses, and reports congestion late.
     private static let burstBytes: Int = 4 << 20
     private static let burstTime: Duration = .milliseconds(20)
 
@@ -50,7 +51,7 @@ struct RequestServer: Sendable {
     /// The clients with waiting requests.
     private var backlog: Set<ConnectionID> = []
     private var running: [UInt64: Peer] = [:]
-    /// By node ID, so that a peer can't get a new share by reconnecting.
+    /// The number of running handlers by node ID, so that a peer can't get a new share by reconnecting.
     private var runningCounts: [NodeID: Int] = [:]
     private var lastNumber: UInt64 = 0
 

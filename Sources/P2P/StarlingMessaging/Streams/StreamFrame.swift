@@ -6,7 +6,7 @@ enum StreamFrame: Hashable, Sendable {
     case data(ArraySlice<UInt8>)
     /// Ends the sender's direction.
     case finish
-    /// Ends both directions. One that wasn't finished has failed.
+    /// Ends both directions. A direction that hasn't been finished fails.
     case reset(isBusy: Bool, reason: [UInt8])
 
     static let maxHeaderBytes: Int = 16 << 10

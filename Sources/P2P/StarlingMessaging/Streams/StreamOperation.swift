@@ -3,7 +3,8 @@ package import DevP2P
 /// Identifies a byte stream within a node.
 package struct StreamHandle: Hashable, Sendable {
     package let peer: Peer
-    /// Even if this node opened the stream. The peer's ID for it has the lowest bit flipped.
+    /// An even number if this node opened the stream, and otherwise odd. The peer's ID for it has the lowest bit
+    /// flipped.
     let id: UInt64
 }
 

@@ -30,7 +30,7 @@ struct StreamPacer: Sendable {
 
     /// The lowest one-way delay, plus the offset between the two clocks.
     private var baseTransit: Duration?
-    /// When the last Ack arrived whose frame had met the target.
+    /// The arrival time of the last Ack whose round trip was within the target.
     private var lastPromptAck: Instant = .init(nanoseconds: 0)
 
     /// The first frame is small and travels alone, so that its round trip includes no queue.
@@ -70,7 +70,7 @@ struct StreamPacer: Sendable {
         return true
     }
 
-    /// Returns the part of a round trip's queueing delay that the frame has met on its way to the peer.
+    /// Returns the part of a round trip's queueing delay that occurred on the way to the peer.
     private mutating func forwardQueue(of frame: Frame, arrival: UInt64?, total: Duration) -> Duration {
         guard let arrival else { return total }
         let transit = Duration.microseconds(arrival) - .nanoseconds(frame.sentAt.nanoseconds)

@@ -12,7 +12,7 @@ struct TypedTopics: Sendable {
         let options: TopicOptions
         var inbox = TopicInbox()
         var neighbours: [Peer] = []
-        /// Nil while the node hasn't confirmed the last request.
+        /// The topic's flow control state; nil until the node has confirmed the last subscribe or publish.
         var flow: TopicFlow?
         // The tickets of waiting operations.
         var subscriber: UInt64?
@@ -44,7 +44,8 @@ struct TypedTopics: Sendable {
         }
     }
 
-    /// Nodes relay these topics for browser tabs, which share no application's capability.
+    /// The prefix of topics that aren't scoped to an application, because nodes relay them for browser tabs, which
+    /// share no application's capability.
     private static let sharedPrefix: String = "browser/"
 
     private var subscriptions: [Topic: Subscription] = [:]
@@ -123,7 +124,7 @@ struct TypedTopics: Sendable {
         case .ignore: return .ignore
         case .reject: return .reject
         case nil:
-            // Newer versions of the application may depend on this node for it.
+            // Forward what this version can't decode, because nodes with a newer version may depend on this relay.
             subscriptions[topic]?.inbox.recordLoss(of: 1)
             node.forwardUnvalidated(message)
             return .later
