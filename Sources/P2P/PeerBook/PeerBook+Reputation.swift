@@ -34,7 +34,7 @@ extension PeerBook {
     /// Penalizes a connected node for an offence. If the verdict is to disconnect, the connection is removed from the book.
     ///
     /// Late and empty responses are excused if a relay, a network change or the peer's upload limit can explain them.
-    /// Otherwise they are `Lapses`, and too many close the connection, within the `RemovalQuota`.
+    /// Otherwise they are `Lapses`: too many close the connection, within the `RemovalQuota` unless it is a browser's.
     package mutating func report(_ offence: Offence, by connection: ConnectionID, now: Instant) -> Verdict {
         guard let link = connections[connection], let id = link.node else { return .excused }
         if offence.isLateness {

@@ -1,7 +1,7 @@
 import DevP2P
 import SansIO
 
-/// The *lapses* on one connection: timeouts, empty responses and slow reading.
+/// The *lapses* on one connection: timeouts, empty responses, announced but undelivered messages, and slow reading.
 ///
 /// A partition, a slow link or an overloaded host causes them between honest nodes, so they don't affect the node's
 /// score, and are discarded with the connection. But a connection with many of them is useless, so it is closed to free

@@ -6,8 +6,8 @@ import SansIO
 /// is wrong, such a rule matches every peer, and must not empty the peer set.
 ///
 /// A node whose removal is deferred is *spared*, and reviewed every `reviewInterval`. Nodes in one subnet count as one
-/// removal, so that Sybil identities can't exhaust the quota. The quota is at least one removal per window, however few
-/// peers there are.
+/// removal, so that Sybil identities can't exhaust the quota. The quota is at least one removal per window, but the
+/// last peer is never removed (`claim`, `PeerBook.exhaustedRule`).
 struct RemovalQuota: Sendable {
     private enum Origin: Hashable, Sendable {
         case subnet(Subnet)

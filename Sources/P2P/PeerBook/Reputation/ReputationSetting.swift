@@ -29,6 +29,7 @@ public enum ReputationSetting: String, CaseIterable, Hashable, Sendable {
         case .disconnectAt: 100
         case .readmitAt: 50
         case .banAt: 200
+        // At 6 seconds per point, any score then decays to zero within 90 minutes.
         case .maximum: 900
         case .pointSeconds: 6
         case .privilegedPoints: 10

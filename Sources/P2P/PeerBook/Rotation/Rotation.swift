@@ -15,8 +15,8 @@ import SansIO
 ///   and each check replaces a quarter of the outbound ones (`takeDialedIdlers`). Both are rate-limited.
 /// - **unhelpful**: a peer that can't serve the current sync stage. After `trialAge`, it can be evicted for a newcomer
 ///   (`replacement`) or a candidate (`unhelpfulDialed`).
-/// - **protected**: the best peers by each usefulness criterion (`protected`). They aren't evicted, except as trials
-///   while the chain is stalled.
+/// - **protected**: the best peers by each usefulness criterion (`protected`). Neither a newcomer nor random rotation
+///   evicts them. Protection doesn't apply to trials, with or without a stall.
 /// - **regular**: all others. They lose their slots to a newcomer that has contributed more or is from a network group
 ///   with fewer peers (`replacement`), and at random after `rotationAge` (`drawRotated`).
 ///
