@@ -71,10 +71,10 @@ extension BlockDownloader {
         peers[id]?.emptySessions = 0
     }
 
-    /// Starts a session with a random peer among those that claim a better chain or have sent an unknown block, and
-    /// with another one only if there is none. It doesn't choose the best claim: claims cost nothing, and malicious
-    /// peers with ever higher claims and late responses could stall a node indefinitely (Gethlighting, Heo et al., NDSS
-    /// 2023). If the chosen peer is itself behind, the next session starts as soon as its chain is imported.
+    /// Starts a session: a probe if one is due (`DownloadLimits.probeInterval`), or else with a random peer, preferring
+    /// those that claim a better chain or have sent an unknown block. The best claim doesn't win: claims are free, and
+    /// malicious peers with ever higher claims and late responses could stall a node indefinitely (Gethlighting, Heo et
+    /// al., NDSS 2023). If the chosen peer is itself behind, the next session starts once its chain is imported.
     private mutating func start(_ now: Instant) {
         guard importing == nil, local.number < limits.lastBlock else { return }
         if let peer = probe(now) {

@@ -51,7 +51,8 @@ struct StateCheck: Sendable {
     /// its own limit, but other peers are preferred.
     var isUndersized: Bool { isTruncated && payloadBytes < request.bytes / 16 }
 
-    /// Whether all downloaded data is from one pivot, so that the trie nodes rebuilt from the proofs are valid for it.
+    /// Whether this is a download response for the first pivot (`since`). Only then are the trie nodes rebuilt from its
+    /// proof kept. They are used if the whole download stays at that pivot.
     var isSinglePivot: Bool { request.pivot.block == since && !request.isHealing }
 
     /// Checks the response. Undelivered parts end up in `missing`, even if the response is invalid.

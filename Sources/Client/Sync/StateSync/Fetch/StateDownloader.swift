@@ -55,6 +55,7 @@ public struct StateDownloader: Sendable {
 
     /// Account requests pause while this many storage ranges are queued.
     private static let maxWaitingSlots = 8_192
+    /// The number of recent pivots that are kept in `pivots`.
     private static let maxPivots = 8
     /// Requests pause while this many responses are being checked, because peers may be faster than this node.
     private static let maxChecking = 2

@@ -4,7 +4,8 @@ import Storage
 
 /// The work queue of a state download: the parts that are missing and not in flight.
 struct StateParts: Sendable {
-    /// The maximum numbers of items per request. go-ethereum reads at most 1,024 of any kind.
+    /// The maximum numbers of items per request. go-ethereum reads at most 1,024 of any kind. 84 equals its own
+    /// `maxCodeRequestCount`: four times the number of 24 KiB contracts that fit into a response of 512 KiB.
     private static let maxCodes = 84
     private static let maxNodes = 512
     private static let maxStorages = 512

@@ -14,7 +14,8 @@ struct StatePeer: Sendable {
     private(set) var size = RequestSize(32...512, first: 64, minLatency: .milliseconds(50))
     /// The moving average of its latency; nil before the first useful response.
     private(set) var latency: Duration?
-    /// The number of consecutive times that it was much slower than other peers, or sent much less.
+    /// The number of back-offs since its last useful response: it was much slower than other peers, or its response was
+    /// undersized or oversized.
     private(set) var slowStreak = 0
     /// The number of consecutive responses without data.
     private var emptyResponses: Int = 0
@@ -29,7 +30,7 @@ struct StatePeer: Sendable {
     /// Whether its protocol version has trie node requests. snap/2 has access lists in their place.
     var hasNodes: Bool { peer.version == 1 }
 
-    /// Whether its latest responses were empty, late or far smaller than those of other peers.
+    /// Whether its latest responses were empty, late, oversized, or far smaller than those of other peers.
     var isFailing: Bool { emptyResponses >= 4 || slowStreak >= 2 || hasTimedOut }
 
     mutating func responded(to request: StateRequest, bytes: Int, now: Instant) {
@@ -52,7 +53,8 @@ struct StatePeer: Sendable {
 
     mutating func pause(now: Instant) { pausedUntil = now + Self.pause }
 
-    /// Backs off exponentially, because other peers perform much better.
+    /// Backs off exponentially, because other peers perform much better, or because its response exceeded
+    /// `StateRequest.maxResponseBytes`.
     mutating func backOff(now: Instant) {
         size.timedOut()
         pausedUntil = now + .seconds(10 << Int64(min(slowStreak, 4)))

@@ -66,7 +66,11 @@ public struct StateTask: Sendable {
     /// The progress so far, excluding the tasks that are still running.
     var progress: StateProgress?
 
-    /// Whether it changes the state that imports use, so that no import may run concurrently.
+    /// Whether the task must not overlap with an import. Only the task that opens a download is exclusive, because a
+    /// running import may still be executing blocks.
+    ///
+    /// Later tasks write the state too, but `EthNode` imports blocks without executing them until the download has
+    /// ended.
     public var isExclusive: Bool { if case .open = work { true } else { false } }
 
     /// Runs the task.
