@@ -31,17 +31,21 @@ extension QBFT {
             let decoded = try? QBFTMessage(id: id, payload: message.bytes.dropFirst(2))
         else { return .reject }
         guard decoded.height >= chain.head.number, !queue.isRelayed(decoded, step: step) else { return .ignore }
-        // The same bytes may be needed from another peer, or at the time of their step.
+        // Drop the message unchecked if its step isn't current, or if the peer has used up its quota of `useless`
+        // messages. Unlike `.ignore`, `discard` doesn't mark it as seen, so a later copy or another peer's still
+        // arrives.
         guard isTimely(step, at: node.unixTime), !useless.isExceeded(by: message.peer.connection, now: node.now) else {
             return discard(message.id)
         }
         // This node may have it directly from its author, but other nodes still need it.
         if queue.isKnown(decoded) { return .accept }
+        // `postpone` has the node deliver a message for a later height again when the chain changes.
         if queue.isEarly(decoded, at: chain.head.number + 1) { return postpone(message) }
         let entry = MessageQueue.Entry(message: decoded, source: .topic(message.id, message.peer), step: step)
         guard queue.append(entry, at: chain.head.number + 1) || queue.evicted.contains(message.id) else {
             return .ignore
         }
+        // The verdict follows when a job has checked the queued message.
         check(&node)
         return .later
     }

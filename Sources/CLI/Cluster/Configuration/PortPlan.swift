@@ -6,7 +6,8 @@ struct PortPlan: Codable, Equatable {
     var rpc: [UInt16]
     /// The BitTorrent and DHT port of each node; nil if the nodes don't use BitTorrent.
     var torrent: [UInt16]?
-    /// True if the JSON-RPC ports are the `StandardPorts` by default rather than by the user's choice; otherwise nil.
+    /// True if the JSON-RPC ports start at 8545 (`StandardPorts`) by default, so that they may move when they are
+    /// taken. Nil, never false, if the user chose them or they are random.
     var isStandard: Bool?
 
     enum Side: String, CaseIterable {

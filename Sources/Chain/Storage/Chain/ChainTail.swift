@@ -21,9 +21,9 @@ package struct ChainTail {
 
     /// Deletes the blocks of all branches from a number on, and the progress of their download.
     ///
-    /// The batch must also move the canonical chain and the state below that number. As in `ChainStore.forget`, the
-    /// headers stay, but can't be found by hash. The indexer needs them to truncate its segments to the canonical
-    /// chain.
+    /// The caller must rewind the canonical chain and the state to an earlier block in the same batch. As in
+    /// `ChainStore.forget`, the headers stay, but can't be found by hash. `ChainIndexer` still needs them to remove the
+    /// deleted blocks from its indexes.
     package func deleteBlocks(from number: UInt64, in batch: inout WriteBatch) throws(StorageError) {
         let start = Schema.numberKey(number)
         try chain.store.scan(.difficulties, from: start) { key, _ in

@@ -26,6 +26,8 @@ package struct ProgramFault: Error, Hashable, Sendable, CustomStringConvertible 
 
     package init(_ description: String) { self.description = description }
 
+    /// The signer of a message, or of a statement that it quotes as evidence (`ProgramStatement`), isn't a known
+    /// validator. If the validator set can change, the message is postponed instead of rejected.
     static let unknownSigner: Self = .init("a message or quote isn't signed by a validator")
 
     /// The final `error` event for the plugin, as a line without the newline.

@@ -3,9 +3,11 @@ import ConsensusPort
 
 /// The seals that a `ProgramConsensus` requires in a block. A genesis selects them by the name of the consensus.
 package protocol ProgramSealing: Sendable {
+    /// The name of the consensus, which is also the key of its section in the genesis config.
     static var title: String { get }
+    /// Whether a block needs the seals of a quorum, rather than only its proposer's.
     static var needsQuorum: Bool { get }
-    /// Whether validators can vote on the validator set.
+    /// Whether the validator set can change by vote. Changes take effect at epoch boundaries (`ValidatorEpochs`).
     static var hasEpochs: Bool { get }
 }
 

@@ -14,6 +14,7 @@ struct Obstacles {
 
     init(_ journal: PeerJournal, now: Instant) {
         var reasons: [Subject: (obstacle: Obstacle, kind: PeerEvent.Kind)] = [:]
+        // All entries, oldest first, so that a node's later reason replaces its earlier one.
         for entry in journal.newest(.max) where now - entry.at < Self.window {
             guard let obstacle = entry.event.obstacle,
                 let subject = entry.event.node.map(Subject.node) ?? entry.event.endpoint.map(Subject.endpoint)

@@ -43,6 +43,7 @@ struct FeeHistory: Scan {
             throw .failed("request beyond head block: requested \(number), head \(head)")
         }
         var newest = try chain.header(selector).number
+        // Rewards need bodies, which lag behind headers during a sync. `latest` is then the newest block with a body.
         if !percentiles.isEmpty, let withBody = try selector.blockID(in: chain) { newest = withBody.number }
         numbers = newest + 1 - min(count, Self.maxBlocks, newest + 1)...newest
         oldest = numbers?.lowerBound

@@ -11,7 +11,8 @@ extension JSON {
     /// - Parameters:
     ///   - isFull: whether transactions are objects; otherwise they are hashes.
     ///   - totalDifficulty: omitted if nil.
-    ///   - senders: the sender of each transaction. If nil, `isFull` recovers them, in about 40 microseconds each.
+    ///   - senders: the sender of each transaction, used only with `isFull`. If nil, they are recovered from the
+    ///     signatures, which takes about 40 microseconds each.
     package static func block(
         _ block: Block, isFull: Bool, totalDifficulty: UInt256?, senders: [Address]? = nil, config: ChainConfig
     ) -> JSON {

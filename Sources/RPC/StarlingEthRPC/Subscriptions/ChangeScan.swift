@@ -25,7 +25,9 @@ struct ChangeScan: Scan {
     var heldBytes: Int { text.count }
 
     mutating func advance(on chain: ChainReader) throws(RPCError) -> Bool {
-        // Don't skip blocks for logs on a development chain, where one call can mine any number of blocks after a log.
+        // A cursor that is far behind skips ahead at the start of a poll. The exception is a log filter on a
+        // development chain (which has `rewinds`): one call there can mine any number of blocks after a log, which
+        // would be lost.
         if steps == 0, rewinds == nil || filter == nil {
             try chain.load { () throws(StorageError) in try trail.catchUp(chain.store, rewinds) }
         }

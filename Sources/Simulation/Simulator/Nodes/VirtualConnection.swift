@@ -7,8 +7,8 @@ import SansIO
 final class VirtualConnection {
     var machine: PeerConnection
     let remote: Remote
-    /// The arrival time of the last bytes sent, which later ones can't overtake. Only `Simulation.perform` uses it: in
-    /// a parallel run, it is out of date while a `Lane` runs the node.
+    /// The arrival time of the last bytes sent, which later ones can't overtake. Only `Simulation.perform` may use it.
+    /// In a parallel run, sends are buffered while a `Lane` runs the node on its thread, so the value is stale there.
     var lastArrival: Instant
     var window = CongestionWindow()
     /// The deadline that is already scheduled.
