@@ -19,7 +19,8 @@ enum GethFlags {
         "--keystore": "--miner.key", "--miner.etherbase": "--miner.key", "--synctarget": "--checkpoint",
         "--cache.database": "--cache", "--cache.trie": "--cache", "--cache.gc": "--cache",
         "--cache.snapshot": "--cache",
-        "--datadir.ancient": "--datadir, which holds all data", "--ipcdisable": "--no-http, which also turns off IPC",
+        "--datadir.ancient": "--datadir, which holds all data",
+        "--ipcdisable": "--ipcpath to move the socket, which can't be turned off",
     ]
 
     private static let discoveryVersions: [String: String] = [

@@ -156,7 +156,7 @@ struct SimulateCommand: ParsableCommand {
                 "--consensus-program needs a scenario; '\(StarlingProgram.name) fuzz' tests a plugin with twins")
         }
         guard seeds == nil || Self.range(seeds ?? "") != nil else {
-            throw ValidationError("--seeds must be FROM..TO, such as 1..20")
+            throw ValidationError("--seeds must be FROM..TO, such as 1..20, with a billion seeds at most")
         }
         guard jobs.map({ (1...1024).contains($0) }) ?? true else { throw ValidationError("--jobs must be 1 to 1024") }
         guard threads.map({ (1...64).contains($0) }) ?? true else { throw ValidationError("--threads must be 1 to 64") }
@@ -213,7 +213,7 @@ struct SimulateCommand: ParsableCommand {
     static func range(_ text: String) -> ClosedRange<UInt64>? {
         let ends = text.components(separatedBy: "..").map { UInt64($0) }
         guard ends.count == 2, let from = ends[0], let to = ends[1], from <= to else { return nil }
-        return from...to
+        return to - from < 1_000_000_000 ? from...to : nil
     }
 
     private func printList() throws {

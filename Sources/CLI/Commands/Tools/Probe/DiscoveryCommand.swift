@@ -109,7 +109,7 @@ enum DiscoveryTools<Tool: DiscoveryToolVersion> {
         var nodekey: String?
 
         func validate() throws {
-            guard count >= 1, Int(port) + count - 1 <= UInt16.max, port > 0 || count == 1 else {
+            guard count >= 1, count - 1 <= UInt16.max - port, port > 0 || count == 1 else {
                 throw ValidationError("--count: the port range starting at --port must be within 1 to 65535")
             }
         }
