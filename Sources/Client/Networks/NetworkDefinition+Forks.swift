@@ -54,7 +54,7 @@ extension NetworkDefinition {
 
     private mutating func replaceGenesis(with moved: Genesis, _ changes: [String]) -> String? {
         if let (fork, earlier) = GenesisFile.misplacedFork(moved.config) {
-            return "\(earlier.key) must also be set, and not be later than \(fork.key)"
+            return "\(earlier.key) must be set, and not be later than \(fork.key)"
         }
         guard moved.header(stateRoot: .zero) == genesis.header(stateRoot: .zero) else {
             return

@@ -37,6 +37,14 @@ struct OperatorOptionsTests {
         #expect(error.message.contains("--log-format"))
     }
 
+    @Test func aCacheAboveTheSystemsMemoryIsLimitedWithAWarning() throws {
+        let memory = Int(ProcessInfo.processInfo.physicalMemory)
+        let database = try node("--cache \(memory >> 19)").database
+        #expect(database.options(isPublic: true, isClusterMember: false).cacheBytes == memory)
+        #expect(database.warning?.contains("exceeds the system's memory") == true)
+        #expect(try node("--cache 64").database.warning == nil)
+    }
+
     @Test func theRequestSizeHasADefaultAndARange() throws {
         #expect(try ["--hoodi", "--rpc.max-request-size 17"].map { try node($0).http.maxRequestMiB } == [5, 17])
         for size in [0, 65, Int.max] {

@@ -29,7 +29,7 @@ struct ForkMoveTests {
             if why != nil { #expect(copy == network) }
             return why
         }
-        #expect(why(("osakaTime", 5)) == "pragueTime must also be set, and not be later than osakaTime")
+        #expect(why(("osakaTime", 5)) == "pragueTime must be set, and not be later than osakaTime")
         #expect(why(("amsterdamTime", 5))?.contains("not be later than amsterdamTime") == true)
         #expect(why(("londonBlock", 5)) == "there is no londonBlock")
         // Together they are in order.

@@ -62,6 +62,7 @@ struct NodeRun {
             isPublic: command.network.isPublic, isClusterMember: command.clusterMember != nil)
         (states, sharing, network) = (command.history.states, command.sharing, command.network)
         log = command.log.makeLog()
+        if let warning = command.database.warning { log.logger.warning("\(warning)") }
         ports = command.ports
         torrents = command.usesTorrents ? try command.torrent.settings(isServer: true) : nil
     }

@@ -92,6 +92,7 @@ struct DevCommand: AsyncParsableCommand {
 
     private static func fork(named name: String) throws -> Fork {
         try AnvilFlags.check(forkName: name)
+        guard name.lowercased() != "amsterdam" else { throw ValidationError("use --schedule-fork amsterdam=1s") }
         return try Fork(developmentName: name) ?? Fork.option(name)
     }
 
