@@ -143,8 +143,8 @@ extension EthNode {
     private mutating func fetchState() {
         let head = chain.head.number
         let trusted = downloads.trustedTarget(above: head) ?? 0
-        if case .download(let keepsOld) = sync.plan.state {
-            downloads.states.downloader.begin(keepsState: keepsOld, now: node.now)
+        if case .download(let keepsState) = sync.plan.state {
+            downloads.states.downloader.begin(keepsState: keepsState, now: node.now)
             chain.state.fetched()
         }
         let target = max(head, downloads.blocks.progress?.target ?? 0, trusted)

@@ -194,6 +194,6 @@ struct SyncPlanTests {
         for now in [start, start + .seconds(600)] { clocks.update(facts, now: now) }
         #expect(SyncPlan(facts, clocks).state == .inquire)
         facts.isStateOffered = true
-        #expect(SyncPlan(facts, clocks).state == .download(keepsOld: true))
+        #expect(SyncPlan(facts, clocks).state == .download(keepsState: true))
     }
 }

@@ -4,7 +4,7 @@ import Primitives
 
 /// A transaction's remaining gas from Amsterdam on, split into execution gas and state gas, which pays for state growth
 /// (EIP-8037).
-struct GrowingBudget {
+struct GasBudget {
     /// EIP-8037: 1,530 gas for each byte; an account counts as 120 bytes, an authorization as 23.
     static let account: UInt64 = 120 * 1_530
     static let authorization: UInt64 = 23 * 1_530
@@ -42,13 +42,13 @@ struct GrowingBudget {
 }
 
 extension TransactionRun {
-    /// Runs a transaction's message under Amsterdam's rules, with a `GrowingBudget`.
+    /// Runs a transaction's message under Amsterdam's rules, with a `GasBudget`.
     ///
     /// It first charges the state-dependent costs (EIP-2780): authorizations, a new recipient or contract account, and
     /// access to the recipient's delegate. If the gas doesn't cover them, the transaction fails with `outOfGas`.
-    func runGrowing(_ machine: Machine, _ message: Message, nonce: UInt64) throws(Interruption) -> Outcome {
+    func runWithStateGas(_ machine: Machine, _ message: Message, nonce: UInt64) throws(Interruption) -> Outcome {
         let journal = machine.journal
-        var budget = GrowingBudget(limit: gas.limit, intrinsic: gas.intrinsic, maxExecution: options.maxExecutionGas)
+        var budget = GasBudget(limit: gas.limit, intrinsic: gas.intrinsic, maxExecution: options.maxExecutionGas)
         let executionGas = budget.execution
         let checkpoint = journal.checkpoint()
         var hasPaid = try payAuthorizations(to: message.recipient, &budget, journal)
@@ -75,7 +75,7 @@ extension TransactionRun {
         budget.execution = outcome.gasLeft
         budget.state.absorb(outcome.stateGas)
         if outcome.ending != .returned, try hasPaidForAccount(message, outcome, journal) {
-            budget.state.refund(GrowingBudget.account, to: &budget.execution)
+            budget.state.refund(GasBudget.account, to: &budget.execution)
         }
         if case .halted = outcome.ending { budget.execution = 0 }
         (outcome.gasLeft, outcome.stateGas) = (budget.execution, budget.state)
@@ -92,28 +92,28 @@ extension TransactionRun {
     }
 
     private func payContract(
-        _ address: Address, _ budget: inout GrowingBudget, _ journal: Journal
+        _ address: Address, _ budget: inout GasBudget, _ journal: Journal
     ) throws(Interruption) -> Bool {
         guard try journal.account(address)?.isEmpty ?? true else { return true }
-        return budget.charge(state: GrowingBudget.account)
+        return budget.charge(state: GasBudget.account)
     }
 
     private func payRecipient(
-        _ recipient: Address, _ budget: inout GrowingBudget, _ journal: Journal
+        _ recipient: Address, _ budget: inout GasBudget, _ journal: Journal
     ) throws(Interruption) -> Bool {
         if !transaction.value.isZero, try journal.account(recipient)?.isEmpty ?? true {
-            guard budget.charge(state: GrowingBudget.account) else { return false }
+            guard budget.charge(state: GasBudget.account) else { return false }
         }
         guard let target = try journal.code(of: recipient).bytes.delegate else { return true }
         let isCold = journal.warm(target)
-        guard budget.charge(isCold ? GrowingBudget.coldAccess : GrowingBudget.warmAccess) else { return false }
+        guard budget.charge(isCold ? GasBudget.coldAccess : GasBudget.warmAccess) else { return false }
         _ = try journal.code(of: target)
         return true
     }
 
     /// Applies the authorizations (EIP-7702), and charges each for its writes. Returns false if the gas runs out.
     private func payAuthorizations(
-        to recipient: Address?, _ budget: inout GrowingBudget, _ journal: Journal
+        to recipient: Address?, _ budget: inout GasBudget, _ journal: Journal
     ) throws(Interruption) -> Bool {
         // Writing the sender's account is already paid for, and so is writing the recipient's if it receives value.
         var written: Set<Address> = [sender]
@@ -124,10 +124,10 @@ extension TransactionRun {
             let isDelegated = try journal.code(of: authority).bytes.isDelegation
             // An account that already has a delegation isn't charged state gas for it again.
             if isDelegated { delegated.insert(authority) }
-            let execution = written.insert(authority).inserted ? GrowingBudget.accountWrite : 0
-            var state = try journal.account(authority)?.isEmpty ?? true ? GrowingBudget.account : 0
+            let execution = written.insert(authority).inserted ? GasBudget.accountWrite : 0
+            var state = try journal.account(authority)?.isEmpty ?? true ? GasBudget.account : 0
             if !authorization.address.isZero, delegated.insert(authority).inserted {
-                state += GrowingBudget.authorization
+                state += GasBudget.authorization
             }
             guard budget.charge(execution, state: state) else { return false }
             try apply(authorization, of: authority, on: journal)

@@ -17,7 +17,7 @@ struct SystemCall {
         var environment = Environment(context, config)
         environment.origin = SystemContracts.caller
         self.environment = environment
-        if environment.fork >= .amsterdam { message.stateGas = GrowingBudget.systemCall }
+        if environment.fork >= .amsterdam { message.stateGas = GasBudget.systemCall }
     }
 
     /// Executes the call without changing `state`.

@@ -81,7 +81,7 @@ struct TransactionRun {
             gas: gas.limit - gas.intrinsic)
         let outcome: Outcome
         if fork >= .amsterdam {
-            outcome = try runGrowing(machine, message, nonce: account.nonce)
+            outcome = try runWithStateGas(machine, message, nonce: account.nonce)
         } else {
             try authorize(on: journal)
             outcome = try machine.run(message)

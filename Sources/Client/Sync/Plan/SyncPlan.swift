@@ -11,9 +11,9 @@ package struct SyncPlan: Hashable, Sendable {
         case none
         /// Ask peers for proof that they serve a recent state.
         case inquire
-        /// Download a state. With `keepsOld` (the downloader's `keepsState`), the stored state is healed in place, so
+        /// Download a state. With `keepsState`, the stored state is healed in place, so
         /// only the differences are downloaded.
-        case download(keepsOld: Bool)
+        case download(keepsState: Bool)
     }
 
     /// The peers that the current stage needs.
@@ -102,15 +102,15 @@ package struct SyncPlan: Hashable, Sendable {
     }
 
     private static func stateWork(_ facts: SyncFacts, _ clocks: SyncClocks) -> StateWork {
-        if facts.state == .unfinished { return .download(keepsOld: false) }
+        if facts.state == .unfinished { return .download(keepsState: false) }
         guard facts.mayDownloadState, facts.cursor(of: .state) == nil else { return .none }
-        guard let block = facts.stateBlock else { return .download(keepsOld: false) }
+        guard let block = facts.stateBlock else { return .download(keepsState: false) }
         let lag: UInt64 = facts.proven - min(facts.proven, block)
-        let repair: StateWork = .download(keepsOld: block > 0 && lag < maxKeptAge)
+        let repair: StateWork = .download(keepsState: block > 0 && lag < maxKeptAge)
         if case .unreachable = facts.state { return repair }
         guard facts.isExecuting else { return block == 0 || lag > maxLag ? repair : .none }
         if isFar(block, from: facts.head) {
-            return facts.isStateOffered && isFar(block, from: facts.proven) ? .download(keepsOld: false) : .inquire
+            return facts.isStateOffered && isFar(block, from: facts.proven) ? .download(keepsState: false) : .inquire
         }
         guard case .awaitingBlock = facts.state, facts.head > block + StateSync.pivotDistance,
             isUnavailable(block + 1, to: .execution, facts, clocks)

@@ -140,7 +140,7 @@ extension ChainReader {
     /// Returns nil if the transaction isn't in the chain.
     fileprivate func receiptText(_ hash: Hash32) throws(RPCError) -> [UInt8]? {
         guard let mined: MinedTransaction = try minedTransaction(hash) else {
-            guard hasUnknownFate(hash),
+            guard hasUnknownOutcome(hash),
                 try load({ () throws(StorageError) in try ChainHistory(store).gaps()?.ranges.isEmpty == false })
             else { return nil }
             throw .failed(

@@ -45,7 +45,7 @@ public struct RunningNode: Sendable {
         profile.databaseFolder = databaseFolder
         profile.servesBlobs = configuration.pool.retainsBlobs
         profile.database = service.store as? any MonitoredStore
-        profile.hasUnknownFate = { journal?.outcome(of: $0) == .replaced(by: nil) }
+        profile.hasUnknownOutcome = { journal?.outcome(of: $0) == .replaced(by: nil) }
         profile.accounts = KnownAccounts(in: configuration.genesis)
         (profile.producer, profile.history) = (configuration.producer, configuration.history)
         let rules = configuration.rules

@@ -35,7 +35,7 @@ package struct RPCContext: Sendable {
         chain = ChainReader(
             store: node.chain, config: node.profile.config, isExecuted: node.profile.executor != nil,
             author: node.profile.author, applications: node.profile.executor as? ApplicationExecutor)
-        chain.hasUnknownFate = node.profile.hasUnknownFate
+        chain.hasUnknownOutcome = node.profile.hasUnknownOutcome
     }
 
     /// Returns the context for one request.
@@ -83,7 +83,7 @@ package struct RPCContext: Sendable {
             do throws(RPCError) {
                 return try await body()
             } catch {
-                guard error.isPassing, ContinuousClock.now < end, !Task.isCancelled else { throw error }
+                guard error.isTransient, ContinuousClock.now < end, !Task.isCancelled else { throw error }
             }
             try? await Task.sleep(for: .milliseconds(50))
         }

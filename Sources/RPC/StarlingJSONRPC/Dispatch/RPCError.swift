@@ -7,7 +7,7 @@ public struct RPCError: Error, Hashable, Sendable {
     /// Machine-readable details, such as a contract's revert data; nil for most errors.
     public var data: [UInt8]?
     /// Whether the error is transient, so that the same call may succeed a moment later.
-    var isPassing = false
+    var isTransient = false
     /// The range of stored blocks, which is sent as `data` because clients match the message exactly.
     var storedBlocks: ClosedRange<UInt64>?
 

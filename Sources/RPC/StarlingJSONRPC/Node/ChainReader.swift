@@ -7,8 +7,8 @@ package import Storage
 
 /// Reads the chain database for the RPC methods. Every read may block; see `BlockingCall`.
 package struct ChainReader: Sendable {
-    /// See `NodeProfile.hasUnknownFate`.
-    package var hasUnknownFate: @Sendable (Hash32) -> Bool = { _ in false }
+    /// See `NodeProfile.hasUnknownOutcome`.
+    package var hasUnknownOutcome: @Sendable (Hash32) -> Bool = { _ in false }
     package let store: ChainStore
     package let config: ChainConfig
     /// Whether the node has an executor, and so executes blocks itself.

@@ -41,7 +41,7 @@ package struct NodeProfile: Sendable {
     package var database: (any MonitoredStore)?
     /// Returns whether a local transaction's nonce was used in a block that the node hasn't seen. The node then can't
     /// tell whether that transaction was mined or replaced.
-    package var hasUnknownFate: @Sendable (Hash32) -> Bool = { _ in false }
+    package var hasUnknownOutcome: @Sendable (Hash32) -> Bool = { _ in false }
 
     package init(
         clientID: String, config: ChainConfig, networkID: UInt64, genesisHash: Hash32, executor: (any BlockExecutor)?,

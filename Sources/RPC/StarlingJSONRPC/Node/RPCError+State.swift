@@ -21,7 +21,7 @@ extension RPCError {
         let outlook: String =
             isFollowing ? "is catching up to block \(header.number)" : "stores later blocks without executing them"
         var error: RPCError = .failed("\(missingState(header)) of \(range), and \(outlook)")
-        error.isPassing = isFollowing && header.number == number + 1
+        error.isTransient = isFollowing && header.number == number + 1
         return error
     }
 

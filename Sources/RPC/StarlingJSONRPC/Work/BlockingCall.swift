@@ -75,7 +75,7 @@ extension RPCContext {
                     let result: TimedResult = TimedResult(
                         Result { () throws(RPCError) in try call.body(chain, isOver) }, since: last)
                     // Stop if a new block's state isn't available yet, so that later calls don't overtake this one.
-                    if case .failure(let error) = result.result, error.isPassing || isOver() { return }
+                    if case .failure(let error) = result.result, error.isTransient || isOver() { return }
                     done.all.withLock { $0.append(result) }
                     capacity -= (try? result.result.get())?.count ?? 0
                     last = result.end

@@ -102,7 +102,7 @@ public struct StateTask: Sendable {
                 // from the first half of the chain isn't worth that cost.
                 let number = old?.number ?? 0
                 let isEarly = SyncPlan.isFar(number, from: try stored.head()?.number ?? 0)
-                return try Self.begin(keepsOld: number > 0 && (isIncoming || !isEarly), stored)
+                return try Self.begin(besideOld: number > 0 && (isIncoming || !isEarly), stored)
             }
         case .adopt:
             return try storing { () throws(StorageError) in
@@ -138,18 +138,18 @@ public struct StateTask: Sendable {
         return .opened(try chain.missingParts(), progress, isBuilt: isBuilt)
     }
 
-    /// Starts the download of a whole new state. With `keepsOld`, it is stored beside the old one (`IncomingState`);
-    /// otherwise the old one is deleted now. This differs from `keepsOld` in `SyncPlan`, which is `keepsState` here.
-    private static func begin(keepsOld: Bool, _ chain: ChainStore) throws(StorageError) -> Result.Outcome {
+    /// Starts the download of a whole new state. With `besideOld`, it is stored beside the old one (`IncomingState`);
+    /// otherwise the old one is deleted now.
+    private static func begin(besideOld: Bool, _ chain: ChainStore) throws(StorageError) -> Result.Outcome {
         let progress = StateProgress()
         let parts = HashRange.all.split(into: Self.ranges).map { MissingPart.accounts($0) }
         var batch = WriteBatch()
-        if keepsOld { IncomingState.begin(in: &batch) } else { batch.deleteState() }
+        if besideOld { IncomingState.begin(in: &batch) } else { batch.deleteState() }
         for part in parts { batch.put(part) }
-        // With `keepsOld`, this only marks the download as unfinished: an `IncomingState` stores its own progress.
+        // With `besideOld`, this only marks the download as unfinished: an `IncomingState` stores its own progress.
         batch.put(stateProgress: progress.rlp)
         try chain.store.write(batch, durable: true)
-        if keepsOld { try chain.store.compact(.incomingState) } else { try chain.compactState() }
+        if besideOld { try chain.store.compact(.incomingState) } else { try chain.compactState() }
         return .opened(parts, progress, isBuilt: false)
     }
 
