@@ -176,6 +176,17 @@ extension ClusterControlTests {
         _ = await cluster.end()
     }
 
+    @Test func aBlobLoadNeedsCancun() async throws {
+        let cluster = try await Running(1) { $0.fork = .london }
+        try await cluster.goesOn([0])
+        let plan = LoadPlan(
+            nodes: try cluster.nodes.compactMap { URL(string: $0.rpc) }, rate: 1, mix: try LoadMix("blob"),
+            duration: .seconds(2))
+        let refusal = await #expect(throws: ClusterError.self) { _ = try await plan.run() }
+        #expect(refusal?.description.contains("blob transactions need Cancun") == true)
+        _ = await cluster.end()
+    }
+
     @Test func aLoadLosesNothingWhenANodeIsKilled() async throws {
         let cluster = try await Running(2) { ($0.signers, $0.restart) = (1, true) }
         try await cluster.goesOn([0, 1])
@@ -183,7 +194,7 @@ extension ClusterControlTests {
         var plan = LoadPlan(
             nodes: nodes.compactMap { URL(string: $0.rpc) }, rate: 50, mix: try LoadMix("blob"), duration: .seconds(2))
         let refusal = await #expect(throws: ClusterError.self) { _ = try await plan.run() }
-        #expect(refusal?.description.contains("blob transactions need Cancun") == true)
+        #expect(refusal?.description.contains("start every node with --miner.blobs") == true)
 
         (plan.mix, plan.dataBytes, plan.wait) = (try LoadMix("transfer,contract,token"), 100, .seconds(90))
         let victim = Mutex(nodes[1].pid)
