@@ -42,6 +42,13 @@ def cached(path: Path, make: Callable[[Path], None]) -> Path:
     return path
 
 
+def keep(node: Node, folder: Path) -> None:
+    """Stops the node, and copies its directory. go-ethereum loses its recent state if it is killed while it writes its journal."""
+    node.stop(600)
+    assert node.process.returncode == 0, f"{node.name} hasn't stopped cleanly"
+    shutil.copytree(node.folder, folder)
+
+
 class Contender(Network):
     """One column of a table: a program, with the nodes that it runs."""
 
@@ -89,9 +96,8 @@ class Contender(Network):
     def complete(self, folder: Path) -> None:
         """Lets a node do what an import leaves to it: go-ethereum takes minutes for its index of logs."""
         with self.node(folder) as node:
-            node.stop()
             shutil.rmtree(folder)
-            shutil.copytree(node.folder, folder)
+            keep(node, folder)
 
     @contextmanager
     def node(self, database: Path | None = None, *options: str, genesis: dict | None = None) -> Iterator[Node]:

@@ -3,7 +3,6 @@
 import itertools
 import json
 import random
-import shutil
 import time
 from collections import Counter
 from collections.abc import Iterable, Iterator
@@ -14,7 +13,7 @@ import precompile_calls
 from beacon import VERSIONS, Beacon, Engine
 from chains import SENDERS, START, genesis, signed
 from coding import keccak
-from contenders import Contender, cached
+from contenders import Contender, cached, keep
 from large_state import in_trie_order
 from nodes import Node, settle
 from precompile_calls import repeated
@@ -157,8 +156,7 @@ class HeavyChain:
             with contender.node(genesis=self.genesis()) as node, open(payloads) as file:
                 self.import_blocks(node, itertools.takewhile(lambda block: block[0] == FILL, map(json.loads, file)))
                 settle(node)
-                node.stop()
-                shutil.copytree(node.folder, folder)
+                keep(node, folder)
 
         return cached(contender.cache / f"{payloads.stem}-{contender.build}", make)
 
