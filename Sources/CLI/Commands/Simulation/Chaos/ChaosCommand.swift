@@ -87,7 +87,7 @@ struct ChaosCommand: AsyncParsableCommand {
     private var seconds: Int { Int(Duration(goText: DurationArgument.withUnit(duration))?.inSeconds ?? 0) }
 
     func validate() throws {
-        guard range != nil else {
+        guard let range else {
             throw ValidationError("--seeds must be a number or FROM..TO, such as 1..20, with a billion seeds at most")
         }
         guard seconds >= ChaosPlaybook.minSeconds else {
