@@ -9,7 +9,7 @@ struct Rival: Sendable {
     let version: DiscoveryVersion
 }
 
-/// What was last *announced* about a node, that is, reported to the owner with `DiscoveryEffect.found`.
+/// The last *announcement* of a node, that is, its last report to the owner with `DiscoveryEffect.found`.
 struct Announcement: Hashable, Sendable {
     let endpoint: Endpoint
     let tcpPort: UInt16
