@@ -1,5 +1,6 @@
 import Chain
 import DevP2P
+import EthCrypto
 import EthWire
 import KeyValue
 import Primitives
@@ -139,25 +140,30 @@ struct StateDownloaderTests {
         #expect(network.now - start >= .seconds(2))
     }
 
-    @Test("a pivot move isn't progress while peers serve no trie nodes")
-    func stalledHealing() throws {
+    @Test("a pivot move isn't progress while peers serve no trie nodes, or only the root", arguments: [false, true])
+    func stalledHealing(servesRoot: Bool) throws {
         var source = try StateSource(seed: 1)
         var network = StateNetwork(seed: 1, server: source.chain)
         try network.follow(source.pivots[0])
         _ = try network.finish()
         network.finished = nil
-        network.tamper = { _, message, _ in
-            guard case .response(let kind, let id, _) = message else { return message }
-            return .response(kind, id: id, [0xc0])
-        }
         var steps: [UInt64] = []
         for _ in 0..<4 {
             try source.grow()
-            try network.follow(source.pivots[source.pivots.count - 1], keepsState: true)
+            let pivot = source.pivots[source.pivots.count - 1]
+            network.tamper = { _, message, _ in
+                guard case .response(let kind, let id, let items) = message else { return message }
+                var reader = RLPReader(items)
+                var nodes = try? reader.readList()
+                let first = Array((try? nodes?.readBytes()) ?? [])
+                return servesRoot && Keccak256.hash(first) == pivot.root ? message : .response(kind, id: id, [0xc0])
+            }
+            try network.follow(pivot, keepsState: true)
             for _ in 0..<30 { _ = try network.step() }
             if case .downloading(let progress, .stateNotServed) = network.downloader.planned { steps.append(progress) }
         }
         #expect(steps.count == 4 && Set(steps).count == 1, "\(steps)")
+        #expect((network.downloader.phases[.nodes]?.done ?? 0 > 0) == servesRoot)
         network.tamper = { _, message, _ in message }
         try source.check(try network.finish(), in: network.chain)
     }

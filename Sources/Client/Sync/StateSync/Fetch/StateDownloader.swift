@@ -319,7 +319,7 @@ public struct StateDownloader: Sendable {
                     by: peer.violating("the data doesn't match the state root", in: message, of: "snap")))
             peers[peer.connection]?.pause(now: now)
         }
-        if check.verdict == .valid { steps += 1 }
+        if check.isProgress { steps += 1 }
         if let progress { self.progress = progress + check.counts }
         // Peers may have served nothing for the first pivot.
         if checking == 0 { since = progress?.since }
