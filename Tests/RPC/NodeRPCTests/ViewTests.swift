@@ -1,3 +1,4 @@
+import Chain
 import Files
 import Foundation
 import NodeCore
@@ -10,6 +11,8 @@ import Storage
 import TestVectors
 import Testing
 
+@testable import StarlingJSONRPC
+@testable import StarlingMonitoring
 @testable import Sync
 
 @Suite("What people and watchdogs get: the status page, /health, where peers come from")
@@ -74,6 +77,21 @@ struct ViewTests {
             }
             #expect(samples.first?["head"]?.uint64 == head.number && samples.first?["peers"]?.uint64 == 0)
         }
+    }
+
+    @Test("a sample counts the transactions of hundreds of new blocks")
+    func transactionsOfManyBlocks() async throws {
+        let node = try TestNode()
+        var head: UInt64 = 0
+        for number in 0..<200 {
+            if number % 99 == 0 {
+                _ = try await node.submit(PooledTransaction(EthMethodTests.transfer(from: number / 99)))
+            }
+            head = try node.seal().number
+        }
+        let chain = ChainReader(
+            store: node.chain, config: node.genesis.config, isExecuted: true, author: { $0.beneficiary })
+        #expect(try [0, 1, head].map { try NodeHistory.transactions(after: $0, upTo: head, chain) } == [3, 2, 0])
     }
 
     @Test("a node that stands still says what is wrong, and doesn't say that it downloads")

@@ -27,9 +27,9 @@ package final class NodeHistory: Sendable {
 
     private static let interval = Duration.seconds(10)
     private static let capacity = 360
-    /// The maximum number of new blocks per sample. With more, as during a sync, none of their transactions are
-    /// counted.
-    private static let maxCountedBlocks: UInt64 = 64
+    /// The limits of one sample's reads. Beyond them, only the transactions of the newest blocks are counted.
+    private static let maxCountedBlocks: Int = 16_384
+    private static let maxCountedBytes: Int = 64 << 20
 
     private let samples = Mutex<Deque<Sample>>([])
 
@@ -54,9 +54,11 @@ package final class NodeHistory: Sendable {
         let (node, chain) = try await context.snapshot()
         let (last, folder) = (newest(1).last, context.node.profile.databaseFolder)
         let head = chain.status.head.number
+        // Old blocks that arrive during a sync say nothing about the chain's throughput.
+        let counted: UInt64 = chain.status.sync == nil ? last?.head ?? head : head
         let (transactions, disk) = try await context.read(.monitoring) { (chain) throws(RPCError) in
             (
-                try Self.transactions(after: last?.head ?? head, upTo: head, chain),
+                try Self.transactions(after: counted, upTo: head, chain),
                 folder.flatMap { DiskUsage(folder: $0) }
             )
         }
@@ -66,19 +68,22 @@ package final class NodeHistory: Sendable {
             traffic: node.sockets.traffic, disk: disk)
     }
 
-    private static func transactions(
+    /// Counts the transactions in the canonical blocks after `last`.
+    static func transactions(
         after last: UInt64, upTo head: UInt64, _ chain: ChainReader
     ) throws(RPCError) -> UInt64 {
-        guard head > last, head - last <= maxCountedBlocks else { return 0 }
-        var count = 0
-        for number in last + 1...head {
-            count += try chain.load { () throws(StorageError) in
-                guard let hash = try chain.store.canonicalHash(number) else { return 0 }
-                // Decoding would hash each transaction.
-                var body = RLPReader(try chain.store.encodedBody(hash) ?? [])
-                guard var parts = try? body.readList() else { return 0 }
-                return (try? parts.readList().countItems()) ?? 0
+        guard head > last else { return 0 }
+        var (count, bytes) = (0, 0)
+        for number in (last + 1...head).reversed().prefix(maxCountedBlocks) where bytes < maxCountedBytes {
+            let encoded: [UInt8] = try chain.load { () throws(StorageError) in
+                guard let hash = try chain.store.canonicalHash(number) else { return [] }
+                return try chain.store.encodedBody(hash) ?? []
             }
+            bytes += encoded.count
+            // Decoding would hash each transaction.
+            var body: RLPReader = RLPReader(encoded)
+            guard var parts = try? body.readList() else { continue }
+            count += (try? parts.readList().countItems()) ?? 0
         }
         return UInt64(count)
     }
