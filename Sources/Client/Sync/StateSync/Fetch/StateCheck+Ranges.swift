@@ -8,55 +8,8 @@ import Trie
 
 // Checks account and storage ranges against their proofs, and bytecode against its hash.
 extension StateCheck {
-    /// No proof of two paths needs more nodes. As in go-ethereum.
-    private static let maxProofNodes = 128
     /// A storage trie is split into ranges of about this many slots, estimated from the density of a response.
     private static let slotsPerPart = 16_384.0
-
-    /// The trie entries of a response. The proof verifies that the keys ascend.
-    private struct Entries {
-        /// Their RLP items.
-        var items: ArraySlice<UInt8> = []
-        var keys: [Hash32] = []
-        /// All received entries, in the trie's encoding.
-        var packed = PackedEntries()
-        /// The index in `packed` of the first of `keys`.
-        var start = 0
-        /// Accounts with storage or code, which are few.
-        var contracts: [(hash: Hash32, account: Account)] = []
-
-        /// Reads the slots of one account.
-        static func slots(_ lists: inout RLPReader) throws(RLPError) -> Entries {
-            var list: RLPReader = try lists.readList()
-            var entries: Entries = Entries(items: list.remaining)
-            while !list.isAtEnd {
-                var item: RLPReader = try list.readList()
-                let hash: Hash32 = try item.read(Hash32.self)
-                try item.readBytes(limit: 33).withUnsafeBytes { entries.append(hash, $0) }
-                try item.expectEnd()
-            }
-            return entries
-        }
-
-        mutating func append(_ key: Hash32, _ value: UnsafeRawBufferPointer) {
-            keys.append(key)
-            key.withUnsafeBytes { packed.append($0, value) }
-        }
-
-        /// Drops the entries outside a range, which the last one may exceed.
-        mutating func cut(to range: HashRange) throws(RLPError) {
-            guard let first = keys.first, let last = keys.last, first < range.first || last > range.last else { return }
-            let below = keys.prefix { $0 < range.first }.count
-            keys = Array(keys[below...].prefix { $0 <= range.last })
-            start = below
-            contracts.removeAll { !range.contains($0.hash) }
-            var reader = RLPReader(items)
-            for _ in 0..<below { try reader.skip() }
-            let offset = reader.remaining.startIndex
-            for _ in keys { try reader.skip() }
-            items = items[offset..<reader.remaining.startIndex]
-        }
-    }
 
     mutating func checkAccounts(_ range: HashRange, _ reader: inout RLPReader) throws(ResponseError) {
         guard let (accounts, hasMore) = try readAccounts(range, &reader) else {
@@ -113,12 +66,12 @@ extension StateCheck {
     /// Returns the response's accounts within a range, and whether the range may have more; nil if the peer lacks the state.
     private mutating func readAccounts(
         _ range: HashRange, _ reader: inout RLPReader
-    ) throws(ResponseError) -> (accounts: Entries, hasMore: Bool)? {
+    ) throws(ResponseError) -> (accounts: RangeEntries, hasMore: Bool)? {
         try ResponseError.checking {
             var list = try reader.readList()
-            let proof = try Self.readProof(&reader)
+            let proof = try RangeEntries.readProof(&reader)
             if list.isAtEnd, proof.isEmpty { return nil }
-            var entries = Entries(items: list.remaining)
+            var entries = RangeEntries(items: list.remaining)
             // An account takes at least 38 bytes, and about 64 more in the trie.
             entries.packed.reserve(count: entries.items.count / 38, bytes: 3 * entries.items.count)
             while !list.isAtEnd {
@@ -150,7 +103,7 @@ extension StateCheck {
     /// - Parameter owner: zero for accounts, else the account whose slots these are.
     /// - Returns: whether there may be more in the range.
     private mutating func verify(
-        _ entries: Entries, of owner: Hash32, _ range: HashRange, _ root: Hash32, _ proof: [[UInt8]]?
+        _ entries: RangeEntries, of owner: Hash32, _ range: HashRange, _ root: Hash32, _ proof: [[UInt8]]?
     ) throws(TrieError) -> Bool {
         let (hasMore, nodes) = try RangeProof.verify(
             root: root, first: range.first.bytes, entries: entries.packed, nodes: proof, keepsNodes: isSinglePivot)
@@ -177,7 +130,7 @@ extension StateCheck {
 
     mutating func checkSlots(_ parts: [MissingSlots], _ reader: inout RLPReader) throws(ResponseError) {
         var lists = try ResponseError.checking { try reader.readList() }
-        let proof = try ResponseError.checking { try Self.readProof(&reader) }
+        let proof = try ResponseError.checking { try RangeEntries.readProof(&reader) }
         guard !lists.isAtEnd || !proof.isEmpty else {
             // Either the peer lacks the state, or the accounts are from an earlier pivot and their storage is now empty.
             guard parts.contains(where: isFromEarlierPivot) else {
@@ -194,7 +147,7 @@ extension StateCheck {
                 continue
             }
             let isLast = lists.isAtEnd
-            var entries = isLast ? Entries() : try ResponseError.checking { try Entries.slots(&lists) }
+            var entries = isLast ? RangeEntries() : try ResponseError.checking { try RangeEntries.slots(&lists) }
             let nodes = lists.isAtEnd && !proof.isEmpty ? proof : nil
             let hasMore: Bool
             do throws(TrieError) {
@@ -221,7 +174,7 @@ extension StateCheck {
     /// Whether the account of these slots comes from an earlier pivot.
     private func isFromEarlierPivot(_ part: MissingSlots) -> Bool { part.state != request.pivot.root }
 
-    private mutating func store(_ slots: Entries, of part: MissingSlots, hasMore: Bool) {
+    private mutating func store(_ slots: RangeEntries, of part: MissingSlots, hasMore: Bool) {
         guard !request.isHealing else {
             // Healing requests a single slot. If it was deleted, the response has the next one instead.
             let slot = part.range.first
@@ -267,15 +220,5 @@ extension StateCheck {
         if rest.count == hashes.count { verdict = .absent }
         isTruncated = !rest.isEmpty
         missing += rest.map { .code($0) }
-    }
-
-    private static func readProof(_ reader: inout RLPReader) throws -> [[UInt8]] {
-        var list = try reader.readList()
-        var nodes: [[UInt8]] = []
-        while !list.isAtEnd {
-            guard nodes.count < maxProofNodes else { throw RLPError.tooMany(limit: maxProofNodes) }
-            nodes.append(Array(try list.readBytes()))
-        }
-        return nodes
     }
 }
