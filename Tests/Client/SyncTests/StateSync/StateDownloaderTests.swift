@@ -168,6 +168,26 @@ struct StateDownloaderTests {
         try source.check(try network.finish(), in: network.chain)
     }
 
+    @Test("each response of an honest healing is progress, also before it reaches a leaf")
+    func healingProgress() throws {
+        var source = try StateSource(seed: 1)
+        var network = StateNetwork(seed: 1, server: source.chain, peers: 1)
+        try network.follow(source.pivots[0])
+        _ = try network.finish()
+        network.finished = nil
+        try source.grow()
+        try network.follow(source.pivots[source.pivots.count - 1], keepsState: true)
+        var steps: [UInt64: UInt64] = [:]
+        while network.finished == nil {
+            try #require(try network.step())
+            guard case .downloading(let progress, _) = network.downloader.planned,
+                let nodes = network.downloader.phases[.nodes]?.done, steps[nodes] == nil
+            else { continue }
+            steps[nodes] = progress
+        }
+        #expect(steps.count > 2 && Set(steps.values).count == steps.count, "\(steps)")
+    }
+
     @Test("a peer that lacks an old state is asked for a newer one at once")
     func absentOldState() throws {
         var source = try StateSource(seed: 1)

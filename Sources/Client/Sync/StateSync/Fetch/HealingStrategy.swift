@@ -37,6 +37,13 @@ struct HealingStrategy: Sendable {
     /// When the lists were first found unusable with only snap/2 peers connected. Progress resets it to nil, and so
     /// does a snap/1 peer, whether or not it serves trie nodes.
     private(set) var stuckSince: Instant?
+    /// Whether the last healing pass ended before it reached a changed leaf.
+    var hadEmptyPass: Bool = false
+
+    /// Whether a response only repeats the last pass's descent from the root, and so isn't progress.
+    func isRepetition(_ check: StateCheck) -> Bool {
+        hadEmptyPass && check.counts.nodes > 0 && check.changes.count == 0
+    }
 
     func deadline(after now: Instant) -> Instant? {
         if case .awaited(_, let moment, _) = lists, moment > now { return moment }

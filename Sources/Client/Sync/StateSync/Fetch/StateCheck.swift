@@ -51,10 +51,6 @@ struct StateCheck: Sendable {
     /// its own limit, but other peers are preferred.
     var isUndersized: Bool { isTruncated && payloadBytes < request.bytes / 16 }
 
-    /// Whether the response brings the state closer to completion. Trie nodes without a changed leaf don't, because they are
-    /// fetched again after each pivot move.
-    var isProgress: Bool { verdict == .valid && (counts.nodes == 0 || changes.count > 0) }
-
     /// Whether this is a download response for the first pivot (`since`). Only then are the trie nodes rebuilt from its
     /// proof kept. They are used if the whole download stays at that pivot.
     var isSinglePivot: Bool { request.pivot.block == since && !request.isHealing }

@@ -257,7 +257,7 @@ public struct StateDownloader: Sendable {
     public mutating func taskCompleted(_ result: StateTask.Result, now: Instant) {
         switch result.outcome {
         case .opened(let missing, let progress, let isBuilt):
-            // Each pivot move writes the differences found so far. If there were none, that must not hide a stall.
+            // Each pivot move writes the differences found so far, and reopens the download. That isn't progress.
             if progress != self.progress { steps += 1 }
             self.progress = progress
             since = progress.since
@@ -319,7 +319,7 @@ public struct StateDownloader: Sendable {
                     by: peer.violating("the data doesn't match the state root", in: message, of: "snap")))
             peers[peer.connection]?.pause(now: now)
         }
-        if check.isProgress { steps += 1 }
+        if check.verdict == .valid, !healing.isRepetition(check) { steps += 1 }
         if let progress { self.progress = progress + check.counts }
         // Peers may have served nothing for the first pivot.
         if checking == 0 { since = progress?.since }
@@ -368,7 +368,7 @@ public struct StateDownloader: Sendable {
             phase = .building(StateScan())
             outbox.append(.run(StateTask(work: .useProofTries(progress, pivots))))
         case .comparing(hasBegun: true) where parts.isEmpty || isFull:
-            phase = .changing
+            (phase, healing.hadEmptyPass) = (.changing, changes.count == 0)
             parts.compareTries(of: nil)
             outbox.append(.run(StateTask(work: .change(changes, progress, pivots))))
         case .idle, .opening, .fetching, .building, .comparing, .changing, .failed: break
