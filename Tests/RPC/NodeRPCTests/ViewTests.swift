@@ -79,7 +79,7 @@ struct ViewTests {
         }
     }
 
-    @Test("a sample counts the transactions of hundreds of new blocks")
+    @Test("a sample counts the transactions of hundreds of new blocks, unless the node is syncing")
     func transactionsOfManyBlocks() async throws {
         let node = try TestNode()
         var head: UInt64 = 0
@@ -91,7 +91,12 @@ struct ViewTests {
         }
         let chain = ChainReader(
             store: node.chain, config: node.genesis.config, isExecuted: true, author: { $0.beneficiary })
-        #expect(try [0, 1, head].map { try NodeHistory.transactions(after: $0, upTo: head, chain) } == [3, 2, 0])
+        for (isInSync, expected) in [(true, [3, 2, 1, 0] as [UInt64]), (false, [0, 0, 1, 0])] {
+            let counts = try [0, 1, head - 10, head].map {
+                try NodeHistory.transactions(after: $0, upTo: head, isInSync: isInSync, chain)
+            }
+            #expect(counts == expected)
+        }
     }
 
     @Test("a node that stands still says what is wrong, and doesn't say that it downloads")

@@ -15,6 +15,7 @@ package final class NodeHistory: Sendable {
         /// Unix time.
         var time: Instant
         var head: UInt64
+        var isSyncing: Bool
         var peers: Int
         var pending: Int
         var queued: Int
@@ -27,6 +28,8 @@ package final class NodeHistory: Sendable {
 
     private static let interval = Duration.seconds(10)
     private static let capacity = 360
+    /// If a syncing node imports more blocks between two samples, they are old, and say nothing about throughput.
+    private static let maxLag: UInt64 = 64
     /// The limits of one sample's reads. Beyond them, only the transactions of the newest blocks are counted.
     private static let maxCountedBlocks: Int = 16_384
     private static let maxCountedBytes: Int = 64 << 20
@@ -53,26 +56,28 @@ package final class NodeHistory: Sendable {
     private func sample(_ context: RPCContext) async throws(RPCError) -> Sample {
         let (node, chain) = try await context.snapshot()
         let (last, folder) = (newest(1).last, context.node.profile.databaseFolder)
-        let head = chain.status.head.number
-        // Old blocks that arrive during a sync say nothing about the chain's throughput.
-        let counted: UInt64 = chain.status.sync == nil ? last?.head ?? head : head
+        let (head, isSyncing) = (chain.status.head.number, chain.status.sync != nil)
+        let isInSync = !isSyncing && last?.isSyncing == false
         let (transactions, disk) = try await context.read(.monitoring) { (chain) throws(RPCError) in
             (
-                try Self.transactions(after: counted, upTo: head, chain),
+                try Self.transactions(after: last?.head ?? head, upTo: head, isInSync: isInSync, chain),
                 folder.flatMap { DiskUsage(folder: $0) }
             )
         }
         return Sample(
-            time: context.now(), head: head, peers: node.status.peerCount, pending: chain.status.pendingCount,
+            time: context.now(), head: head, isSyncing: isSyncing, peers: node.status.peerCount,
+            pending: chain.status.pendingCount,
             queued: chain.status.queuedCount, transactions: (last?.transactions ?? 0) + transactions,
             traffic: node.sockets.traffic, disk: disk)
     }
 
     /// Counts the transactions in the canonical blocks after `last`.
+    ///
+    /// - Parameter isInSync: whether the node was in sync at both samples.
     static func transactions(
-        after last: UInt64, upTo head: UInt64, _ chain: ChainReader
+        after last: UInt64, upTo head: UInt64, isInSync: Bool, _ chain: ChainReader
     ) throws(RPCError) -> UInt64 {
-        guard head > last else { return 0 }
+        guard head > last, isInSync || head - last <= maxLag else { return 0 }
         var (count, bytes) = (0, 0)
         for number in (last + 1...head).reversed().prefix(maxCountedBlocks) where bytes < maxCountedBytes {
             let encoded: [UInt8] = try chain.load { () throws(StorageError) in
