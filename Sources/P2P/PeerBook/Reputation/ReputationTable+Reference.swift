@@ -86,7 +86,7 @@ extension ReputationTable {
         A **judgement** is subjective. It depends on this node's clock, network link or view of the chain, or on data that the peer received from
         others. Because a judgement can be wrong, its effect is limited. By default, each kind of judgement can disconnect at most 25% of the
         peers (`removalPercent`) in ten minutes (`removalWindowSeconds`). The limit is at least one peer, and peers in one subnet count as one.
-        A judgement never disconnects the last peer.
+        A judgement never disconnects the last peer. A peer that this limit spares is reviewed every 30 seconds, by its score at that time.
 
         A **lapse** is a judgement that honest peers trigger on a bad link: a timeout, an empty response or slow reading. Lapses aren't logged as
         offences, and don't affect the score of the peer or its subnet. The only exception is an inbound handshake timeout, which counts against
