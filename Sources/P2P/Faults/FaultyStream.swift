@@ -21,8 +21,8 @@ package struct FaultyStream<Piece> {
     /// Whether the sender should wait. The limit is 4 MiB, Linux's largest send buffer, or the bytes that a link with
     /// limited bandwidth has in flight, if that is less.
     package var isFull: Bool {
-        let underWay = fault.bandwidth.map { $0 * (0.25 + 2 * fault.delay) } ?? .infinity
-        return Double(heldBytes) >= min(underWay, 4_194_304)
+        let maxBytesInFlight = fault.bandwidth.map { $0 * (0.25 + 2 * fault.delay) } ?? .infinity
+        return Double(heldBytes) >= min(maxBytesInFlight, 4_194_304)
     }
 
     /// The size into which to split data, so that a slow link delivers it evenly (a piece every 20 ms).

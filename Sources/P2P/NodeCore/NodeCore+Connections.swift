@@ -11,7 +11,7 @@ import StarlingAdmission
 // The connection lifecycle: TCP, RLPx handshake, Hello, session, close.
 extension NodeCore {
     mutating func accepted(_ id: ConnectionID, from endpoint: Endpoint) {
-        if !id.isRelayed, !id.isOffTCP, withReach({ $0.accepted(from: endpoint, $1, now: $2) }) == true {
+        if !id.isRelayed, !id.isNonTCP, withReach({ $0.accepted(from: endpoint, $1, now: $2) }) == true {
             return append(.disconnect(id, .requested))
         }
         let isPunched = reach?.isPunching(endpoint) ?? false

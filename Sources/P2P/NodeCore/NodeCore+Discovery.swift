@@ -56,6 +56,6 @@ extension NodeCore {
 extension NodeContact {
     /// Without a signed record, the TCP port is unverified.
     fileprivate func source(_ version: DiscoveryVersion) -> ContactSource {
-        record == nil ? .hearsay(by: id) : version == .v4 ? .discv4 : .discv5
+        record == nil ? .peerExchange(by: id) : version == .v4 ? .discv4 : .discv5
     }
 }

@@ -122,10 +122,10 @@ extension Standings {
 extension Standing {
     fileprivate func parts(_ table: ReputationTable, now: Instant) -> [PeerReputation.Part] {
         let point = table.point.nanoseconds
-        return marks(now: now).map { mark in
+        return tallies(now: now).map { tally in
             PeerReputation.Part(
-                mark.offence, count: mark.count, last: mark.last, points: mark.points,
-                left: Int(mark.left / point))
+                tally.offence, count: tally.count, last: tally.last, points: tally.points,
+                left: Int(tally.remainingNanoseconds / point))
         }
     }
 }

@@ -101,7 +101,7 @@ extension PeerBook {
             guard entry.contact.id == id else { throw .malformed(.invalidValue) }
             contacts.update(
                 entry.contact, isProven: entry.isProven, contribution: entry.contribution, met: entry.lastMet)
-            guard addCandidate(entry.contact, from: .memory, now: now) == nil, let rank else { return nil }
+            guard addCandidate(entry.contact, from: .previousRun, now: now) == nil, let rank else { return nil }
             return (rank, id)
         case (.manualBan, _, _): try manualBans.restore(record)
         default: throw .unknownKey

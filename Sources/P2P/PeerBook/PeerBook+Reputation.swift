@@ -171,7 +171,7 @@ extension PeerBook {
             let links = connections.links(of: id)
             let score = score(of: id, now: now)
             guard !links.isEmpty, !trusted.contains(id), score >= table[.disconnectAt],
-                let offence = standings[id]?.marks.last?.offence
+                let offence = standings[id]?.tallies.last?.offence
             else {
                 removalQuota.forgetSpared(id)
                 continue

@@ -51,7 +51,8 @@ struct HandWire {
     mutating func connect(_ first: Int, _ second: Int, sharing places: [Int], isTab: Bool = false) throws {
         let id = ConnectionID(accepted: UInt64(others.count + 1))
         let ends = [
-            End(node: first, connection: isTab ? id.offTCP(isBrowser: true) : id), End(node: second, connection: id),
+            End(node: first, connection: isTab ? id.markedNonTCP(isBrowser: true) : id),
+            End(node: second, connection: id),
         ]
         others[ends[0]] = ends[1]
         others[ends[1]] = ends[0]

@@ -161,8 +161,9 @@ enum StoredSamples {
     private static func peers() -> [(String, [UInt8])] {
         let id = Samples.keys[0].publicKey.nodeID
         var standing = Standing(asOf: Samples.now)
-        standing.marks = [
-            Standing.Mark(offence: .invalidBlock, count: 2, last: Samples.now, points: 50, left: 1_000_000)
+        standing.tallies = [
+            Standing.OffenceTally(
+                offence: .invalidBlock, count: 2, last: Samples.now, points: 50, remainingNanoseconds: 1_000_000)
         ]
         standing.ban = Standing.Ban(until: Samples.now + .seconds(60), offence: .invalidBlock)
         let contact = NodeContact(

@@ -113,7 +113,7 @@ struct Sent {
     @Test func browserTabsTakeNoFullCopyFromNodes() {
         var rounds = GossipRounds()
         let tabs = (UInt64(10)..<110).map { number in
-            let (peer, id) = (makePeer(number), ConnectionID(rawValue: number).offTCP(isBrowser: true))
+            let (peer, id) = (makePeer(number), ConnectionID(rawValue: number).markedNonTCP(isBrowser: true))
             var tab = Peer(
                 connection: id, id: peer.id, publicKey: peer.publicKey, isInbound: true, clientID: peer.clientID,
                 endpoint: peer.endpoint)

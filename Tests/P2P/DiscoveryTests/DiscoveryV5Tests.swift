@@ -144,7 +144,7 @@ import Testing
         let own = MessageV5.Body.nodes(total: 1, records: [node.localRecord.encoded])
         #expect(try sent(to: peer).compactMap(peer.open) == [MessageV5(requestID: [9], own)])
 
-        // Twenty live nodes, and as many that are known by hearsay.
+        // Twenty live nodes, and as many whose addresses are unverified.
         var distances: Set<Int> = []
         for number in 0..<40 as Range<UInt64> {
             let endpoint = Endpoint(ip: .v4(0x2000_0001 + UInt32(number) << 16), port: 30303)

@@ -31,7 +31,8 @@ struct PeerExchangeTests {
     private func sender(_ ip: String, isTab: Bool) throws -> Peer {
         let publicKey = key(9).publicKey
         return Peer(
-            connection: ConnectionID(accepted: 1).offTCP(isBrowser: isTab), id: publicKey.nodeID, publicKey: publicKey,
+            connection: ConnectionID(accepted: 1).markedNonTCP(isBrowser: isTab), id: publicKey.nodeID,
+            publicKey: publicKey,
             isInbound: true,
             clientID: "sender", endpoint: Endpoint(ip: try #require(IPAddress(ip)), port: 5))
     }

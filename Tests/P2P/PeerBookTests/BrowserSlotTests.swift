@@ -46,7 +46,7 @@ struct BrowserSlotTests {
     @Test func silentTabsAreBoundedAndEvictNoPendingNode() {
         var rounds = Self.rounds()
         func admit(_ number: UInt64, isBrowser: Bool) -> InboundRefusal? {
-            let id = isBrowser ? rounds.nextConnection().offTCP(isBrowser: true) : rounds.nextConnection()
+            let id = isBrowser ? rounds.nextConnection().markedNonTCP(isBrowser: true) : rounds.nextConnection()
             defer { rounds.collect() }
             return rounds.book.admitInbound(id, from: Node(number).contact.tcpEndpoint, now: rounds.now)
         }

@@ -110,7 +110,7 @@ import Testing
     @Test func aPostponedDialIsNotAFailure() {
         var rounds = Rounds()
         rounds.book.addCandidate(Node(1).contact, now: rounds.now)
-        rounds.book.addCandidate(Node(2).contact, from: .hearsay(by: Node(3).id), now: rounds.now)
+        rounds.book.addCandidate(Node(2).contact, from: .peerExchange(by: Node(3).id), now: rounds.now)
         for _ in 0..<20 {
             let targets = rounds.dials()
             #expect(targets.count == 2 && rounds.book.dialingCount == 2)

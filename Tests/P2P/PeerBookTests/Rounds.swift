@@ -74,7 +74,7 @@ struct Rounds {
         connection: ConnectionID, refusal: InboundRefusal?, reason: DisconnectReason?
     ) {
         defer { collect() }
-        let connection = isBrowser ? nextConnection().offTCP(isBrowser: true) : nextConnection()
+        let connection = isBrowser ? nextConnection().markedNonTCP(isBrowser: true) : nextConnection()
         if let refusal = book.admitInbound(connection, from: Endpoint(ip: node.contact.ip, port: 50_000), now: now) {
             return (connection, refusal, nil)
         }

@@ -10,8 +10,8 @@ struct SourceTests {
         var rounds = Rounds()
         rounds.book.addStatic(Node(1).contact, now: rounds.now)
         rounds.book.addCandidate(Node(2).contact, from: .discv4, now: rounds.now)
-        rounds.book.addCandidate(Node(3).contact, from: .hearsay(by: Node(9).id), now: rounds.now)
-        rounds.book.addCandidate(Node(4).contact, from: .memory, now: rounds.now)
+        rounds.book.addCandidate(Node(3).contact, from: .peerExchange(by: Node(9).id), now: rounds.now)
+        rounds.book.addCandidate(Node(4).contact, from: .previousRun, now: rounds.now)
         // A discovery response verifies an address, but doesn't change its source. A node that is made static counts as
         // `operator`.
         rounds.book.addCandidate(Node(3).contact, from: .discv4, now: rounds.now)

@@ -18,7 +18,7 @@ struct StandingTests {
             (0, penalize(49), .clear), (0, penalize(1), .ignored),
             // 26, then 25 points.
             (144, { _, _ in }, .ignored), (6, { _, _ in }, .clear),
-            (0, penalize(75), .ignored), (0, { standing, _ in standing.entered = .excluded }, .excluded),
+            (0, penalize(75), .ignored), (0, { standing, _ in standing.latchedState = .excluded }, .excluded),
             // 51, then 50 points; then 26 and 25.
             (294, { _, _ in }, .excluded), (6, { _, _ in }, .ignored), (144, { _, _ in }, .ignored),
             (6, { _, _ in }, .clear),

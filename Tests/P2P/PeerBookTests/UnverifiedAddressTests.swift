@@ -15,7 +15,7 @@ struct UnverifiedAddressTests {
     private func reportFalseAddress(_ node: Node, by reporter: NodeID? = nil, in rounds: inout Rounds) {
         let contact = NodeContact(
             publicKey: node.key.publicKey, ip: IPAddress(falseIP) ?? .loopback, udpPort: 0, tcpPort: 6666)
-        _ = rounds.book.addCandidate(contact, from: .hearsay(by: reporter ?? liar), now: rounds.now)
+        _ = rounds.book.addCandidate(contact, from: .peerExchange(by: reporter ?? liar), now: rounds.now)
     }
 
     /// The node's contact at another address, with a record that lists `recordIP` or that address.
@@ -139,7 +139,7 @@ struct UnverifiedAddressTests {
     func proved() throws {
         var rounds = Rounds()
         let node = Node(1)
-        rounds.book.addCandidate(node.contact, from: .hearsay(by: liar), now: rounds.now)
+        rounds.book.addCandidate(node.contact, from: .peerExchange(by: liar), now: rounds.now)
         let target = try #require(rounds.dials().first)
         #expect(rounds.complete(target) == nil)
         rounds.now = rounds.now + .seconds(40)
@@ -158,7 +158,8 @@ struct UnverifiedAddressTests {
         func report(_ numbers: ClosedRange<UInt64>, by reporter: UInt64) -> Int {
             numbers.count { number in
                 let node = Node(number, ip: "35.\(number / 250).\(number % 250).1")
-                return rounds.book.addCandidate(node.contact, from: .hearsay(by: Node(reporter).id), now: rounds.now)
+                return rounds.book.addCandidate(
+                    node.contact, from: .peerExchange(by: Node(reporter).id), now: rounds.now)
                     == nil
             }
         }
@@ -194,7 +195,7 @@ struct UnverifiedAddressTests {
         var rounds = Rounds()
         #expect(rounds.accept(Node(1)).reason == nil)
         let count = rounds.events.count
-        rounds.book.addCandidate(Node(1).contact, from: .hearsay(by: Node(2).id), now: rounds.now)
+        rounds.book.addCandidate(Node(1).contact, from: .peerExchange(by: Node(2).id), now: rounds.now)
         rounds.collect()
         #expect(rounds.book.candidateCount == 0 && rounds.events.count == count)
     }

@@ -31,7 +31,7 @@ struct RelayTests {
 
     @Test func aBrowserTabGetsNoReservation() throws {
         let tab = Peer(
-            connection: second.connection.offTCP(isBrowser: true), id: second.id, publicKey: second.publicKey,
+            connection: second.connection.markedNonTCP(isBrowser: true), id: second.id, publicKey: second.publicKey,
             isInbound: true, clientID: "tab", endpoint: second.endpoint)
         var bench = try Bench(relays: true, peers: [first, tab])
         #expect((bench.receive(.wait(.named), from: tab) + bench.receive(.open(tab.id), from: first)).isEmpty)

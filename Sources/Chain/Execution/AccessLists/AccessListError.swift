@@ -1,6 +1,6 @@
 public import RLP
 
-/// Why bytes aren't the access list of a block.
+/// The reason why a block access list is invalid.
 public enum AccessListError: Error, Hashable, Sendable {
     /// The bytes aren't RLP with the structure of an access list.
     case malformed(RLPError)

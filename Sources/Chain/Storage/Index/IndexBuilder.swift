@@ -20,16 +20,16 @@ protocol IndexSource {
 /// number of segments grows with the logarithm of the chain's length.
 struct IndexBuilder<Source: IndexSource> {
     /// A merged segment is at least this many times as long as each input, which bounds how often a posting is rewritten.
-    private static var growth: Int { 4 }
+    private static var minMergeRatio: Int { 4 }
     /// The maximum number of postings in a merged segment. It limits a merge's extra disk space to about 2 GB.
-    private static var maxSegmentCount: UInt64 { 1 << 28 }
+    private static var maxPostingsPerSegment: UInt64 { 1 << 28 }
     /// The maximum number of blocks by which one step truncates a segment.
     private static var maxUndoneBlocks: Int { 1_024 }
 
     private let source: Source
     private let chain: ChainStore
     private let snapshot: any KeyValueReader
-    private let limit: Int
+    private let postingsPerStep: Int
     private var manifest: IndexManifest
     private var batch: WriteBatch = .init()
 
@@ -54,7 +54,7 @@ struct IndexBuilder<Source: IndexSource> {
         self.source = source
         self.chain = chain
         self.snapshot = snapshot
-        self.limit = limit
+        postingsPerStep = limit
         manifest = try IndexManifest(of: Source.column, in: snapshot)
     }
 
@@ -93,7 +93,7 @@ struct IndexBuilder<Source: IndexSource> {
     /// Indexes the newest blocks that are missing, since clients ask for those most.
     private mutating func addSegment() throws(StorageError) -> Bool {
         for gap in manifest.gaps(in: source.wanted).reversed() {
-            let (blocks, postings) = try source.read(gap, limit: limit)
+            let (blocks, postings) = try source.read(gap, limit: postingsPerStep)
             guard let number = blocks.last, let last = try snapshot.canonicalBlock(number) else { continue }
             var distinct: [Posting] = []
             distinct.reserveCapacity(postings.count)
@@ -115,10 +115,10 @@ struct IndexBuilder<Source: IndexSource> {
             var newest: IndexSegment?
             for segment in manifest.segments[index...] {
                 count += segment.count
-                guard segment.first == end, count <= Self.maxSegmentCount else { break }
+                guard segment.first == end, count <= Self.maxPostingsPerSegment else { break }
                 end = segment.blocks.upperBound
                 longest = max(longest, segment.blocks.count)
-                if end - oldest.first >= Self.growth * longest { newest = segment }
+                if end - oldest.first >= Self.minMergeRatio * longest { newest = segment }
             }
             if let newest { return (oldest, newest) }
         }
@@ -129,13 +129,13 @@ struct IndexBuilder<Source: IndexSource> {
     private mutating func resume(_ merge: consuming IndexManifest.Merge) throws(StorageError) {
         let blocks = merge.output.blocks
         let inputs = manifest.segments.filter { $0.blocks.overlaps(blocks) }
-        let share = max(1, limit / max(1, inputs.count))
+        let postingsPerInput = max(1, postingsPerStep / max(1, inputs.count))
         // All postings up to this one have been read from every input.
         var bound = Posting.highest
         var postings: [Posting] = []
         for input in inputs {
-            var read = try input.postings(in: merge.next...bound, limit: share, snapshot)
-            if read.count == share { bound = read[share - 1] }
+            var read = try input.postings(in: merge.next...bound, limit: postingsPerInput, snapshot)
+            if read.count == postingsPerInput { bound = read[postingsPerInput - 1] }
             let live = input.blocks.clamped(to: blocks)
             read.removeAll { !live.contains(Posting.block(at: $0.position)) }
             postings += read

@@ -18,10 +18,10 @@ extension ConnectionID {
     package var isBrowser: Bool { rawValue & 1 << 62 != 0 }
 
     /// Whether the connection was accepted on another transport than TCP.
-    package var isOffTCP: Bool { rawValue & 1 << 61 != 0 }
+    package var isNonTCP: Bool { rawValue & 1 << 61 != 0 }
 
     /// Returns the id, marked as accepted on another transport than TCP.
-    package func offTCP(isBrowser: Bool) -> ConnectionID {
+    package func markedNonTCP(isBrowser: Bool) -> ConnectionID {
         ConnectionID(rawValue: rawValue | 1 << 61 | (isBrowser ? 1 << 62 : 0))
     }
 }

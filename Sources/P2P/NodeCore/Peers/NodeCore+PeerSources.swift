@@ -28,7 +28,7 @@ extension NodeCore {
     mutating func addUnverified(_ contacts: [NodeContact], from peer: Peer) {
         // Any web page can connect from a visitor's local network, and must not direct dials into it.
         guard !peer.connection.isBrowser else { return }
-        for contact in contacts { addUnverified(contact, from: .hearsay(by: peer.id), at: peer.endpoint.ip) }
+        for contact in contacts { addUnverified(contact, from: .peerExchange(by: peer.id), at: peer.endpoint.ip) }
     }
 
     /// Seeds discovery with these nodes if its table has no live node.

@@ -6,7 +6,7 @@ package import Primitives
 /// address.
 package enum ContactSource: Hashable, Sendable {
     /// Reported by a peer through peer exchange. The address is unverified.
-    case hearsay(by: NodeID)
+    case peerExchange(by: NodeID)
     /// Listed in a DNS node list, identified by the ID of its signing key. The address is unverified.
     case nodeList(NodeID)
     /// Announced on the local network, where announcements aren't authenticated.
@@ -18,7 +18,7 @@ package enum ContactSource: Hashable, Sendable {
     /// It is a bootnode that doesn't respond in discovery.
     case bootnode
     /// This node reached it at the address in an earlier run.
-    case memory
+    case previousRun
     /// The operator configured the address.
     case `operator`
 
@@ -26,10 +26,10 @@ package enum ContactSource: Hashable, Sendable {
     /// local network counts as one reporter.
     var reporter: NodeID? {
         switch self {
-        case .hearsay(let peer): peer
+        case .peerExchange(let peer): peer
         case .nodeList(let key): key
         case .localNetwork: NodeID()
-        case .discv4, .discv5, .bootnode, .memory, .operator: nil
+        case .discv4, .discv5, .bootnode, .previousRun, .operator: nil
         }
     }
 }
@@ -37,16 +37,17 @@ package enum ContactSource: Hashable, Sendable {
 /// The evidence for a candidate's address, the weakest first.
 enum AddressProof: Comparable, Sendable {
     case unverified
-    /// The node responded to a datagram at the address, although an intermediary may have forwarded it.
+    /// The node responded to a datagram at the address, although an intermediary may have forwarded it. Bootnodes get
+    /// this level without responding.
     case answered
-    /// A dial has reached the node there.
+    /// A dial has reached the node at the address, or the operator configured it.
     case reached
 
     init(_ source: ContactSource) {
         switch source {
-        case .hearsay, .nodeList, .localNetwork: self = .unverified
+        case .peerExchange, .nodeList, .localNetwork: self = .unverified
         case .discv4, .discv5, .bootnode: self = .answered
-        case .memory, .operator: self = .reached
+        case .previousRun, .operator: self = .reached
         }
     }
 }

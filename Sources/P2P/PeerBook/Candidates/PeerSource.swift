@@ -24,12 +24,12 @@ public struct PeerSource: Hashable, Sendable {
 
         init(_ source: ContactSource) {
             switch source {
-            case .hearsay: self = .hearsay
+            case .peerExchange: self = .hearsay
             case .nodeList: self = .dns
             case .localNetwork: self = .lan
             case .discv4: self = .discv4
             case .discv5: self = .discv5
-            case .memory: self = .memory
+            case .previousRun: self = .memory
             case .operator, .bootnode: self = .operator
             }
         }

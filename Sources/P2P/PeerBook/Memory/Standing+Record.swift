@@ -8,16 +8,16 @@ extension Standing {
     func record(of id: NodeID) -> PeerRecord {
         .make(.standing, id.bytes) { list in
             list.write(asOf.recorded)
-            list.write(entered >= .ignored)
-            list.write(entered >= .excluded)
+            list.write(latchedState >= .ignored)
+            list.write(latchedState >= .excluded)
             list.list { list in
-                for mark in marks {
+                for tally in tallies {
                     list.list { list in
-                        list.write(Array(mark.offence.rawValue.utf8))
-                        list.write(UInt64(max(0, mark.count)))
-                        list.write(mark.last.recorded)
-                        list.write(UInt64(max(0, mark.points)))
-                        list.write(UInt64(max(0, mark.left)))
+                        list.write(Array(tally.offence.rawValue.utf8))
+                        list.write(UInt64(max(0, tally.count)))
+                        list.write(tally.last.recorded)
+                        list.write(UInt64(max(0, tally.points)))
+                        list.write(UInt64(max(0, tally.remainingNanoseconds)))
                     }
                 }
             }
@@ -36,17 +36,17 @@ extension Standing {
         self.init(asOf: min(try fields.instant(), now))
         let wasIgnored = try fields.read(Bool.self)
         let wasExcluded = try fields.read(Bool.self)
-        entered = wasExcluded ? .excluded : wasIgnored ? .ignored : .clear
+        latchedState = wasExcluded ? .excluded : wasIgnored ? .ignored : .clear
         var headroom = table.point.nanoseconds * Int64(table[.maximum])
-        marks = try fields.readList(limit: Offence.allCases.count) { (list) throws(RLPError) in
+        tallies = try fields.readList(limit: Offence.allCases.count) { (list) throws(RLPError) in
             var list = try list.readList()
-            var mark = Mark(
+            var tally = OffenceTally(
                 offence: try list.offence(), count: try list.count(), last: min(try list.instant(), now),
-                points: try list.count(), left: try list.int64())
+                points: try list.count(), remainingNanoseconds: try list.int64())
             try list.expectEnd()
-            mark.left = min(mark.left, headroom)
-            headroom -= mark.left
-            return mark
+            tally.remainingNanoseconds = min(tally.remainingNanoseconds, headroom)
+            headroom -= tally.remainingNanoseconds
+            return tally
         }
         var list = try fields.readList()
         if !list.isAtEnd {

@@ -17,8 +17,8 @@ struct Standing: Hashable, Sendable {
     /// - **banned**: like excluded, regardless of the score, and it counts towards a ban of its address. Entered by
     ///   `ban`, at `banAt`. At `Ban.until` it becomes clear.
     ///
-    /// `clear(now:)` ends every state except a ban. Trusted peers are never restricted; static ones are disconnected,
-    /// but neither excluded nor banned.
+    /// `resetScore(now:)` ends every state except a ban. Trusted peers are never restricted; static ones are
+    /// disconnected, but neither excluded nor banned.
     enum State: Comparable, Sendable {
         case clear, ignored, excluded
         /// Stored in `Standing.ban`, because the number of bans and the last expiry outlive the state.
@@ -26,14 +26,14 @@ struct Standing: Hashable, Sendable {
     }
 
     /// The offences of one kind that still count.
-    struct Mark: Hashable, Sendable {
+    struct OffenceTally: Hashable, Sendable {
         let offence: Offence
         var count: Int
         var last: Instant
         /// The points that were added.
         var points: Int
-        /// The points remaining at `asOf`, in nanoseconds.
-        var left: Int64
+        /// The decay time remaining at `asOf`, in nanoseconds.
+        var remainingNanoseconds: Int64
     }
 
     struct Ban: Hashable, Sendable {
@@ -42,41 +42,41 @@ struct Standing: Hashable, Sendable {
         var offence: Offence
     }
 
-    /// The marks at `asOf`, the least recently updated first.
-    var marks: [Mark] = []
+    /// The tallies at `asOf`, the least recently updated first.
+    var tallies: [OffenceTally] = []
     var asOf: Instant
-    /// The state that was entered by the score; it may have ended since. Never `banned`.
-    var entered = State.clear
+    /// The last state that the score triggered; it may have ended since. Never `banned`.
+    var latchedState = State.clear
     /// The last ban.
     var ban: Ban?
-    /// The number of bans so far. Each one is longer than the one before.
+    /// The number of bans so far. Each one is longer than the one before, up to `longestBanSeconds`.
     var bans = 0
 
     init(asOf: Instant) { self.asOf = asOf }
 
     /// The score in points.
     func score(_ table: ReputationTable, now: Instant) -> Int {
-        let left = marks.reduce(0) { $0 + $1.left }
-        return Int(max(0, left - elapsed(now)) / table.point.nanoseconds)
+        let remaining = tallies.reduce(0) { $0 + $1.remainingNanoseconds }
+        return Int(max(0, remaining - elapsed(now)) / table.point.nanoseconds)
     }
 
-    /// The marks that haven't fully decayed.
-    func marks(now: Instant) -> [Mark] {
+    /// The tallies that haven't fully decayed.
+    func tallies(now: Instant) -> [OffenceTally] {
         var decayed = elapsed(now)
-        return marks.compactMap { mark in
-            var mark = mark
-            let part = min(decayed, mark.left)
+        return tallies.compactMap { tally in
+            var tally = tally
+            let part = min(decayed, tally.remainingNanoseconds)
             decayed -= part
-            mark.left -= part
-            return mark.left > 0 ? mark : nil
+            tally.remainingNanoseconds -= part
+            return tally.remainingNanoseconds > 0 ? tally : nil
         }
     }
 
     /// The state by the score alone.
     private func stateByScore(_ table: ReputationTable, now: Instant) -> State {
         let score = score(table, now: now)
-        if entered == .excluded, score > table[.readmitAt] { return .excluded }
-        return entered != .clear && score > table[.serveAgainAt] ? .ignored : .clear
+        if latchedState == .excluded, score > table[.readmitAt] { return .excluded }
+        return latchedState != .clear && score > table[.serveAgainAt] ? .ignored : .clear
     }
 
     /// The current state.
@@ -98,42 +98,43 @@ struct Standing: Hashable, Sendable {
     /// Adds the points of an offence. At `ignoreAt` the node is ignored.
     mutating func penalize(_ points: Int, for offence: Offence, _ table: ReputationTable, now: Instant) {
         let state = stateByScore(table, now: now)
-        marks = marks(now: now)
+        tallies = tallies(now: now)
         asOf = now
-        var mark = Mark(offence: offence, count: 0, last: now, points: 0, left: 0)
-        if let index = marks.firstIndex(where: { $0.offence == offence }) { mark = marks.remove(at: index) }
+        var tally = OffenceTally(offence: offence, count: 0, last: now, points: 0, remainingNanoseconds: 0)
+        if let index = tallies.firstIndex(where: { $0.offence == offence }) { tally = tallies.remove(at: index) }
         let point = table.point.nanoseconds
-        let headroom = point * Int64(table[.maximum]) - marks.reduce(mark.left) { $0 + $1.left }
-        mark.left += min(point * Int64(points), max(0, headroom))
-        mark.points += min(points, 1 << 30 - mark.points)
-        mark.count += 1
-        mark.last = now
-        marks.append(mark)
-        entered = max(state, score(table, now: now) >= table[.ignoreAt] ? .ignored : .clear)
+        let headroom =
+            point * Int64(table[.maximum]) - tallies.reduce(tally.remainingNanoseconds) { $0 + $1.remainingNanoseconds }
+        tally.remainingNanoseconds += min(point * Int64(points), max(0, headroom))
+        tally.points += min(points, 1 << 30 - tally.points)
+        tally.count += 1
+        tally.last = now
+        tallies.append(tally)
+        latchedState = max(state, score(table, now: now) >= table[.ignoreAt] ? .ignored : .clear)
     }
 
     /// Bans the node. The ban replaces its score.
     mutating func ban(for offence: Offence, _ table: ReputationTable, now: Instant) {
         ban = Ban(until: now + table.ban(number: bans), offence: offence)
         bans += 1
-        clear(now: now)
+        resetScore(now: now)
     }
 
     /// Forgets the score and the state that follows from it.
-    mutating func clear(now: Instant) {
-        marks = []
+    mutating func resetScore(now: Instant) {
+        tallies = []
         asOf = now
-        entered = .clear
+        latchedState = .clear
     }
 
     /// The subjective rule that contributed most to reaching a threshold; nil if provable violations alone reach it.
     func decisiveSubjectiveRule(for threshold: ReputationSetting, _ table: ReputationTable, now: Instant) -> Offence? {
-        let marks = marks(now: now)
-        let provable = marks.filter { !table[$0.offence].isSubjective }.reduce(0) { $0 + $1.left }
+        let tallies = tallies(now: now)
+        let provable = tallies.filter { !table[$0.offence].isSubjective }.reduce(0) { $0 + $1.remainingNanoseconds }
         guard provable < Int64(table[threshold]) * table.point.nanoseconds else { return nil }
-        let subjective = marks.filter { table[$0.offence].isSubjective }
-        let largest = subjective.map(\.left).max()
-        return subjective.first { $0.left == largest }?.offence
+        let subjective = tallies.filter { table[$0.offence].isSubjective }
+        let largest = subjective.map(\.remainingNanoseconds).max()
+        return subjective.first { $0.remainingNanoseconds == largest }?.offence
     }
 
     /// Nanoseconds since `asOf`.

@@ -47,10 +47,10 @@ struct Standings: Sendable {
     }
 
     /// Ends the `ignored` state early.
-    mutating func stopIgnoring(_ id: NodeID) { nodes[id]?.entered = .clear }
+    mutating func stopIgnoring(_ id: NodeID) { nodes[id]?.latchedState = .clear }
 
     /// Excludes a node that is disconnected for its score.
-    mutating func exclude(_ id: NodeID) { nodes[id]?.entered = .excluded }
+    mutating func exclude(_ id: NodeID) { nodes[id]?.latchedState = .excluded }
 
     /// Bans a node, and returns when the ban ends.
     mutating func ban(
@@ -67,7 +67,7 @@ struct Standings: Sendable {
     /// Forgets the offences of a node, and ends its ban.
     mutating func pardon(_ id: NodeID, now: Instant) {
         nodes[id]?.ban = nil
-        nodes[id]?.clear(now: now)
+        nodes[id]?.resetScore(now: now)
     }
 
     mutating func liftAddressBans(where matches: (IPAddress) -> Bool) {

@@ -3,7 +3,7 @@ import SansIO
 
 /// Reports the types of one-way messages that have no reader some time after their first arrival.
 struct UnreadWatch: Sendable {
-    private static let patience: Duration = .seconds(5)
+    private static let gracePeriod: Duration = .seconds(5)
     private static let maxWatched: Int = 64
 
     let receiver: ReplyTo<String>
@@ -13,8 +13,8 @@ struct UnreadWatch: Sendable {
         in mailbox: Inbox.Mailbox, _ pending: inout PendingOperations, _ node: inout MessageProtocol.Context
     ) {
         guard deadlines[mailbox] == nil, deadlines.count < Self.maxWatched else { return }
-        deadlines.set(mailbox, to: node.now + Self.patience)
-        pending.retry(at: node.now + Self.patience, &node)
+        deadlines.set(mailbox, to: node.now + Self.gracePeriod)
+        pending.retry(at: node.now + Self.gracePeriod, &node)
     }
 
     mutating func deadlineReached(

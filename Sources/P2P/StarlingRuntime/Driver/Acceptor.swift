@@ -8,8 +8,8 @@ import Synchronization
 
 /// Assigns IDs to accepted connections, and limits how many are open.
 ///
-/// The peer book decides which of them may become peers; this limit protects against floods that the home loop couldn't
-/// keep up with.
+/// The peer book decides which of them may become peers; this limit protects against floods that the driver's event
+/// loop couldn't keep up with.
 final class Acceptor: Sendable {
     private let driver = Mutex<NodeDriver?>(nil)
     private let accepted = Atomic<UInt64>(0)
@@ -41,27 +41,28 @@ final class Acceptor: Sendable {
 
     /// Creates the handler of a new TCP connection, on its event loop; nil refuses it.
     func accept(_ channel: any Channel, as role: ConnectionHandler.Role = .recipient) -> ConnectionHandler? {
-        guard let remote = channel.remoteAddress.flatMap({ Endpoint($0) }), countPeer(channel) else { return nil }
+        guard let remote = channel.remoteAddress.flatMap({ Endpoint($0) }), admitPeer(channel) else { return nil }
         return makeHandler(nextID(), role, on: channel.eventLoop, from: remote)
     }
 
     /// Accepts a stream of another transport, on its event loop, or closes it.
     func accept(_ stream: TransportStream, of transport: String) {
         let channel = stream.channel
-        guard stream.isBrowser ? countBrowser(channel) : countPeer(channel),
+        guard stream.isBrowser ? admitBrowser(channel) : admitPeer(channel),
             let handler = makeHandler(
-                nextID().offTCP(isBrowser: stream.isBrowser), .recipient, on: channel.eventLoop, from: stream.remote)
+                nextID().markedNonTCP(isBrowser: stream.isBrowser), .recipient, on: channel.eventLoop,
+                from: stream.remote)
         else { return channel.close(promise: nil) }
         handler.begin(on: stream.named(transport))
     }
 
     /// Counts a connection until it closes. Returns false if that exceeds the limit.
-    private func countPeer(_ channel: any Channel) -> Bool {
+    private func admitPeer(_ channel: any Channel) -> Bool {
         channel.closeFuture.whenComplete { _ in self.open.subtract(1, ordering: .relaxed) }
         return open.add(1, ordering: .relaxed).newValue - trusted.load(ordering: .relaxed) <= limit
     }
 
-    private func countBrowser(_ channel: any Channel) -> Bool {
+    private func admitBrowser(_ channel: any Channel) -> Bool {
         channel.closeFuture.whenComplete { _ in self.openBrowsers.subtract(1, ordering: .relaxed) }
         return openBrowsers.add(1, ordering: .relaxed).newValue <= browserLimit
     }

@@ -196,10 +196,10 @@ struct PieceTransfer: Sendable {
         }
         let window: Int = 2 + Int(member.roundTrip / Self.windowStep)
         var capacity: Int = window - member.requested.subtracting(stored).count
-        let patience: Duration = member.isNear ? .zero : .nanoseconds(member.roundTrip / 4)
+        let requestDelay: Duration = member.isNear ? .zero : .nanoseconds(member.roundTrip / 4)
         var wanted: PieceSet = []
         for index in candidates.members(from: offset) where capacity > 0 {
-            let due: Instant = firstOffered[index] + patience
+            let due: Instant = firstOffered[index] + requestDelay
             if due <= now {
                 wanted.insert(index)
                 capacity -= 1

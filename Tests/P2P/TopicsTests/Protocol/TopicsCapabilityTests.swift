@@ -71,7 +71,7 @@ struct TopicsCapabilityTests {
 
     @Test func browserTabsGetEveryMessageAndLeaveTheMeshToNodes() throws {
         var rounds = rounds()
-        let tabs = (10..<40).map { makePeer(ConnectionID(rawValue: $0).offTCP(isBrowser: true).rawValue) }
+        let tabs = (10..<40).map { makePeer(ConnectionID(rawValue: $0).markedNonTCP(isBrowser: true).rawValue) }
         for tab in tabs {
             rounds.join(tab)
             rounds.receive(.subscribe([.init(number: 9, topic: votes)]), from: tab)
