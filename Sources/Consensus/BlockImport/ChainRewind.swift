@@ -3,17 +3,17 @@ import KeyValue
 import Primitives
 package import Storage
 
-/// Deletes the blocks after a canonical one, including finalized blocks and side branches. No node may be running.
+/// Deletes the blocks after a canonical one, including finalized blocks and side branches. The node must be stopped.
 ///
-/// Unlike after `ChainImporter.setHead`, a block that arrives again is verified and executed again. The chain's rules
-/// can therefore be changed after a rewind.
+/// Deleted blocks are verified and executed again if they arrive again; `ChainImporter.setHead` doesn't cause this.
+/// The chain's rules can therefore be changed after a rewind.
 package struct ChainRewind {
     private let chain: ChainStore
     private let target: UInt64
 
     /// - Parameter target: the number of the new head. `ChainStore.rewindObstacle` must not report it as pruned.
     package init(_ chain: ChainStore, to target: UInt64) {
-        // An archive node's states must survive the move.
+        // Don't prune state history during the rewind: this may be an archive node.
         var chain = chain
         chain.statesKept = .max
         self.chain = chain

@@ -4,7 +4,7 @@ package import StarlingJSONRPC
 /// Warns if the consensus client is silent or its JWT is rejected, and repeats each warning every five minutes. Also logs refused calls.
 package struct ConsensusClientWatch: Sendable {
     /// The time without a fork choice update after which to warn.
-    private static let patience: Duration = HealthCheck.maxForkchoiceAge
+    private static let silenceThreshold: Duration = HealthCheck.maxForkchoiceAge
     /// The interval between repeated warnings.
     private static let pause: Duration = .seconds(300)
 
@@ -38,7 +38,7 @@ package struct ConsensusClientWatch: Sendable {
                 }
             warnings.append("the Engine API has rejected a JWT (\(rejection.rawValue)): \(remedy)")
         }
-        if silence < Self.patience {
+        if silence < Self.silenceThreshold {
             nextSilenceWarning = .zero
         } else if uptime >= nextSilenceWarning {
             nextSilenceWarning = uptime + Self.pause

@@ -12,58 +12,58 @@ import StarlingJSONRPC
 ///
 ///     begin -> empty block -> block with pooled transactions -> better block, … -> fetched or expired
 actor PayloadBuilder {
-    private struct Draft {
+    private struct BuildJob {
         let id: [UInt8]
         let draft: BlockDraft
         /// The best payload so far, or the build error; nil until the first build has finished.
         var result: Result<BuiltPayload, BuildError>?
         /// Whether a build with the pool's transactions has finished, or the pool was empty.
-        var isFull = false
+        var hasTriedPool = false
         /// Whether the client has fetched the payload. From then on, the same id returns the same block.
         var isFetched = false
     }
 
     /// As in go-ethereum (`maxTrackedPayloads`).
-    private static let maxDrafts = 10
+    private static let maxJobs = 10
     /// The interval between attempts to improve a payload.
-    private static let pause = Duration.seconds(1)
+    private static let rebuildInterval = Duration.seconds(1)
     /// How long a payload keeps being improved: one beacon chain slot.
     private static let lifetime = Duration.seconds(12)
 
     private let node: RunningNode
     /// How long an early request waits for the first block with transactions. The consensus client times out after a
     /// second.
-    private let patience: Duration
-    private var drafts: [Draft] = []
+    private let firstBuildWait: Duration
+    private var jobs: [BuildJob] = []
 
-    init(_ node: RunningNode, patience: Duration = .milliseconds(500)) {
+    init(_ node: RunningNode, firstBuildWait: Duration = .milliseconds(500)) {
         self.node = node
-        self.patience = patience
+        self.firstBuildWait = firstBuildWait
     }
 
     /// Starts building a payload, unless one with this id exists.
     ///
     /// - Parameter targetGasLimit: the consensus client's target, which overrides the operator's.
     func begin(_ id: [UInt8], _ draft: BlockDraft, targetGasLimit: UInt64?) {
-        guard !drafts.contains(where: { $0.id == id }) else { return }
-        drafts.append(Draft(id: id, draft: draft))
-        if drafts.count > Self.maxDrafts { drafts.removeFirst() }
+        guard !jobs.contains(where: { $0.id == id }) else { return }
+        jobs.append(BuildJob(id: id, draft: draft))
+        if jobs.count > Self.maxJobs { jobs.removeFirst() }
         Task { await improve(id, draft, targetGasLimit) }
     }
 
     /// Returns whether a build process with this id exists.
-    func contains(_ id: [UInt8]) -> Bool { drafts.contains { $0.id == id } }
+    func contains(_ id: [UInt8]) -> Bool { jobs.contains { $0.id == id } }
 
     /// Returns the best payload so far, and stops improving it.
     ///
     /// - Throws: `unknownPayload`, or the build error.
     func payload(_ id: [UInt8]) async throws(RPCError) -> BuiltPayload {
-        let end = ContinuousClock.now + patience
+        let end = ContinuousClock.now + firstBuildWait
         while true {
-            guard let index = drafts.firstIndex(where: { $0.id == id }) else { throw .unknownPayload }
-            let draft = drafts[index]
-            if let result = draft.result, draft.isFull || draft.isFetched || ContinuousClock.now >= end {
-                drafts[index].isFetched = true
+            guard let index = jobs.firstIndex(where: { $0.id == id }) else { throw .unknownPayload }
+            let job = jobs[index]
+            if let result = job.result, job.hasTriedPool || job.isFetched || ContinuousClock.now >= end {
+                jobs[index].isFetched = true
                 do throws(BuildError) { return try result.get() } catch { throw .failed("\(error)") }
             }
             guard (try? await Task.sleep(for: .milliseconds(5))) != nil else {
@@ -76,8 +76,8 @@ actor PayloadBuilder {
         let end = ContinuousClock.now + Self.lifetime
         var tried: [Hash32]?
         // Only the newest payload keeps being improved: a client that has requested it is unlikely to fetch older ones.
-        while ContinuousClock.now < end, tried == nil || drafts.last?.id == id,
-            drafts.contains(where: { $0.id == id && !$0.isFetched })
+        while ContinuousClock.now < end, tried == nil || jobs.last?.id == id,
+            jobs.contains(where: { $0.id == id && !$0.isFetched })
         {
             let chain = try? await node.service.chain { ($0.configuration, $0.candidates) }
             guard case (var configuration, let pool)? = chain else { return }
@@ -87,9 +87,9 @@ actor PayloadBuilder {
             if hashes != tried {
                 tried = hashes
                 if !pool.isEmpty { adopt(await build(draft, pool, configuration), for: id) }
-                if let index = drafts.firstIndex(where: { $0.id == id }) { drafts[index].isFull = true }
+                if let index = jobs.firstIndex(where: { $0.id == id }) { jobs[index].hasTriedPool = true }
             }
-            try? await Task.sleep(for: Self.pause)
+            try? await Task.sleep(for: Self.rebuildInterval)
         }
     }
 
@@ -105,11 +105,11 @@ actor PayloadBuilder {
 
     /// Replaces the payload if the new one is better, unless the client has already fetched it.
     private func adopt(_ new: Result<BuiltPayload, BuildError>, for id: [UInt8]) {
-        guard let index = drafts.firstIndex(where: { $0.id == id }), !drafts[index].isFetched else { return }
-        switch (drafts[index].result, new) {
-        case (.success(let old)?, .success(let payload)) where payload.worth <= old.worth: break
+        guard let index = jobs.firstIndex(where: { $0.id == id }), !jobs[index].isFetched else { return }
+        switch (jobs[index].result, new) {
+        case (.success(let old)?, .success(let payload)) where payload.rank <= old.rank: break
         case (.success?, .failure): break
-        default: drafts[index].result = new
+        default: jobs[index].result = new
         }
     }
 }

@@ -23,8 +23,8 @@ extension ClusterControlTests {
         #expect(try roster.select("all") == [1] && roster.select("signers") == [1])
         #expect(throws: ClusterError.self) { try cluster.client.ask(ControlRequest(.start, nodes: ["1"])) }
 
-        #expect(NodeBinary.takesFaults(LocalClusterTests.executable) { false })
-        #expect(!NodeBinary.takesFaults("/bin/true") { false })
+        #expect(NodeBinary.supportsFaultInjection(LocalClusterTests.executable) { false })
+        #expect(!NodeBinary.supportsFaultInjection("/bin/true") { false })
         var upgrade = NodeSettings()
         upgrade.executable = "/bin/false"
         let error = await #expect(throws: ClusterError.self) { try await change.restart(["node2"], with: upgrade) }

@@ -185,7 +185,7 @@ struct LiarTests {
                 guard incoming.blocksID == .compactBlock else { return [] }
                 count.value += 1
                 return node.peers(sharing: "blocks").filter { $0.peer.connection == incoming.connection }
-                    .map { $0.deed(BlocksMessage.newBlockHashes([BlockID(number: 7, hash: Hash32())])) }
+                    .map { $0.sendAction(BlocksMessage.newBlockHashes([BlockID(number: 7, hash: Hash32())])) }
             }
         }
         let counter = Counter()

@@ -17,7 +17,7 @@ struct Laboratory {
     private(set) var beacon: ClusterBeacon?
     private var faults = FaultList()
     private var layout: ClusterLayout
-    private let takesFaults: Bool
+    private let supportsFaultInjection: Bool
     /// The latency model of the links; nil if the cluster has none.
     private var geography: VirtualNetwork?
     /// The faults that were last sent to the nodes and proxies; nil at the start, and after a node was added.
@@ -33,12 +33,12 @@ struct Laboratory {
         "faults and regions need an --executable of Starling 0.2.0 or later"
 
     static func check(_ options: ClusterOptions) throws(ClusterError) {
-        guard options.takesFaults || options.links == nil else { throw .options(Self.otherProgram) }
+        guard options.supportsFaultInjection || options.links == nil else { throw .options(Self.otherProgram) }
     }
 
     init(_ layout: ClusterLayout, _ options: ClusterOptions) {
         let count = layout.nodes.count
-        (self.layout, takesFaults) = (layout, options.takesFaults)
+        (self.layout, supportsFaultInjection) = (layout, options.supportsFaultInjection)
         roster = Roster(
             nodes: count, signers: layout.record.signerCount, regions: options.links?.regions(ofNodes: count) ?? [])
         sheets = Array(repeating: nil, count: count)
@@ -74,11 +74,11 @@ struct Laboratory {
     /// A node's command-line options for the beacon chain and for fault injection.
     func arguments(of index: Int) -> [String] {
         (beacon?.arguments(of: layout.nodes[index].name) ?? [])
-            + (takesFaults ? ["--\(FaultReceiver.option)", "\(index)/\(layout.nodes.count)"] : [])
+            + (supportsFaultInjection ? ["--\(FaultReceiver.option)", "\(index)/\(layout.nodes.count)"] : [])
     }
 
     mutating func apply(_ change: FaultChange, at now: Date) throws(Misstatement) {
-        guard takesFaults else { throw Misstatement(Self.otherProgram) }
+        guard supportsFaultInjection else { throw Misstatement(Self.otherProgram) }
         try faults.apply(change, roster, at: now)
     }
 

@@ -37,7 +37,7 @@ actor Observations {
     }
 
     /// The age of an observation in seconds from which a node counts as silent.
-    nonisolated var patience: Double { 3 + 4 * interval }
+    nonisolated var silenceThreshold: Double { 3 + 4 * interval }
 
     func start(awaitingPeers peers: Int = 0) {
         awaitedPeers = peers

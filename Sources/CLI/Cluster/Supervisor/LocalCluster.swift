@@ -227,7 +227,7 @@ public struct LocalCluster {
     /// The state of each node and of the chain.
     func assess(at now: Date) -> ClusterHealth.Assessment {
         let current: [Observations.Observation?] = latest.map { observation in
-            observation.flatMap { now.timeIntervalSince($0.taken) < observations.patience ? $0 : nil }
+            observation.flatMap { now.timeIntervalSince($0.taken) < observations.silenceThreshold ? $0 : nil }
         }
         let rows: [StatusTable.Row] = layout.nodes.indices.map {
             StatusTable.Row(layout.nodes[$0], members[$0], status: current[$0]?.snapshot, isClusterUp: isIntroduced)

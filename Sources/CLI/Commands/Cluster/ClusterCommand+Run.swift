@@ -61,7 +61,7 @@ extension ClusterCommand {
             if scenario.needsPublicAddresses { PublicAddresses.enter() }
             if parent.executable == nil { DebugBuild.warnAboutSpeed() }
             let view = PlaybookView(scenario)
-            try parent.passed.checkSharedPaths(nodes: nil)
+            try parent.forwardedNodeOptions.checkSharedPaths(nodes: nil)
             var options = try parent.clusterOptions()
             options.upgrade = try upgradeTo.map { try NodeBinary.checked($0, option: "--upgrade-to") }
             let run = try PlaybookRun(scenario, options, tell: view.show)

@@ -177,7 +177,7 @@ struct ClusterCommand: AsyncParsableCommand {
     @Option(name: .customLong(TrailingOptions.name), help: .private)
     var nodeOptions: [String] = []
 
-    var passed: PassedNodeOptions { PassedNodeOptions(arguments: namedNodeOptions + nodeOptions) }
+    var forwardedNodeOptions: PassedNodeOptions { PassedNodeOptions(arguments: namedNodeOptions + nodeOptions) }
 
     func validate() throws {
         try chain.validate(fork: fork)
@@ -192,7 +192,7 @@ struct ClusterCommand: AsyncParsableCommand {
         if let topology, NetworkShape(topology) == nil {
             throw ValidationError("--topology \(topology) is unknown; use \(NetworkShape.forms)")
         }
-        _ = try knownNodes
+        _ = try parsedBootnodes
         for (option, value) in [("--maxpeers", maxpeers), ("--until-peered", untilPeered)] {
             if let value, value < 0 { throw ValidationError("\(option) must not be negative") }
         }
@@ -207,11 +207,11 @@ struct ClusterCommand: AsyncParsableCommand {
         for (option, port) in [("--port", port), ("--http.port", httpPort)] {
             if let port, !(0...65535).contains(port) { throw ValidationError("\(option) must be 0 to 65535") }
         }
-        try passed.validate()
+        try forwardedNodeOptions.validate()
     }
 
     /// The nodes of `--bootnodes`.
-    private var knownNodes: [String] {
+    private var parsedBootnodes: [String] {
         get throws {
             do throws(NodeReferenceError) {
                 _ = try NodeReference.list(bootnodes ?? "")
@@ -236,11 +236,11 @@ struct ClusterCommand: AsyncParsableCommand {
         }
     }
 
-    /// Catches Ctrl-C for all steps, so that none is lost between them. First access it before any child starts.
+    /// One signal trap shared by all steps, so that no signal is missed. Initialize it before spawning children.
     static let signals: SignalTrap = SignalTrap(alsoAtHangUp: true)
 
     func clusterOptions() throws -> ClusterOptions {
-        var options = ClusterOptions(executable: try program)
+        var options = ClusterOptions(executable: try executablePath)
         options.nodes = nodes
         options.blockTime = try period
         options.recipe = try chain.recipe()
@@ -254,11 +254,11 @@ struct ClusterCommand: AsyncParsableCommand {
         options.shape = topology.flatMap { NetworkShape($0) }
         options.seed = seed
         options.isIPv6 = ipv6 ? true : nil
-        options.bootnodes = try knownNodes
+        options.bootnodes = try parsedBootnodes
         options.maxPeers = maxpeers
         options.metrics = metrics
         options.sidecars = sidecar
-        try passed.apply(to: &options)
+        try forwardedNodeOptions.apply(to: &options)
         options.untilBlock = untilBlock
         options.untilPeered = untilPeered
         options.timeout = timeout
@@ -269,7 +269,7 @@ struct ClusterCommand: AsyncParsableCommand {
         options.baseHTTPPort = httpPort
         options.verbosity = verbosity.level
         options.command = ProgramPath.typed
-        options.takesFaults = try executable.map(NodeBinary.probe) ?? true
+        options.supportsFaultInjection = try executable.map(NodeBinary.probe) ?? true
         try laboratory.apply(to: &options)
         options.isDetached = background.detached
         options.describeRun(executable: executable, regions: laboratory.regions)
@@ -277,7 +277,7 @@ struct ClusterCommand: AsyncParsableCommand {
     }
 
     func run() async throws {
-        try passed.checkSharedPaths(nodes: nodes)
+        try forwardedNodeOptions.checkSharedPaths(nodes: nodes)
         let options = try clusterOptions()
         let stored = datadir.flatMap { StoredCluster(in: $0) }
         try requirePlugin(of: consensus ?? stored?.consensus)
@@ -297,7 +297,7 @@ struct ClusterCommand: AsyncParsableCommand {
         throw signals.wasCaught ? ExitCode.interrupted : status
     }
 
-    private var program: String {
+    private var executablePath: String {
         get throws {
             if let executable {
                 guard FileManager.default.isExecutableFile(atPath: executable) else {

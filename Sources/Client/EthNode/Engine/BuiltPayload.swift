@@ -13,7 +13,7 @@ package struct BuiltPayload: Sendable {
     package let tips: UInt256
 
     /// The rank among competing payloads. The transaction count breaks ties, because a private chain may have no fees.
-    package var worth: (UInt256, Int) { (tips, built.block.transactions.count) }
+    package var rank: (UInt256, Int) { (tips, built.block.transactions.count) }
 
     /// Builds a payload. This takes up to a second, and doesn't change the chain.
     ///

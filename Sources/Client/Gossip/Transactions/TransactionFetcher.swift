@@ -86,7 +86,7 @@ struct TransactionFetcher: Sendable {
     }
 
     /// How long a late request blocks further requests to its peer.
-    private static let patience: Duration = .seconds(55)
+    private static let lateRequestTimeout: Duration = .seconds(55)
 
     let limits: TransactionGossipLimits
     private var wanted: [Hash32: Wanted] = [:]
@@ -250,7 +250,7 @@ struct TransactionFetcher: Sendable {
             } else {
                 out.append(.offence(.requestTimeout, by: source.peer))
                 sources[connection]?.flight?.isLate = true
-                timeouts.set(connection, to: now + source.peer.scaled(Self.patience))
+                timeouts.set(connection, to: now + source.peer.scaled(Self.lateRequestTimeout))
                 // The other announcers are asked next. This one stays, because its response may be cut off.
                 for hash in flight.hashes where wanted[hash]?.stage == .fetching(connection) { queue(hash) }
             }

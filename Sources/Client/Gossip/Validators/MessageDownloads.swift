@@ -59,7 +59,7 @@ struct MessageDownloads: Sendable {
     private static let stagger: Duration = .milliseconds(500)
     /// How long a download waits before it requests transactions that other downloads have requested, per such request
     /// (counting at most four).
-    private static let patience: Duration = .seconds(2)
+    private static let duplicateRequestDelay: Duration = .seconds(2)
     private static let timeout: Duration = .seconds(60)
 
     private var sources: [Source] = []
@@ -211,7 +211,7 @@ struct MessageDownloads: Sendable {
         for other in downloads where partial.matchesShortIDs && other.partial?.outline.digest == outline.digest {
             if case .requested(let indices) = other.stage { requests.append(indices) }
         }
-        let isPatient = now - download.since < download.peer.scaled(Self.patience) * min(requests.count, 4)
+        let isPatient = now - download.since < download.peer.scaled(Self.duplicateRequestDelay) * min(requests.count, 4)
         let taken = isPatient ? Set(requests.joined()) : []
         let count = max(1, download.pieceBytes * outline.transactionCount / max(1, outline.transactionBytes))
         // Request from the end, because transaction gossip delivers the first transactions in the meantime.

@@ -47,7 +47,7 @@ package struct ValidatorRelay: Capability {
 
     package static let name = CapabilityName("st.bft", version: 1)
     /// How long the engine has for a verdict on a topic message. It must be below the topic's own timeout.
-    private static let topicPatience: Duration = .seconds(8)
+    private static let topicVerdictTimeout: Duration = .seconds(8)
     private static let pollInterval: Duration = .milliseconds(100)
 
     /// Nil if the engine sends nothing to validators. The capability isn't negotiated then.
@@ -180,7 +180,7 @@ package struct ValidatorRelay: Capability {
     package mutating func topicMessage(_ message: TopicMessage, _ node: inout Context) -> TopicVerdict {
         judged.expire(node.now)
         guard !judged.contains(message.id) else { return .ignore }
-        topicVerdicts.set(message.id, to: node.now + Self.topicPatience)
+        topicVerdicts.set(message.id, to: node.now + Self.topicVerdictTimeout)
         deliver(UnjudgedMessages.Entry(message: message), &node)
         updateDeadline(&node)
         return .later

@@ -7,30 +7,32 @@ package struct Backfill: Sendable {
     /// The blocks to download; empty while it pauses.
     private var range: Range<UInt64> = 0..<0
 
-    /// The blocks at the top of the range that have both records, and wait for their index.
+    /// The newest blocks of the range whose bodies and receipts are downloaded but not yet indexed.
     package var downloaded: Range<UInt64> {
         guard !range.isEmpty, let body = bodies.firstMissing, let receipt = receipts.firstMissing else { return 0..<0 }
         return (max(body, receipt) + 1 ..< .max).clamped(to: range)
     }
 
-    /// Sets the blocks to download. Progress is kept while only the top of the range falls.
+    /// Sets the blocks to download. Progress is kept if the new range overlaps the old one and its upper bound
+    /// doesn't increase.
     ///
     /// - Returns: whether the range has changed.
     @discardableResult
     package mutating func setRange(_ range: Range<UInt64>, now: Instant) -> Bool {
         guard range != self.range, !range.isEmpty || !self.range.isEmpty else { return false }
-        let isNew: Bool = !range.overlaps(self.range) || range.upperBound > self.range.upperBound
+        let needsRescan: Bool = !range.overlaps(self.range) || range.upperBound > self.range.upperBound
         self.range = range
-        update(restarts: isNew, now)
+        update(needsRescan: needsRescan, now)
         return true
     }
 
     /// Looks up the whole range again, because a reorganization has replaced some of its blocks, or a file has supplied them.
-    package mutating func restart(now: Instant) { update(restarts: true, now) }
+    package mutating func restart(now: Instant) { update(needsRescan: true, now) }
 
-    private mutating func update(restarts: Bool, _ now: Instant) {
+    private mutating func update(needsRescan: Bool, _ now: Instant) {
         let wanted: WantedBlocks = WantedBlocks(first: range.lowerBound, last: range.last ?? 0)
-        bodies.wantedChanged(to: wanted, changed: restarts ? .max - 1 : nil, now: now)
-        receipts.wantedChanged(to: wanted, changed: restarts ? .max - 1 : nil, now: now)
+        // `.max - 1` is above every block, so the newest-first scan restarts from the top of the range.
+        bodies.wantedChanged(to: wanted, changed: needsRescan ? .max - 1 : nil, now: now)
+        receipts.wantedChanged(to: wanted, changed: needsRescan ? .max - 1 : nil, now: now)
     }
 }

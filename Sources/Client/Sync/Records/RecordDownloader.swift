@@ -60,7 +60,7 @@ public struct RecordDownloader: Sendable {
         var partial: PartialReceipts?
 
         /// How long the lowest missing block may take before another peer is asked for it too.
-        var latePatience: Duration { peer.scaled(.seconds(3)) }
+        var reassignmentTimeout: Duration { peer.scaled(.seconds(3)) }
     }
 
     /// With fewer blocks waiting than this, more are looked up.
@@ -118,12 +118,13 @@ public struct RecordDownloader: Sendable {
         guard !missing.isEmpty || !requests.isEmpty else { return earliest }
         for entry in peers.values {
             note(
-                entry.request.map { $0.isReassigned ? nil : $0.waitingSince + entry.latePatience } ?? entry.pausedUntil)
+                entry.request.map { $0.isReassigned ? nil : $0.waitingSince + entry.reassignmentTimeout }
+                    ?? entry.pausedUntil)
         }
         return earliest
     }
 
-    /// All wanted blocks below this one have their records; nil before the first look-up.
+    /// All wanted blocks before this one in download order have their records; nil before the first look-up.
     public var firstMissing: UInt64? {
         guard let next else { return nil }
         var first: UInt64 = orphans.reduce(next, order.earlier)
@@ -373,7 +374,7 @@ public struct RecordDownloader: Sendable {
     /// peer isn't penalized.
     private mutating func replaceLatePeer(_ now: Instant) {
         let late = peers.values.filter { entry in
-            entry.request.map { !$0.isReassigned && now - $0.waitingSince >= entry.latePatience } ?? false
+            entry.request.map { !$0.isReassigned && now - $0.waitingSince >= entry.reassignmentTimeout } ?? false
                 && requests.count(of: entry.peer) > 0
         }
         func rank(_ entry: Entry) -> UInt64 { entry.request.map { order.rank($0.blocks[0].number) } ?? .max }

@@ -9,7 +9,7 @@ import Storage
 struct BlockResults {
     /// The number of blocks for which a missing body or missing receipts are awaited, since peers may supply them
     /// later.
-    private static let patience: UInt64 = 64
+    private static let maxBlocksToWait: UInt64 = 64
 
     private struct Entry {
         let log: Log
@@ -43,7 +43,7 @@ struct BlockResults {
 
     /// Whether a block's missing logs are still worth waiting for.
     static func areExpected(of header: Header, _ chain: ChainReader) throws(RPCError) -> Bool {
-        try chain.head().number < header.number + patience
+        try chain.head().number < header.number + maxBlocksToWait
     }
 
     /// Returns the matching logs in the format of `eth_getLogs`. If the block has left the chain, they are marked

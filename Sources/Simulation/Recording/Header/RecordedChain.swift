@@ -26,16 +26,18 @@ struct RecordedChain {
     private let newestEth: UInt64?
     /// 0 for the default.
     private let targetGasLimit: UInt64
-    /// `RecordedHost` writes its `retainsBlobs`, because earlier versions lack that.
+    /// `RecordedHost` serializes `pool.retainsBlobs` separately, because older recordings lack it.
     var pool: PoolLimits
-    private let isPrivate: Bool
-    /// `RecordedHost` writes it, because earlier versions lack it.
+    private let hasPrivateTransactions: Bool
+    /// `RecordedHost` serializes this separately, because older recordings lack it.
     var allowedSenders: [Address]?
 
-    /// - Parameter isLate: returns whether the time limit for building a block has expired.
-    func configuration(_ consensus: any ConsensusDriver, isLate: @escaping @Sendable () -> Bool) -> EthConfiguration {
+    /// - Parameter isBuildDeadlinePassed: returns whether the time limit for building a block has expired.
+    func configuration(_ consensus: any ConsensusDriver, isBuildDeadlinePassed: @escaping @Sendable () -> Bool)
+        -> EthConfiguration
+    {
         var executor = EVMExecutor()
-        if isTimed { executor.timer = { _ in isLate } }
+        if isTimed { executor.timer = { _ in isBuildDeadlinePassed } }
         var chain = EthConfiguration(
             genesis: genesis, networkID: networkID, consensus: consensus, executor: executes ? executor : nil)
         if blobs == .refused { chain.blobVerifier = nil }
@@ -43,7 +45,7 @@ struct RecordedChain {
         (chain.trust, chain.sync, chain.history, chain.stateHistory) = (trust, sync, history, stateHistory)
         (chain.newestEth, chain.pool) = (newestEth, pool)
         chain.chosenGasLimit = targetGasLimit == 0 ? nil : targetGasLimit
-        chain.hasPrivateTransactions = isPrivate
+        chain.hasPrivateTransactions = hasPrivateTransactions
         chain.allowedSenders = allowedSenders.map(Set.init)
         return chain
     }
@@ -70,14 +72,15 @@ extension RecordedChain: Field {
             trust: chain.trust,
             sync: chain.sync, history: chain.history, stateHistory: chain.stateHistory, newestEth: chain.newestEth,
             targetGasLimit: chain.chosenGasLimit.map { max($0, 1) } ?? 0, pool: chain.pool,
-            isPrivate: chain.hasPrivateTransactions, allowedSenders: chain.allowedSenders?.sorted())
+            hasPrivateTransactions: chain.hasPrivateTransactions, allowedSenders: chain.allowedSenders?.sorted())
     }
 
     private static func parse(_ json: String) -> Genesis? { try? GenesisFile.parse(Array(json.utf8), file: "").genesis }
 
     func write(to out: FieldWriter) {
         out.put(GenesisFile.json(genesis)).put(networkID).put(executes).put(isTimed).put(blobs).put(trust)
-        out.put(sync).put(history).put(stateHistory).put(newestEth).put(targetGasLimit).put(pool).put(isPrivate)
+        out.put(sync).put(history).put(stateHistory).put(newestEth).put(targetGasLimit).put(pool)
+        out.put(hasPrivateTransactions)
     }
 
     static func read(from fields: inout FieldReader) throws(MalformedField) -> Self {
@@ -86,7 +89,7 @@ extension RecordedChain: Field {
             isTimed: fields.take(), blobs: fields.take(), trust: fields.take(TrustSource?.self),
             sync: fields.take(), history: fields.take(UInt64?.self), stateHistory: fields.take(),
             newestEth: fields.take(UInt64?.self), targetGasLimit: fields.take(), pool: fields.take(),
-            isPrivate: fields.take())
+            hasPrivateTransactions: fields.take())
     }
 }
 

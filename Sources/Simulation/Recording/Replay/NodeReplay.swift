@@ -37,7 +37,7 @@ package struct NodeReplay {
             switch host {
             case .chain(let chain):
                 guard let consensus else { throw .missingComponent("a consensus") }
-                hosts.append(chain.configuration(consensus) { [store] in store.isLate })
+                hosts.append(chain.configuration(consensus) { [store] in store.isBuildDeadlinePassed })
             case .sidecar(let name, let count):
                 let descriptor = CapabilityDescriptor(name: name, messageCount: count, limits: .standard)
                 hosts.append(CapabilityConfiguration(Relay<RawMessage>(descriptor)))

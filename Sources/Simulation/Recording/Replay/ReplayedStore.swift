@@ -25,7 +25,7 @@ final class ReplayedStore: KeyValueStore, FileAccess {
         }
     }
 
-    var isLate: Bool { (try? response(.isLate) { try $0.take(Bool.self) }) ?? true }
+    var isBuildDeadlinePassed: Bool { (try? response(.isLate) { try $0.take(Bool.self) }) ?? true }
 
     func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
         try response(.get(column, key: key)) { try $0.optionalBytes() }

@@ -45,7 +45,7 @@ extension EffectDigest {
         case .sendMulticast(let bytes): self.init(.sendMulticast, out.bytes(bytes))
         case .run(let id, let job):
             self.init(.run, job.name.withUTF8Buffer { out.number(id.rawValue).bytes(UnsafeRawBufferPointer($0)) })
-        // Its value is inside a closure.
+        // The reply's value is captured in a closure, so it can't be hashed.
         case .reply: self.init(.reply, out)
         case .event(let event): self.init(.event, Self.write(event, to: out))
         // The format stores these as events.

@@ -63,12 +63,12 @@ struct SharingPeer {
     let name: CapabilityName
 
     /// Returns the action that sends this peer a message, for a capability that has only one version.
-    func deed(_ message: some CapabilityMessage) -> AdversaryAction {
+    func sendAction(_ message: some CapabilityMessage) -> AdversaryAction {
         .message(OutboundMessage(message, capability: place), to: peer.connection)
     }
 
     /// Returns the action that sends this peer an `eth` message other than Status, whose form depends on the version.
-    func deed(_ message: EthMessage) -> AdversaryAction {
+    func sendAction(_ message: EthMessage) -> AdversaryAction {
         .message(OutboundMessage(message, version: name.version, capability: place), to: peer.connection)
     }
 }

@@ -26,21 +26,21 @@ public struct Framer: Behaviour {
     public var period: Duration? { .milliseconds(25) }
 
     /// The number of peers that get a forged compact block.
-    private static let victims = 3
+    private static let forgedRecipientCount = 3
     /// The number of peers that get the second, genuine compact block.
-    private static let crossed = 4
+    private static let genuineRecipientCount = 4
     /// One in this many of its other announcements and responses is falsified.
-    private static let rarity: UInt64 = 8
+    private static let falsifyOneIn: UInt64 = 8
     private static let maxBlocks = 8
 
     /// What it has sent about one block.
-    private struct Told {
+    private struct AttackedBlock {
         let hash: Hash32
         var liedTo: Set<ConnectionID>
-        var hasCrossed = false
+        var hasSentGenuine = false
     }
 
-    private var told: [Told] = []
+    private var attackedBlocks: [AttackedBlock] = []
     private var forgery: Forgery
     private var random: NodeRandom
 
@@ -67,14 +67,14 @@ public struct Framer: Behaviour {
         about compact: CompactBlock, from sender: ConnectionID, _ node: SimulatedNode
     ) -> [AdversaryAction] {
         let hash = compact.header.hash
-        guard !told.contains(where: { $0.hash == hash }) else { return [] }
+        guard !attackedBlocks.contains(where: { $0.hash == hash }) else { return [] }
         let others = node.peers(sharing: "blocks").filter { $0.peer.connection != sender }
-        let victims = others.shuffled(using: &random).prefix(Self.victims)
-        told.append(Told(hash: hash, liedTo: Set(victims.map(\.peer.connection))))
-        if told.count > Self.maxBlocks { told.removeFirst() }
+        let victims = others.shuffled(using: &random).prefix(Self.forgedRecipientCount)
+        attackedBlocks.append(AttackedBlock(hash: hash, liedTo: Set(victims.map(\.peer.connection))))
+        if attackedBlocks.count > Self.maxBlocks { attackedBlocks.removeFirst() }
         return victims.map { victim in
             let body = BlockBody(transactions: falseTransactions(compact.transactionCount))
-            return victim.deed(
+            return victim.sendAction(
                 BlocksMessage.compactBlock(
                     CompactBlock(
                         Block(header: compact.header, body: body), totalDifficulty: compact.totalDifficulty,
@@ -100,8 +100,8 @@ public struct Framer: Behaviour {
         switch random.next() % 4 {
         case 0: return []
         case 1:
-            return [peer.deed(response(id, forgery.transactions(min(count, 64))))]
-        default: return [peer.deed(response(id, []))]
+            return [peer.sendAction(response(id, forgery.transactions(min(count, 64))))]
+        default: return [peer.sendAction(response(id, []))]
         }
     }
 
@@ -113,15 +113,17 @@ public struct Framer: Behaviour {
     public mutating func deeds(
         of node: SimulatedNode, among others: [Endpoint], now: Instant, random: inout NodeRandom
     ) -> [AdversaryAction] {
-        guard let last = told.last, !last.hasCrossed, let block = node.block(behindHead: 0), block.hash == last.hash
+        guard let last = attackedBlocks.last, !last.hasSentGenuine, let block = node.block(behindHead: 0),
+            block.hash == last.hash
         else { return [] }
-        told[told.count - 1].hasCrossed = true
+        attackedBlocks[attackedBlocks.count - 1].hasSentGenuine = true
         let half = Array(block.transactions.indices.filter { _ in Bool.random(using: &self.random) })
-        let sum = node.totalDifficulty(of: block)
-        return node.peers(sharing: "blocks").shuffled(using: &self.random).prefix(Self.crossed).map { peer in
-            peer.deed(
+        let totalDifficulty = node.totalDifficulty(of: block)
+        let recipients = node.peers(sharing: "blocks").shuffled(using: &self.random).prefix(Self.genuineRecipientCount)
+        return recipients.map { peer in
+            peer.sendAction(
                 BlocksMessage.compactBlock(
-                    CompactBlock(block, totalDifficulty: sum, nonce: self.random.next(), prefilled: half)))
+                    CompactBlock(block, totalDifficulty: totalDifficulty, nonce: self.random.next(), prefilled: half)))
         }
     }
 
@@ -136,10 +138,10 @@ public struct Framer: Behaviour {
         case (_, .compactBlock):
             guard case .compactBlock(let compact)? = outgoing.blocks else { return [outgoing.message] }
             let hash = compact.header.hash
-            let isLiedTo = told.contains { $0.hash == hash && $0.liedTo.contains(outgoing.connection) }
+            let isLiedTo = attackedBlocks.contains { $0.hash == hash && $0.liedTo.contains(outgoing.connection) }
             return isLiedTo ? [] : [outgoing.message]
         case (.transactions, _), (.newPooledTransactionHashes, _), (.pooledTransactions, _), (.blockBodies, _):
-            guard random.next() % Self.rarity == 0, let eth = outgoing.eth, let falsehood = falsified(eth) else {
+            guard random.next() % Self.falsifyOneIn == 0, let eth = outgoing.eth, let falsehood = falsified(eth) else {
                 return [outgoing.message]
             }
             return [outgoing.replaced(by: falsehood)]

@@ -40,7 +40,7 @@ public struct FutureBlocks: Behaviour {
             let moment = due[Int(self.random.next() % UInt64(due.count))]
             var header = forgery.header(after: head.header, hash: head.hash, timestamp: moment)
             header.transactionsRoot = root
-            return peer.deed(.newBlock(Block(header: header, body: body), totalDifficulty: sum))
+            return peer.sendAction(.newBlock(Block(header: header, body: body), totalDifficulty: sum))
         }
     }
 }

@@ -35,7 +35,7 @@ public struct HearsayLiar: Behaviour {
     ) -> [AdversaryAction] {
         node.peers(sharing: "blocks").shuffled(using: &self.random).prefix(Self.prunesPerSecond).map { peer in
             let prune = MeshPrune(seconds: Self.backoffSeconds, contacts: falsehoods(node))
-            return peer.deed(BlocksMessage.prune(prune))
+            return peer.sendAction(BlocksMessage.prune(prune))
         }
     }
 

@@ -92,7 +92,9 @@ package struct KeylessRelay: Behaviour {
 
     /// The validators' topic is the first subscription of every node.
     private func publish(_ bytes: [UInt8], by node: SimulatedNode) -> [AdversaryAction] {
-        node.peers(sharing: "topics").map { $0.deed(Topics2Message.topic(0, .publish(bytes, isValidated: false))) }
+        node.peers(sharing: "topics").map {
+            $0.sendAction(Topics2Message.topic(0, .publish(bytes, isValidated: false)))
+        }
     }
 
     /// Returns a Clique block with a malleated signature (s negated), which changes its hash but not its signer.

@@ -39,9 +39,9 @@ public struct KnownReplay: Behaviour {
         let falsehood = falsified(block)
         let byEth = node.peers(sharing: "eth").shuffled(using: &self.random).prefix(Self.victims)
         let byMesh = node.peers(sharing: "blocks").shuffled(using: &self.random).prefix(1)
-        return byEth.map { $0.deed(.newBlock(falsehood, totalDifficulty: sum)) }
+        return byEth.map { $0.sendAction(.newBlock(falsehood, totalDifficulty: sum)) }
             + byMesh.map {
-                $0.deed(
+                $0.sendAction(
                     BlocksMessage.compactBlock(
                         CompactBlock(
                             falsehood, totalDifficulty: sum, nonce: self.random.next(),

@@ -51,6 +51,6 @@ public struct OverdraftFlood: Behaviour {
         guard !transactions.isEmpty else { return [] }
         let batch = (0..<min(Self.perBatch, transactions.count)).map { transactions[(next + $0) % transactions.count] }
         next = (next + batch.count) % transactions.count
-        return node.peers(sharing: "eth").map { $0.deed(.transactions(EncodedList(batch))) }
+        return node.peers(sharing: "eth").map { $0.sendAction(.transactions(EncodedList(batch))) }
     }
 }

@@ -44,6 +44,6 @@ public struct ReplacementFlood: Behaviour {
         let batch = (0..<(isReplacement ? 1 : UInt64(each))).map { nonce in
             OverdraftFlood.transfer(first + nonce, value, price: price, to: receiver, by: key, chainID)
         }
-        return node.peers(sharing: "eth").map { $0.deed(.transactions(EncodedList(batch))) }
+        return node.peers(sharing: "eth").map { $0.sendAction(.transactions(EncodedList(batch))) }
     }
 }

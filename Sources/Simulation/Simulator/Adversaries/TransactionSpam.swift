@@ -50,7 +50,7 @@ public struct TransactionSpam: Behaviour {
     ) -> [AdversaryAction] {
         guard !accounts.isEmpty else { return [] }
         let batch = (0..<perBatch).map { _ in transaction(&random) }
-        return node.peers(sharing: "eth").map { $0.deed(EthMessage.transactions(EncodedList(batch))) }
+        return node.peers(sharing: "eth").map { $0.sendAction(EthMessage.transactions(EncodedList(batch))) }
     }
 
     private mutating func transaction(_ random: inout NodeRandom) -> Transaction {

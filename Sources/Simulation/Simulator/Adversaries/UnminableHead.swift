@@ -54,7 +54,7 @@ public struct UnminableHead: Behaviour {
             let header =
                 isSibling
                 ? forgery.sibling(of: block.header) : forgery.header(after: parent.header, hash: parent.hash)
-            deeds.append(peer.deed(.newBlock(Self.empty(header), totalDifficulty: sum &+ 1)))
+            deeds.append(peer.sendAction(.newBlock(Self.empty(header), totalDifficulty: sum &+ 1)))
         }
         return deeds
     }
@@ -86,12 +86,12 @@ public struct UnminableHead: Behaviour {
     private mutating func announce(_ header: Header, _ sum: UInt256, _ node: SimulatedNode) -> [AdversaryAction] {
         let block = Self.empty(header)
         let byEth = node.peers(sharing: "eth").flatMap { peer -> [AdversaryAction] in
-            let pushed = peer.deed(.newBlock(block, totalDifficulty: sum))
+            let pushed = peer.sendAction(.newBlock(block, totalDifficulty: sum))
             guard EthVersion(rawValue: peer.name.version)?.hasBlockRange == true else { return [pushed] }
-            return [pushed, peer.deed(.blockRangeUpdate(ahead(0, header.number)))]
+            return [pushed, peer.sendAction(.blockRangeUpdate(ahead(0, header.number)))]
         }
         let compact = CompactBlock(block, totalDifficulty: sum, nonce: random.next())
-        return byEth + node.peers(sharing: "blocks").map { $0.deed(BlocksMessage.compactBlock(compact)) }
+        return byEth + node.peers(sharing: "blocks").map { $0.sendAction(BlocksMessage.compactBlock(compact)) }
     }
 
     private static func empty(_ header: Header) -> Block { Block(header: header, body: BlockBody()) }

@@ -19,7 +19,7 @@ package struct ClientBehaviour: Behaviour {
         else { return [] }
         if let request = incoming.eth, let version = EthVersion(rawValue: name.version) {
             let response = ClientServer(profile, chain: ChainStore(node.store)).response(to: request, version: version)
-            return response.map { [peer.deed($0)] } ?? []
+            return response.map { [peer.sendAction($0)] } ?? []
         }
         let state = profile.snap == .served ? StateServer(ChainStore(node.store)) : emptyState
         guard

@@ -73,7 +73,7 @@ struct AppCommand: AsyncParsableCommand {
             abstract: "Sign and send an application transaction, and wait until it is mined.")
 
         /// How long a transaction may take to get into a block.
-        private static let patience = Duration.seconds(60)
+        private static let inclusionTimeout = Duration.seconds(60)
 
         @OptionGroup var message: Message
 
@@ -134,7 +134,7 @@ struct AppCommand: AsyncParsableCommand {
         }
 
         private func receipt(of hash: Hash32, _ node: RPCClient) async throws -> JSON {
-            let end = ContinuousClock.now + Self.patience
+            let end = ContinuousClock.now + Self.inclusionTimeout
             while ContinuousClock.now < end {
                 let receipt = try await node.call("eth_getTransactionReceipt", ["\(hash)"]).json
                 if receipt != .null { return receipt }
