@@ -1,6 +1,7 @@
 import Chain
 import Primitives
 import RLP
+import Storage
 import Trie
 
 /// The trie entries of a range response. The proof verifies that the keys ascend.
