@@ -8,8 +8,9 @@ from part import Result, Status
 def times(results: list[Result]) -> list[str]:
     """Returns a table of the parts that ran, slowest first."""
     ran = sorted((result for result in results if result.status is not Status.NOT_RUN), key=lambda result: -result.elapsed)
-    return [f"{'part':32}{'result':12}{'elapsed':>9}{'CPU':>9}{'tests':>7}"] + [
-        f"{each.name:32}{each.status.value:12}{each.elapsed:7.0f} s{each.cpu:7.0f} s{each.swift_tests or '':>7}".rstrip()
+    width = max([30, *(len(each.name) for each in ran)]) + 2
+    return [f"{'part':{width}}{'result':12}{'elapsed':>9}{'CPU':>9}{'tests':>7}"] + [
+        f"{each.name:{width}}{each.status.value:12}{each.elapsed:7.0f} s{each.cpu:7.0f} s{each.swift_tests or '':>7}".rstrip()
         for each in ran
     ]
 
