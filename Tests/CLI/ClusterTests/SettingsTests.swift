@@ -204,6 +204,7 @@ struct SettingsTests {
             "--port 30303 and --http.port 8545 are in use, perhaps by another node: stop that node, or choose another port with "
                 + "--port 30305 --http.port 8546"
         ),
+        ([8545, 8545], [8545], "--port and --http.port are both 8545: give each its own port"),
     ]
 
     @Test(arguments: ports)

@@ -10,7 +10,7 @@ struct ChosenPort: Hashable {
     var isUDP = false
 }
 
-/// The error for ports that other processes use. It lists all of them with their options, and suggests free ones.
+/// The error for ports that are in use. It lists all of them with their options, and suggests free ones.
 struct TakenPorts: Error, CustomStringConvertible {
     let description: String
 
@@ -30,6 +30,13 @@ struct TakenPorts: Error, CustomStringConvertible {
         case RPCServerError.portInUse(_, let port): taken = UInt16(clamping: port)
         default: return nil
         }
+        for isUDP in [false, true] {
+            let names = chosen.filter { $0.port == taken && $0.isUDP == isUDP }.map(\.option)
+            if names.count > 1 {
+                self.init(description: "\(names[0]) and \(names[1]) are both \(taken): give each its own port")
+                return
+            }
+        }
         var options: [ChosenPort] = []
         // The earlier ports are skipped, because the node has bound them successfully.
         for port in chosen.drop(while: { $0.port != taken })
@@ -40,6 +47,8 @@ struct TakenPorts: Error, CustomStringConvertible {
         guard !options.isEmpty else { return nil }
         self.init(options, avoiding: Set(chosen.map(\.port)), isFree)
     }
+
+    private init(description: String) { self.description = description }
 
     private init(_ taken: [ChosenPort], avoiding chosen: Set<UInt16>, _ isFree: (ChosenPort) -> Bool) {
         var used = chosen
