@@ -6,7 +6,7 @@
 In page.md, {FILE > NAME > FIELD} stands for a figure in Results/FILE.json. Without a FIELD it is the value with its unit. In the
 results of `starling compare --json`, which have no names, NAME is a list such as method=kademlia, dead=0. A FIELD can end in a unit:
 {propagation > policy=mesh > bytesPerNode kB}. The FIELD lastRelease is the last release's value with its unit, or nothing if the
-run had none. {processors} says what each result was measured on.
+run had none. {processors} names the processors that the results were measured on.
 """
 
 import json
@@ -73,13 +73,10 @@ def lacking(file: str, entries: list[dict[str, Any]]) -> list[str]:
 
 
 def processors() -> str:
-    """The results by the processor that they were measured on."""
-    groups: dict[str, list[str]] = {}
-    for path in sorted(RESULTS.glob("*.json")):
-        content = json.loads(path.read_text(encoding="utf-8"))
-        if isinstance(content, dict) and "processor" in content:
-            groups.setdefault(content["processor"], []).append(path.stem)
-    return "\n".join(f"- {name}: {', '.join(files)}" for name, files in sorted(groups.items()))
+    """The models of the processors that the results were measured on."""
+    contents = [json.loads(path.read_text(encoding="utf-8")) for path in RESULTS.glob("*.json")]
+    models = {content["processor"].split(" (family")[0] for content in contents if "processor" in content}
+    return " and ".join(sorted(models))
 
 
 def page() -> str:

@@ -272,7 +272,7 @@ struct ValidatorTests {
         #expect(try validators.goOn(2, limit: .seconds(60)), "\(validators.heights)")
     }
 
-    /// These seeds were found by running thousands (docs/FIGURES.md): their networks stood still for half a minute or longer.
+    /// These seeds, out of thousands, stalled their networks for half a minute or longer.
     @Test(
         "one chain, and soon new blocks after partitions and power cuts",
         arguments: [6, 126, 551, 1485, 1689, 1792, 5663, 9933] as [UInt64])

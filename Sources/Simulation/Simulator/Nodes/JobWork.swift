@@ -1,4 +1,4 @@
-/// The work that a job has done, and its virtual duration, calibrated on the machine of docs/FIGURES.md.
+/// The work that a job has done, and its virtual duration, calibrated on a two-core machine.
 struct JobWork {
     /// The number of keys recovered from signatures.
     var recoveries = 0
