@@ -188,6 +188,19 @@ struct StateDownloaderTests {
         #expect(steps.count > 2 && Set(steps.values).count == steps.count, "\(steps)")
     }
 
+    @Test("a descent isn't progress after a pass with nodes but no leaf, until a leaf arrives")
+    func repeatedDescent() {
+        var healing = HealingStrategy()
+        // No peer answered in this pass.
+        healing.passEnded(changes: 0)
+        var answers = [healing.received(nodes: 1, changes: 0)]
+        healing.passEnded(changes: 0)
+        answers.append(healing.received(nodes: 1, changes: 0))
+        answers.append(healing.received(nodes: 1, changes: 1))
+        answers.append(healing.received(nodes: 1, changes: 0))
+        #expect(answers == [true, false, true, true])
+    }
+
     @Test("a peer that lacks an old state is asked for a newer one at once")
     func absentOldState() throws {
         var source = try StateSource(seed: 1)

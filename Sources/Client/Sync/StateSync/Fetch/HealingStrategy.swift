@@ -37,12 +37,23 @@ struct HealingStrategy: Sendable {
     /// When the lists were first found unusable with only snap/2 peers connected. Progress resets it to nil, and so
     /// does a snap/1 peer, whether or not it serves trie nodes.
     private(set) var stuckSince: Instant?
-    /// Whether the last healing pass ended before it reached a changed leaf.
-    var hadEmptyPass: Bool = false
+    /// Whether the current healing pass has received a trie node.
+    private var hasNodes: Bool = false
+    /// Whether a pass has received trie nodes but no changed leaf, and no such leaf has arrived since.
+    private var hadEmptyPass: Bool = false
 
-    /// Whether a response only repeats the last pass's descent from the root, and so isn't progress.
-    func isRepetition(_ check: StateCheck) -> Bool {
-        hadEmptyPass && check.counts.nodes > 0 && check.changes.count == 0
+    /// Records a valid response, and returns whether it is progress. A descent from the root that only repeats an
+    /// earlier pass isn't.
+    mutating func received(nodes: UInt64, changes: Int) -> Bool {
+        if nodes > 0 { hasNodes = true }
+        if changes > 0 { hadEmptyPass = false }
+        return nodes == 0 || !hadEmptyPass
+    }
+
+    /// Records the end of a healing pass that found this many changed leaves.
+    mutating func passEnded(changes: Int) {
+        if hasNodes, changes == 0 { hadEmptyPass = true }
+        hasNodes = false
     }
 
     func deadline(after now: Instant) -> Instant? {

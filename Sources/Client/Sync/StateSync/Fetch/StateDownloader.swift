@@ -319,7 +319,9 @@ public struct StateDownloader: Sendable {
                     by: peer.violating("the data doesn't match the state root", in: message, of: "snap")))
             peers[peer.connection]?.pause(now: now)
         }
-        if check.verdict == .valid, !healing.isRepetition(check) { steps += 1 }
+        if check.verdict == .valid, healing.received(nodes: check.counts.nodes, changes: check.changes.count) {
+            steps += 1
+        }
         if let progress { self.progress = progress + check.counts }
         // Peers may have served nothing for the first pivot.
         if checking == 0 { since = progress?.since }
@@ -368,7 +370,8 @@ public struct StateDownloader: Sendable {
             phase = .building(StateScan())
             outbox.append(.run(StateTask(work: .useProofTries(progress, pivots))))
         case .comparing(hasBegun: true) where parts.isEmpty || isFull:
-            (phase, healing.hadEmptyPass) = (.changing, changes.count == 0)
+            phase = .changing
+            healing.passEnded(changes: changes.count)
             parts.compareTries(of: nil)
             outbox.append(.run(StateTask(work: .change(changes, progress, pivots))))
         case .idle, .opening, .fetching, .building, .comparing, .changing, .failed: break
