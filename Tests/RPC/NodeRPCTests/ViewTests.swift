@@ -99,6 +99,14 @@ struct ViewTests {
         }
     }
 
+    @Test("a node that finds its first peer between two samples may have synced, but one without peers hasn't")
+    func syncBetweenSamples() {
+        let answers = [(0, 0), (0, 3), (3, 3)].map { NodeHistory.staysInSync(from: (false, $0), to: (false, $1)) }
+        #expect(answers == [true, false, true])
+        #expect(!NodeHistory.staysInSync(from: (true, 3), to: (false, 3)))
+        #expect(!NodeHistory.staysInSync(from: (false, 3), to: (true, 3)))
+    }
+
     @Test("a node that stands still says what is wrong, and doesn't say that it downloads")
     func standingStill() async throws {
         let node = try TestNode()

@@ -57,7 +57,9 @@ package final class NodeHistory: Sendable {
         let (node, chain) = try await context.snapshot()
         let (last, folder) = (newest(1).last, context.node.profile.databaseFolder)
         let (head, isSyncing) = (chain.status.head.number, chain.status.sync != nil)
-        let isInSync = !isSyncing && last?.isSyncing == false
+        let isInSync =
+            last.map { Self.staysInSync(from: ($0.isSyncing, $0.peers), to: (isSyncing, node.status.peerCount)) }
+            ?? false
         let (transactions, disk) = try await context.read(.monitoring) { (chain) throws(RPCError) in
             (
                 try Self.transactions(after: last?.head ?? head, upTo: head, isInSync: isInSync, chain),
@@ -71,9 +73,14 @@ package final class NodeHistory: Sendable {
             traffic: node.sockets.traffic, disk: disk)
     }
 
+    /// Whether a node was in sync between two samples. One that has just found its first peer may have synced in between.
+    static func staysInSync(from last: (isSyncing: Bool, peers: Int), to next: (isSyncing: Bool, peers: Int)) -> Bool {
+        !last.isSyncing && !next.isSyncing && (last.peers > 0 || next.peers == 0)
+    }
+
     /// Counts the transactions in the canonical blocks after `last`.
     ///
-    /// - Parameter isInSync: whether the node was in sync at both samples.
+    /// - Parameter isInSync: whether the node was in sync between the two samples.
     static func transactions(
         after last: UInt64, upTo head: UInt64, isInSync: Bool, _ chain: ChainReader
     ) throws(RPCError) -> UInt64 {
