@@ -220,6 +220,12 @@ struct SettingsTests {
         #expect(TakenPorts(NodeServiceError.notRunning, among: ports) { _ in true } == nil)
     }
 
+    @Test func torrentPortClashesWithAnotherOption() throws {
+        let ports = try NodeCommand.parse(["--torrent.port", "8545"]).ports
+        let message = TakenPorts(RPCServerError.portInUse(host: "127.0.0.1", port: 8545), among: ports) { _ in true }
+        #expect(message?.description == "--torrent.port and --http.port are both 8545: give each its own port")
+    }
+
     /// A node would report a test's variable as a misspelled option, if it inherited one with its own prefix.
     @Test func allOtherVariablesAreKnown() throws {
         let root = TestVectors.repository

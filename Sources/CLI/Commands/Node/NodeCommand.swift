@@ -79,6 +79,10 @@ struct NodeCommand: AsyncParsableCommand {
         }
         if let port = transports.quicPort { ports.append(ChosenPort(option: "--quic.port", port: port, isUDP: true)) }
         if let port = transports.browserPort { ports.append(ChosenPort(option: "--browser.port", port: port)) }
+        if usesTorrents {
+            let port = torrent.port ?? TorrentFlags.defaultPort
+            ports += [false, true].map { ChosenPort(option: "--torrent.port", port: port, isUDP: $0) }
+        }
         if let port = engine.port { ports.append(ChosenPort(option: "--engine-port", port: port)) }
         if let port = metrics.ownPort?.port { ports.append(ChosenPort(option: "--metrics.port", port: port)) }
         if let port = webSocket.ownPort(beside: http) { ports.append(ChosenPort(option: "--ws.port", port: port)) }
