@@ -201,6 +201,13 @@ struct StateDownloaderTests {
         #expect(answers == [true, false, true, true])
     }
 
+    @Test("a bulk load is due after a quarter of the loaded data, but after 32 MiB at least and 256 MiB at most")
+    func bulkLoads() {
+        var schedule = BulkLoadSchedule()
+        let answers = [32, 368, 100, 1, 4_000, 256, 1].map { schedule.stage(bytes: $0 << 20) }
+        #expect(answers == [false, true, false, true, true, false, true])
+    }
+
     @Test("a peer that lacks an old state is asked for a newer one at once")
     func absentOldState() throws {
         var source = try StateSource(seed: 1)

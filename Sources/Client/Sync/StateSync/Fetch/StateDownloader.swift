@@ -59,9 +59,6 @@ public struct StateDownloader: Sendable {
     private static let maxPivots = 8
     /// Requests pause while this many responses are being checked, because peers may be faster than this node.
     private static let maxChecking = 2
-    /// The bounds of the threshold at which staged accounts and slots are bulk-loaded, in bytes. The threshold is a
-    /// quarter of the data loaded so far, so that the number of files grows slowly.
-    private static let maxStaged = 32 << 20...256 << 20
     private static let timeout = Duration.seconds(15)
     private static let diskPause = Duration.seconds(10)
 
@@ -74,8 +71,7 @@ public struct StateDownloader: Sendable {
     private var late = LateRequests()
     /// The number of responses that are being checked, plus one during a bulk load.
     private var checking = 0
-    /// The size of the accounts and slots that were bulk-loaded, and of those staged since.
-    private var bytes = (loaded: 0, staged: 0)
+    private var bulkLoads: BulkLoadSchedule = .init()
     private var progress: StateProgress?
     /// The block after which healing may need access lists (`StateProgress.since`); nil if there is none yet. The owner
     /// must not prune the history from this block on.
@@ -330,9 +326,7 @@ public struct StateDownloader: Sendable {
         parts.add(stale: check.stale)
         changes.add(check.changes)
         missingSlots.merge(check.estimate)
-        bytes.staged += check.stagedBytes
-        if bytes.staged > min(Self.maxStaged.upperBound, max(Self.maxStaged.lowerBound, bytes.loaded / 4)) {
-            bytes = (bytes.loaded + bytes.staged, 0)
+        if bulkLoads.stage(bytes: check.stagedBytes) {
             checking += 1
             outbox.append(.run(StateTask(work: .load)))
         }
