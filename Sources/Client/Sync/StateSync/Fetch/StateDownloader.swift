@@ -71,13 +71,13 @@ public struct StateDownloader: Sendable {
     private var late = LateRequests()
     /// The number of responses that are being checked, plus one during a bulk load.
     private var checking = 0
-    private var bulkLoads: BulkLoadSchedule = .init()
+    private var bulkLoads = BulkLoadSchedule()
     private var progress: StateProgress?
     /// The block after which healing may need access lists (`StateProgress.since`); nil if there is none yet. The owner
     /// must not prune the history from this block on.
     public private(set) var since: BlockID?
     private var changes = StateChanges()
-    private var missingSlots: SlotEstimate = SlotEstimate()
+    private var missingSlots = SlotEstimate()
     private var healing = HealingStrategy()
     /// Counts useful responses and finished steps, so that a stall can be detected.
     private var steps: UInt64 = 0
