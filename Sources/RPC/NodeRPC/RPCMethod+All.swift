@@ -238,7 +238,7 @@ private let referenceHead: String = """
     | Duration of an EVM call, including queueing | 30 seconds, or twice `--rpc.evmtimeout` if that is longer. A slower call fails with error -32002 |
     | Duration of any other call, including queueing | 30 seconds. A slower call fails with error -32002 |
     | Duration of a batch | 30 seconds, or twice `--rpc.evmtimeout` if that is longer. Calls that haven't started by then fail with error -32002 |
-    | Size of a request | 5 MiB (`node --rpc.max-request-size`). A larger request gets HTTP status 413, or WebSocket close code 1009 |
+    | Size of a request | 5 MiB (`--rpc.max-request-size`). A larger request gets HTTP status 413, or WebSocket close code 1009 |
     | Memory of queued calls | 64 MB for each kind of call. Beyond that, calls fail with error -32005 |
     | Gas per call | 50 million (`--rpc.gascap`) |
     | EVM time | 5 seconds per call (`--rpc.evmtimeout`); 5 seconds per transaction in a trace |

@@ -46,7 +46,8 @@ struct OperatorOptionsTests {
     }
 
     @Test func theRequestSizeHasADefaultAndARange() throws {
-        #expect(try ["--hoodi", "--rpc.max-request-size 17"].map { try node($0).http.maxRequestMiB } == [5, 17])
+        #expect(
+            try ["--hoodi", "--rpc.max-request-size 17"].map { try node($0).http.requestSize.mebibytes } == [5, 17])
         for size in [0, 65, Int.max] {
             #expect(throws: (any Error).self) { try node("--rpc.max-request-size \(size)") }
         }

@@ -71,13 +71,16 @@ struct SingleNodeTests {
         #expect(problems.contains("0 peers, at least 1 required") == (count > 1))
     }
 
-    @Test func theDevNodeAppliesTheEVMTimeout() async throws {
+    @Test func theDevNodeAppliesTheEVMTimeoutAndRequestSize() async throws {
         let log = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID())")
         defer { try? FileManager.default.removeItem(at: log) }
         let port = try FreePorts.find(1)[0]
         let process = try NodeProcess(
             executable: LocalClusterTests.executable,
-            arguments: ["dev", "--port", "\(port)", "--rpc.evmtimeout", "1ms", "--until-stdin-closes"], log: log.path)
+            arguments: [
+                "dev", "--port", "\(port)", "--rpc.evmtimeout", "1ms", "--rpc.max-request-size", "8",
+                "--until-stdin-closes",
+            ], log: log.path)
         defer { process.kill() }
         let client = RPCClient(url: try #require(URL(string: "http://127.0.0.1:\(port)")))
         while (try? await client.call("eth_blockNumber")) == nil {
@@ -89,5 +92,7 @@ struct SingleNodeTests {
             try await client.call("eth_call", json: [["data": "0x5b5f56"]])
         }
         #expect(error?.description.contains("execution aborted (timeout = 1ms)") == true, "\(error?.description ?? "")")
+        // The default limit is 5 MiB.
+        _ = try await client.call("web3_sha3", json: [.string("0x" + String(repeating: "00", count: 3 << 20))])
     }
 }

@@ -296,7 +296,7 @@ struct NodeRun {
         options.isReadOnly = http.isReadOnly
         options.allowedHosts = HTTPOptions.list(http.virtualHosts)
         options.gasCap = http.gasCap
-        options.maxBodyBytes = http.maxRequestMiB << 20
+        options.maxBodyBytes = http.requestSize.bytes
         options.callTime = http.evmTimeout.duration
         let (logger, most) = (log.logger, options.maxConnections)
         return RPCServer(

@@ -79,6 +79,7 @@ struct DevCommand: AsyncParsableCommand {
     var datadir: String?
 
     @OptionGroup(section: nil) var cors: CORSOption
+    @OptionGroup(section: nil) var requestSize: RequestSizeOption
     @OptionGroup(section: nil) var evmTimeout: EVMTimeoutOption
     @OptionGroup(section: nil) var applications: ApplicationOptions
     @OptionGroup(section: nil) var config: ConfigOptions

@@ -114,6 +114,7 @@ struct DevRun {
         // All namespaces are enabled for every client, because tests need them.
         options.namespaces = RPCMethod.namespaces + RPCMethod.developmentNamespaces
         options.allowedOrigins = command.cors.origins
+        options.maxBodyBytes = command.requestSize.bytes
         options.callTime = command.evmTimeout.duration
         // Containers and other machines use host names that aren't known here.
         if IPAddress(command.host)?.isLoopback != true, command.host != "localhost" { options.allowedHosts = ["*"] }

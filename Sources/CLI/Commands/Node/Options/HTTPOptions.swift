@@ -42,11 +42,7 @@ struct HTTPOptions: ParsableArguments {
     @Option("rpc.gascap", value: "gas", help: "Gas cap of eth_call and similar methods; 0 for no limit.")
     var gasCap = RPCOptions().gasCap
 
-    @Option(
-        "rpc.max-request-size", value: "MiB",
-        help: "Maximum size of a JSON-RPC request, from 1 to 64. With 17, debug_traceBlock accepts any block.")
-    var maxRequestMiB: Int = RPCOptions().maxBodyBytes >> 20
-
+    @OptionGroup(section: nil) var requestSize: RequestSizeOption
     @OptionGroup(section: nil) var evmTimeout: EVMTimeoutOption
 
     @Flag(
@@ -72,9 +68,6 @@ struct HTTPOptions: ParsableArguments {
     func validate() throws {
         try Self.validate(api: api, of: "--http.api")
         guard secretFile != "" else { throw ValidationError("--rpc.jwtsecret is empty; name a file") }
-        guard (1...64).contains(maxRequestMiB) else {
-            throw ValidationError("--rpc.max-request-size must be from 1 to 64")
-        }
     }
 
     /// As in go-ethereum, `engine` is accepted, but served only on the authenticated port.

@@ -20,6 +20,20 @@ struct EVMTimeoutOption: ParsableArguments {
     }
 }
 
+/// The `--rpc.max-request-size` option of `node` and `dev`.
+struct RequestSizeOption: ParsableArguments {
+    @Option(
+        "rpc.max-request-size", value: "MiB",
+        help: "Maximum size of a JSON-RPC request, from 1 to 64. With 17, debug_traceBlock accepts any block.")
+    var mebibytes: Int = RPCOptions().maxBodyBytes >> 20
+
+    var bytes: Int { mebibytes << 20 }
+
+    func validate() throws {
+        guard (1...64).contains(mebibytes) else { throw ValidationError("--rpc.max-request-size must be from 1 to 64") }
+    }
+}
+
 /// The `--http.corsdomain` option of `node` and `dev`.
 struct CORSOption: ParsableArguments {
     @Option(
