@@ -2,7 +2,7 @@ import StarlingAssets
 
 /// The version and client id of this program.
 enum Version {
-    static let text = "0.3.0"
+    static let text = "0.4.0"
 
     /// The version with the commit that the program was built from, for `--version`.
     static var full: String {
