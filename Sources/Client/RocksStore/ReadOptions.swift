@@ -34,6 +34,11 @@ final class ReadOptions: @unchecked Sendable {
         upperBound?.deallocate()
     }
 
+    /// Whether a key precedes the end of scans.
+    func includes(_ key: [UInt8]) -> Bool {
+        upperBound.map { key.lexicographicallyPrecedes(UnsafeRawBufferPointer($0)) } ?? true
+    }
+
     /// Returns options whose scans end after the last key that starts with `prefix`.
     func limited(to prefix: [UInt8]) -> ReadOptions {
         guard let last: Int = prefix.lastIndex(where: { $0 != .max }) else { return self }

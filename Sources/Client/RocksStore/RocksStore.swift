@@ -28,6 +28,7 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
     let columns: [Column: OpaquePointer]
     /// The column family `default`, which RocksDB requires. It stores the number of the last batch.
     let ownTable: RocksTable
+    private let boundaries: [Column: FileBoundaries.Cache]
     private let reading: ReadOptions
     private let writing: OpaquePointer
     private let writingDurably: OpaquePointer
@@ -145,6 +146,7 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
         var columns: [Column: OpaquePointer] = [:]
         for case (let column?, let handle?) in handles { columns[column] = handle }
         self.columns = columns
+        boundaries = columns.mapValues { _ in FileBoundaries.Cache() }
         self.ownTable = ownTable
         self.options = options
         rows = RowCache(bytes: options.cacheShares.rows, columns: Array(columns.keys))
@@ -283,8 +285,10 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
         try enter()
         defer { gate.leave() }
         guard has(column) else { return }
+        let table = table(column)
+        guard let files = boundaries[column] else { preconditionFailure("each open table has boundaries") }
         try readFailures.counting { () throws(StorageError) in
-            try table(column).scan(from: start, reverse: reverse, limit: limit, options, body)
+            try table.scan(from: start, reverse: reverse, limit: limit, options, files, body)
         }
     }
 }

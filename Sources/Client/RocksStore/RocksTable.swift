@@ -14,6 +14,9 @@ struct RocksTable {
     /// The number of files in level 0.
     var uncompactedFiles: Int { text("num-files-at-level0").flatMap { Int($0) } ?? 0 }
 
+    /// A number that changes whenever the table's files do.
+    var fileVersion: UInt64 { property("current-super-version-number") }
+
     /// The estimated number of entries.
     var entries: UInt64 {
         property("num-entries-active-mem-table") + property("num-entries-imm-mem-tables") + entriesInFiles
@@ -35,32 +38,52 @@ struct RocksTable {
     /// again. A longer scan reads each block once, so caching would only evict other blocks.
     private static let maxCachedScan: Int = 1 << 17
 
+    /// Every scan goes through this method.
+    ///
+    /// If RocksDB 7.8 can't read a file that an iterator steps into, it drops the error, and continues without that file's level
+    /// (facebook/rocksdb#11782). A seek does report the error. So the iterator seeks to each file boundary before it passes on a
+    /// key beyond it, or ends.
     func scan(
-        from start: [UInt8]?, reverse: Bool, limit: Int, _ options: ReadOptions,
+        from start: [UInt8]?, reverse: Bool, limit: Int, _ options: ReadOptions, _ files: FileBoundaries.Cache,
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {
         let chosen = limit <= Self.maxCachedScan ? options.short : options.long
         let iterator = rocksdb_create_iterator_cf(database, chosen, handle)
         // The iterator refers to the options' upper bound.
         defer { withExtendedLifetime(options) { rocksdb_iter_destroy(iterator) } }
-        switch (start, reverse) {
-        case (let start?, false): start.withChars { rocksdb_iter_seek(iterator, $0, start.count) }
-        case (let start?, true): start.withChars { rocksdb_iter_seek_for_prev(iterator, $0, start.count) }
-        case (nil, false): rocksdb_iter_seek_to_first(iterator)
-        case (nil, true): rocksdb_iter_seek_to_last(iterator)
+        func seek(_ key: [UInt8]) {
+            key.withChars {
+                reverse
+                    ? rocksdb_iter_seek_for_prev(iterator, $0, key.count) : rocksdb_iter_seek(iterator, $0, key.count)
+            }
+        }
+        var boundaries = files.boundaries(of: self).keys(after: start, reverse: reverse)
+        if let start {
+            seek(start)
+        } else {
+            reverse ? rocksdb_iter_seek_to_last(iterator) : rocksdb_iter_seek_to_first(iterator)
         }
         var left = limit
-        while left > 0, rocksdb_iter_valid(iterator) != 0 {
+        while left > 0 {
+            guard rocksdb_iter_valid(iterator) != 0 else {
+                // An iterator becomes invalid at an error as well as at its end.
+                try RocksStore.checked { rocksdb_iter_get_error(iterator, $0) }
+                guard let boundary = boundaries.popFirst(), options.includes(boundary) else { return }
+                seek(boundary)
+                continue
+            }
             var count = 0
-            let key = rocksdb_iter_key(iterator, &count)
-            let keyBytes = UnsafeRawBufferPointer(start: key, count: count)
+            let keyStart = rocksdb_iter_key(iterator, &count)
+            let key = UnsafeRawBufferPointer(start: keyStart, count: count)
+            if let boundary = boundaries.first, FileBoundaries.isReached(boundary, by: key, reverse: reverse) {
+                seek(boundaries.removeFirst())
+                continue
+            }
             let value = rocksdb_iter_value(iterator, &count)
             left -= 1
-            guard body(keyBytes, UnsafeRawBufferPointer(start: value, count: count)), left > 0 else { return }
+            guard body(key, UnsafeRawBufferPointer(start: value, count: count)), left > 0 else { return }
             if reverse { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
         }
-        // An iterator becomes invalid at an error as well as at its end.
-        try RocksStore.checked { rocksdb_iter_get_error(iterator, $0) }
     }
 
     /// Reads all entries, including those under range tombstones, which compactions still read.
