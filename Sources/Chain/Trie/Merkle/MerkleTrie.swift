@@ -104,7 +104,8 @@ public struct MerkleTrie: Sendable {
             let index = position.index
             guard index != 0 else { break }
             if arena[index].kind == .unresolved {
-                try read(index, at: TriePath(Array(key), count: position.at - start), expecting: old)
+                let path = TriePath(Array(key), count: position.at - start)
+                try read(index, under: position.link, at: path, expecting: old)
                 continue
             }
             // The child of an extension is always a branch, which `descend` passes.
@@ -191,19 +192,30 @@ extension MerkleTrie {
     mutating func resolve(
         _ index: UInt32, under link: Link, _ path: @autoclosure () -> TriePath, expecting value: [UInt8]? = nil
     ) throws(TrieError) {
-        if arena[index].kind == .unresolved { try read(index, at: path(), expecting: value) }
+        if arena[index].kind == .unresolved { try read(index, under: link, at: path(), expecting: value) }
         // The child of an extension must be a branch; otherwise two different tries could hold the same entries.
         if case .below = link, arena[index].kind != .branch { throw .malformedNode(.invalidValue) }
     }
 
     // Loads a node. If its hash matches the leaf for `path.key` and the expected value, the source isn't read.
-    private mutating func read(_ index: UInt32, at path: TriePath, expecting value: [UInt8]?) throws(TrieError) {
+    private mutating func read(_ index: UInt32, under link: Link, at path: TriePath, expecting value: [UInt8]?)
+        throws(TrieError)
+    {
         let hash = arena.reference(to: index).bytes
-        var encoding = value.map { Self.leaf(path.key, $0, depth: path.count) }
+        var encoding = value.flatMap { mayBeLeaf(under: link) ? Self.leaf(path.key, $0, depth: path.count) : nil }
         if encoding.map({ Keccak256.hash($0) }) != hash { encoding = try source.node(hash, at: path) }
         guard let encoding else { throw .missingNode(hash) }
         do throws(RLPError) { try arena.resolve(index, from: encoding[...]) } catch { throw .malformedNode(error) }
         if stored != nil, arena[index].kind != .leaf { stored?[PackedPath(path.nibbles)] = encoding }
+    }
+
+    /// Whether a node is a leaf often enough to justify computing the leaf's hash. The child of a full branch isn't.
+    private func mayBeLeaf(under link: Link) -> Bool {
+        switch link {
+        case .root: true
+        case .below: false
+        case .child(let slot): arena.children[(slot - slot % 17)...].prefix(16).contains(0)
+        }
     }
 
     @inline(__always)
