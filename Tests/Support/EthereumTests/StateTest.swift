@@ -50,14 +50,16 @@ struct StateTest {
         traces: Bool
     ) throws -> String? {
         var state = start
-        let context = try context(config)
+        var context = try context(config)
+        // As in all clients' runners, the hash of a block is that of its decimal number.
+        for number in context.number - min(context.number, 256)...context.number {
+            context.number = number
+            context.parentHash = number == 0 ? .zero : Keccak256.hash(String(number - 1).utf8)
+            state.enter(context)
+        }
         let fork = config.fork(number: context.number, time: context.timestamp)
         let mustFail = post["expectException"]?.string
         var options = EVMExecutor.Options()
-        // As all clients' runners: no chain is given.
-        options.blockHash = { (number) throws(ExecutionError) in
-            number < context.number && context.number - number <= 256 ? Keccak256.hash(String(number).utf8) : .zero
-        }
         if traces { options.tracer = StepPrinter() }
         var logs: [Log] = []
         do throws(ExecutionError) {

@@ -10,6 +10,7 @@ extension BlockExecutor {
     public func begin(
         on state: inout WorldState, in context: BlockContext, config: ChainConfig
     ) throws(ExecutionError) {
+        state.enter(context)
         try DAOFork.apply(to: &state, in: context, config: config)
         let fork = config.fork(number: context.number, time: context.timestamp)
         // From Amsterdam on, the block access list includes reads (EIP-7928). External executors don't report those,

@@ -66,11 +66,9 @@ extension WorldState {
     /// Returns the result of BLOCKHASH: a block's hash, or zero unless it is one of the 256 blocks before the
     /// context's.
     ///
-    /// - Throws: `storage`.
+    /// - Throws: `storage`, also if the store lacks the context's parent or one of its ancestors.
     public func blockHash(_ number: UInt64, in context: BlockContext) throws(ExecutionError) -> Hash32 {
-        guard number < context.number, context.number - number <= AncestorHashes.maxDepth else { return .zero }
-        return try reading { () throws(StorageError) in
-            try reader.blockHash(number, before: context.parentHash)
-        } ?? .zero
+        var ancestors = ancestors
+        return try reading { () throws(StorageError) in try ancestors.hash(of: number, in: context, reader) }
     }
 }

@@ -8,20 +8,15 @@ import Storage
 final class StateLoan: StateSource {
     private var state = WorldState()
     private let context: BlockContext
-    /// Overrides BLOCKHASH; nil to read the hashes from the store.
-    private let otherBlockHash: ((UInt64) throws(ExecutionError) -> Hash32)?
     /// Why the state couldn't be read.
     private var failure: ExecutionError?
 
-    private init(_ context: BlockContext, _ blockHash: ((UInt64) throws(ExecutionError) -> Hash32)?) {
-        (self.context, otherBlockHash) = (context, blockHash)
-    }
+    private init(_ context: BlockContext) { self.context = context }
 
     static func with<Value>(
-        _ state: inout WorldState, in context: BlockContext,
-        blockHash: ((UInt64) throws(ExecutionError) -> Hash32)? = nil, _ body: (StateLoan) throws(Interruption) -> Value
+        _ state: inout WorldState, in context: BlockContext, _ body: (StateLoan) throws(Interruption) -> Value
     ) throws(ExecutionError) -> Value {
-        let loan = StateLoan(context, blockHash)
+        let loan = StateLoan(context)
         swap(&loan.state, &state)
         defer { swap(&loan.state, &state) }
         do throws(Interruption) {
@@ -53,7 +48,6 @@ final class StateLoan: StateSource {
 
     func blockHash(_ number: UInt64) throws(Interruption) -> Hash32 {
         try reading { () throws(ExecutionError) in
-            if let otherBlockHash { return try otherBlockHash(number) }
             do throws(StorageError) { return try state.ancestors.hash(of: number, in: context, state.reader) } catch {
                 throw .storage(error)
             }

@@ -59,7 +59,7 @@ struct TransactionRun {
         guard let cost, cost <= available else {
             throw .insufficientFunds(required: cost ?? .max, balance: available)
         }
-        return try StateLoan.with(&state, in: context, blockHash: options.blockHash) { (source) throws(Interruption) in
+        return try StateLoan.with(&state, in: context) { (source) throws(Interruption) in
             try run(on: Journal(source, at: fork), options.cachesPrecompiles ? source : nil)
         }
     }

@@ -20,8 +20,6 @@ package struct CallSite {
     var isValidating = false
     /// Whether a transaction's execution gas limit (EIP-8037) applies, because the call prepares a real transaction.
     var limitsExecutionGas: Bool = false
-    /// An override for the BLOCKHASH lookup, for simulated blocks that aren't in the database.
-    var blockHash: ((UInt64) throws(ExecutionError) -> Hash32)?
     /// Collects the `console.log` messages of calls that have no other tracer.
     var console: ConsoleTracer?
     package var limits: CallLimits
@@ -159,7 +157,6 @@ package struct CallSite {
         options.tracer = tracer ?? console
         options.movedPrecompiles = precompiles
         options.blobBaseFee = blobBaseFee
-        options.blockHash = blockHash
         options.maxPrecompileGas = limits.maxPrecompileGas
         let limits = limits
         return try limits.run(within: tracer?.budget) { (isOver) throws(ExecutionError) in

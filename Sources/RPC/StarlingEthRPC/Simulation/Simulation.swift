@@ -27,33 +27,16 @@ struct Simulation {
 
     /// Runs the simulation, and returns the result as JSON text.
     mutating func text() throws(RPCError) -> [UInt8] {
-        let base = site.header
-        let ancestors: StateReader
-        do throws(StateError) {
-            ancestors = try site.chain.store.state(after: base.hash)
-        } catch {
-            throw .internalError(error.description)
-        }
-        var (parent, hashes): (Header, [UInt64: Hash32]) = (base, [base.number: base.hash])
+        var parent = site.header
         var text = [UInt8(ascii: "[")]
         for plan in try plans() {
-            let current = plan.overrides.number ?? parent.number + 1
-            site.blockHash = { [hashes] (number) throws(ExecutionError) in
-                guard number < current, current - number <= 256 else { return .zero }
-                if let hash = hashes[number] { return hash }
-                do throws(StorageError) {
-                    return try ancestors.blockHash(number, before: base.hash) ?? .zero
-                } catch {
-                    throw .storage(error)
-                }
-            }
             var block = SimulatedBlock(plan, after: parent, request, site.config)
             try block.execute(on: &site, gasLeft: &gasLeft, maxBytes: maxBytes - text.count)
             let result = try block.finish(on: &site)
             if text.count > 1 { text.append(UInt8(ascii: ",")) }
             text += result.json.encoded
             guard text.count <= maxBytes else { throw .responseTooLarge }
-            (parent, hashes[result.block.number]) = (result.block.header, result.block.hash)
+            parent = result.block.header
         }
         text.append(UInt8(ascii: "]"))
         return text
