@@ -29,9 +29,9 @@ extension EthNode {
         importer.stateRecovery = chain.state.recovery(configuration, node.store)
         var updater = ChainUpdater(importer: importer, tip: chain.tip, now: node.unixTime)
         updater.transactions = transactions.recent.needed(for: work, head: chain.head, pool: transactions.pool)
-        chain.slowTransactions.removePostponed(from: &updater.transactions, now: node.now)
         (updater.targetGasLimit, updater.includesBlobs) = (configuration.chosenGasLimit, configuration.buildsWithBlobs)
         updater.buildTime = configuration.buildTime
+        chain.applyTimeLimits(to: &updater, for: work, node)
         let job = ChainJob(
             updater: updater, genesis: configuration.genesis, networkID: configuration.networkID,
             senders: transactions.senders, unreadSenders: transactions.local.parked.unreadAddresses,
@@ -98,7 +98,7 @@ extension EthNode {
     private mutating func stateAdvanced(_ result: ChainJobResult) {
         if result.hasRestartedState { node.emit(.stateStopped(StateCatchUp.restartNotice)) }
         if !result.missingBodies.isEmpty { downloads.bodies.fetch(result.missingBodies, now: node.now) }
-        if let error = result.outcome.failure?.error {
+        if let error = result.outcome.failure?.error, result.outcome.timeout == nil {
             node.emit(.blockRejected(number: error.number, hash: error.hash, why: "\(error)"))
         } else if result.stateEnd == .atHead {
             // The accounts of the pool's senders are known now.

@@ -64,7 +64,8 @@ extension ChainEvent {
         case .localTransactions(let report): report
         case .pluginFailed(let fault): fault
         case .engine(let payload): payload
-        case .unknownCommand, .transactionTimedOut, .indexing, .conflictingFinality, .finalizedBlockAbandoned,
+        case .unknownCommand, .transactionTimedOut, .blockTimedOut, .indexing, .conflictingFinality,
+            .finalizedBlockAbandoned,
             .signingResumed:
             self
         }

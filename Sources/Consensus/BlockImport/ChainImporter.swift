@@ -38,6 +38,8 @@ public struct ChainImporter: Sendable {
     /// Whether a consensus client may move the chain to a branch without the finalized block. A rewind to an ancestor
     /// may never remove that block.
     package var mayLeaveFinalized: Bool = false
+    /// The time limit for executing a block; nil for none.
+    package var timeLimit: ImportTimeLimit?
     /// The maximum number of trie nodes, accounts and slots that a side branch keeps in memory: about 100 MB. Beyond it, the
     /// branch's next block replays all changes since the fork.
     var maxCachedState: Int = 500_000
@@ -74,7 +76,9 @@ public struct ChainImporter: Sendable {
         var run = ImportRun(importer: self, known: known, now: now)
         for (index, block) in blocks.enumerated() {
             do throws(ImportError.Reason) {
-                try run.add(rules.stripped(block), durable: durable && index == blocks.count - 1)
+                try run.add(
+                    rules.stripped(block), descendants: blocks[(index + 1)...],
+                    durable: durable && index == blocks.count - 1)
             } catch {
                 let error = ImportError(number: block.number, hash: block.hash, reason: error)
                 run.outcome.failure = ImportFailure(index: index, error: error)
@@ -108,7 +112,6 @@ public struct ChainImporter: Sendable {
         (importer.mayLeaveState, importer.maxCachedState) = (mayLeaveState, maxCachedState)
         let lead = Result { () throws(StateError) -> Bool in
             allowsLead ? try LeadStep.perform(before: block.header, known.pendingDiff, in: chain) : false
-
         }
         var run = ImportRun(importer: importer, known: known, movesHead: false, now: now)
         do throws(ImportError.Reason) {
@@ -139,14 +142,9 @@ public struct ChainImporter: Sendable {
                 try run.setHead(hash, checksRewind: checksRewind)
             }
         } catch {
-            run.outcome.failure = ImportFailure(index: 0, error: importError(error, for: hash))
+            run.outcome.failure = ImportFailure(index: 0, error: ImportError(error, for: hash, in: chain))
         }
         return run.finish()
-    }
-
-    /// Returns the error for a request that names a block by its hash. The number is 0 if the block is unknown.
-    func importError(_ reason: ImportError.Reason, for hash: Hash32) -> ImportError {
-        ImportError(number: (try? chain.number(of: hash)) ?? 0, hash: hash, reason: reason)
     }
 
     /// Moves the state along the canonical chain towards its head, by a limited number of blocks: with an executor by executing stored
@@ -251,6 +249,13 @@ extension BlockExecution {
         if let broken = brokenRule(of: header) { throw .block(broken) }
         guard hasAccessList(of: header) else { throw .header(.brokenRule(.accessListHash)) }
         if outcome.isAccessListTooLarge { throw .header(.brokenRule(.accessListSize)) }
+    }
+}
+
+extension ImportError {
+    /// Creates the error for a request that names a block by its hash. The number is 0 if the block is unknown.
+    init(_ reason: Reason, for hash: Hash32, in chain: ChainStore) {
+        self.init(number: (try? chain.number(of: hash)) ?? 0, hash: hash, reason: reason)
     }
 }
 

@@ -9,17 +9,17 @@ package struct ChainTip: Sendable {
     /// The maximum number of cached results for blocks that were built or judged but not committed: the proposals of a
     /// few rounds.
     private static let maxExecutions: Int = 4
-    /// After this many updates, about 64 slots, an unused side state is released, with its snapshot of the database.
-    private static let maxSideAge: Int = 256
+    /// After this many updates, about 64 slots, an unused `keptState` is released, with its snapshot of the database.
+    private static let maxKeptAge: Int = 256
 
     package private(set) var head: ChainHead
     package private(set) var finality: Finalities
     /// The results of executing blocks that were built or judged since the head last changed.
     private(set) var executions: [BlockExecution] = []
-    /// The state after the last imported block.
+    /// The state after the last block that was executed on a side branch.
     package private(set) var keptState: KeptState?
-    /// The state after the last block on a side branch, and the number of updates since that block.
-    private(set) var side: (state: KeptState, age: Int)?
+    /// The number of updates since that block.
+    private var keptAge: Int = 0
     /// The state changes of the last executed block, kept until the state tables or the head reach its height.
     private(set) var pendingDiff: PendingDiff?
 
@@ -31,14 +31,13 @@ package struct ChainTip: Sendable {
     package mutating func apply(_ update: ChainUpdate, invalidatesState: Bool = false) {
         if let finality = update.finality { self.finality = finality }
         if let execution = update.execution { executions = executions.suffix(Self.maxExecutions - 1) + [execution] }
-        if let state = update.outcome.state, state.isPinned {
-            side = (state, 0)
-        } else {
-            side = side.flatMap { $0.age < Self.maxSideAge ? ($0.state, $0.age + 1) : nil }
-            keptState = invalidatesState ? nil : update.outcome.state ?? keptState
+        keptAge = update.outcome.state == nil ? keptAge + 1 : 0
+        keptState = invalidatesState || keptAge > Self.maxKeptAge ? nil : update.outcome.state ?? keptState
+        if invalidatesState || update.outcome.hasLedState { pendingDiff = nil }
+        // A child of the tables' block is the likelier next head, so a side branch doesn't displace its changes.
+        if let new = update.outcome.pendingDiff, new.diff.hasNodes || pendingDiff?.diff.hasNodes != true {
+            pendingDiff = new
         }
-        if update.outcome.hasLedState { pendingDiff = nil }
-        pendingDiff = invalidatesState ? nil : update.outcome.pendingDiff ?? pendingDiff
         guard let newHead = update.outcome.newHead else { return }
         head = newHead
         if update.outcome.droppedBlocks > 0 || pendingDiff?.block.number ?? 0 <= head.number { pendingDiff = nil }

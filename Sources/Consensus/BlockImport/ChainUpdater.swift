@@ -10,7 +10,7 @@ package import Storage
 ///
 /// The node runs it in a job, and the consensus fuzzer runs it inline. Both pass the result to `ChainTip.apply`.
 package struct ChainUpdater: Sendable {
-    package let importer: ChainImporter
+    package var importer: ChainImporter
     package let tip: ChainTip
     /// The Unix time.
     package let now: Instant
@@ -33,7 +33,7 @@ package struct ChainUpdater: Sendable {
         var known: ImportKnowledge = ImportKnowledge()
         known.executions = tip.executions
         known.pendingDiff = tip.pendingDiff
-        (known.state, known.sideState) = (tip.keptState, tip.side?.state)
+        known.state = tip.keptState
         known.senders = Dictionary(transactions.map { ($0.transaction.hash, $0.sender) }) { first, _ in first }
         return known
     }
@@ -76,7 +76,7 @@ package struct ChainUpdater: Sendable {
                 update.finality = try? Finalities(reading: store)
                 update.response = .declared(finality, hash, nil)
             } catch {
-                update.response = .declared(finality, hash, importer.importError(error, for: hash))
+                update.response = .declared(finality, hash, ImportError(error, for: hash, in: store))
                 if finality == .finalized, let header = try? store.header(hash) {
                     update.outcome.conflict = try? FinalityConflict(header, in: store)
                 }
@@ -122,7 +122,8 @@ package struct ChainUpdater: Sendable {
         }
     }
 
-    private func timeLimit(after parent: ChainHead) -> Duration {
+    /// The time limit for building a block on `parent`.
+    package func timeLimit(after parent: ChainHead) -> Duration {
         let period =
             importer.config.period(after: parent.number, time: parent.timestamp, initial: importer.rules.period) ?? 0
         return buildTime ?? max(.seconds(1), .seconds(UInt32(clamping: period)) / 2)

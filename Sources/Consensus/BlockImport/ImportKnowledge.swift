@@ -14,10 +14,8 @@ public struct ImportKnowledge: Sendable {
     public var senders: [Hash32: Address] = [:]
     /// The access lists that came with blocks, by block hash. They only guide the prefetcher, so they may be wrong.
     var accessLists: [Hash32: [UInt8]] = [:]
-    /// The state that the last import has kept.
-    package var state: KeptState?
     /// The state that the last import on a side branch has kept.
-    package var sideState: KeptState?
+    package var state: KeptState?
     /// The state changes of a block that an earlier import didn't make the head.
     var pendingDiff: PendingDiff?
 

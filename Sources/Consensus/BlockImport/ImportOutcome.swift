@@ -25,7 +25,9 @@ public struct ImportOutcome: Sendable {
     package var conflict: FinalityConflict?
     /// The number of the finalized block that has left the chain (`ChainImporter.mayLeaveFinalized`).
     package var abandonedFinalized: UInt64?
-    /// The state after the last block, for the next import.
+    /// The time limit that has caused the failure.
+    package var timeout: ImportTimeout?
+    /// The state after the last block that was executed on a side branch, for the next import.
     package var state: KeptState?
     /// The state changes of the last block that was executed and didn't become the head.
     var pendingDiff: PendingDiff?

@@ -18,12 +18,8 @@ struct ImportRun {
     private var head: ChainHead?
     /// The last imported block. The next block usually builds on it.
     private var last: ChainHead?
-    /// The state after `last`; nil if the state tables hold it.
-    private var state: WorldState?
-    /// The state from an earlier run, until this run executes or stores a block.
+    /// The state after the last block that was executed on a side branch.
     private var kept: KeptState?
-    /// `KeptState.isPinned` for `state`.
-    private var isPinned: Bool = false
     /// The background write of replaced trie nodes, which must finish before the next batch.
     private var nodeHistory: NodeHistoryWrite?
 
@@ -32,18 +28,13 @@ struct ImportRun {
         self.movesHead = movesHead
         self.known = known
         self.now = now
-        // A read error is ignored here. It recurs, and is reported, where the data is needed.
-        if let kept = known.state, (try? kept.isRight(in: importer.chain)) ?? false {
-            (last, self.kept) = (kept.block, kept)
-        } else {
-            // Free the stale state in this job rather than on the node's event loop.
-            _ = known.state?.take()
-        }
+        kept = known.state
     }
 
     private var chain: ChainStore { importer.chain }
 
-    mutating func add(_ block: Block, durable: Bool) throws(ImportError.Reason) {
+    /// - Parameter descendants: the unverified blocks that follow, which may lift the time limit.
+    mutating func add(_ block: Block, descendants: ArraySlice<Block> = [], durable: Bool) throws(ImportError.Reason) {
         let current = try currentHead(for: block.header)
         if let (stored, head) = try storedBlock(block.hash) {
             outcome.knownCount += 1
@@ -59,7 +50,7 @@ struct ImportRun {
         }
         try WholeBlockRules(importer).check(block, on: parent, now: now)
         var batch = verified.records
-        let execution = try execute(block, on: parent, author: verified.author)
+        let execution = try execute(block, on: parent, author: verified.author, descendants)
         batch.put(block: block, receipts: execution?.outcome.receipts, totalDifficulty: total)
         if let execution { batch.put(senders: execution.senders, of: block.id) }
         if let list = execution?.outcome.accessList {
@@ -141,9 +132,7 @@ struct ImportRun {
 
     /// The outcome with the net changes of the run.
     consuming func finish() -> ImportOutcome {
-        if outcome.failure == nil, let last, let state, let tables = try? chain.stateHead() {
-            outcome.state = KeptState(state, after: last, tables: tables, isPinned: isPinned)
-        }
+        if kept !== known.state { outcome.state = kept }
         guard outcome.droppedBlocks > 0 else { return outcome }
         let listsAllAdded = outcome.addedTransactions.count < ImportOutcome.maxDroppedTransactions
         if outcome.imported.count == 1, outcome.failure == nil, listsAllAdded {
@@ -203,40 +192,44 @@ struct ImportRun {
     /// Executes the block unless `known` has the result, and checks the result. Returns nil without an executor, and while the
     /// state hasn't reached the parent.
     private mutating func execute(
-        _ block: Block, on parent: ChainHead, author: Address
+        _ block: Block, on parent: ChainHead, author: Address, _ descendants: ArraySlice<Block>
     ) throws(ImportError.Reason) -> BlockExecution? {
         guard let executor = importer.executor else { return nil }
-        var cached: WorldState? = last?.hash == parent.hash ? state ?? kept?.take() : nil
-        (state, kept) = (nil, nil)
         let context = BlockContext(block, author: author, config: importer.config)
         if let done = known.executions.first(where: { $0.isOf(block.header, context: context) }) {
             try done.check(against: block.header)
             return done
         }
-        let tables: Hash32? = try reading { () throws(StorageError) in try chain.stateHead()?.block.hash }
-        if tables == parent.hash || cached?.cachedCount ?? 0 > importer.maxCachedState { cached = nil }
-        if cached == nil { cached = try self.state(after: parent, isInTables: tables == parent.hash) }
-        guard var next = cached.take() else { return nil }
-        let execution = try importer.execute(block, by: executor, on: &next, in: context, known)
-        state = next
-        return execution
+        let isInTables = try reading { () throws(StorageError) in try chain.stateHead()?.block.hash } == parent.hash
+        let earlier = !isInTables && kept?.block == parent.hash ? kept : nil
+        var prepared = earlier?.take(maxCached: importer.maxCachedState)
+        let blockCount = prepared == nil ? 1 : (earlier?.blockCount ?? 0) + 1
+        if prepared == nil { prepared = try state(after: parent, isInTables: isInTables) }
+        guard prepared != nil else { return nil }
+        var timed = TimedExecution(of: block, by: importer)
+        defer { outcome.timeout = timed.timeout }
+        let importer = importer
+        return try timed.run(executor) { [now] () throws(StorageError) in
+            let headers = [block.header] + descendants.prefix(Backing.maxHeaders).map(\.header)
+            return try Backing(verifying: headers, importer, now: now)
+        } attempt: { (executor) throws(ImportError.Reason) in
+            // An abandoned attempt has used up the state.
+            if prepared == nil { prepared = try state(after: parent, isInTables: isInTables) }
+            guard var state = prepared.take() else { throw .execution(.stateNotKept(parent.hash)) }
+            let execution = try importer.execute(block, by: executor, on: &state, in: context, known)
+            if !isInTables { kept = KeptState(state, after: block.hash, blockCount: blockCount) }
+            return execution
+        }
     }
 
-    /// Returns the state after a block. It reads from the live store, which has no other writer during an import, or
-    /// from a snapshot if the state is pinned.
+    /// Returns the state after a block. The tables are read from the live store, which has no other writer during an import.
+    /// Any other state is read from a snapshot, so that it can be kept.
     ///
     /// - Returns: nil if the state may still reach the block (`ChainImporter.advanceState`).
     /// - Throws: `stateNotKept` if the block is too old.
-    private mutating func state(after block: ChainHead, isInTables: Bool) throws(ImportError.Reason) -> WorldState? {
-        // A consensus client may extend a side branch for a long time, block by block.
-        isPinned = importer.mayLeaveState && !movesHead && !isInTables
-        if isPinned, let side = known.sideState, side.block.hash == block.hash, let state = side.take(),
-            state.cachedCount <= importer.maxCachedState
-        {
-            return state
-        }
+    private func state(after block: ChainHead, isInTables: Bool) throws(ImportError.Reason) -> WorldState? {
         let reader = try reading { () throws(StorageError) in
-            try StateReader(after: block.hash, in: isPinned ? try chain.store.snapshot() : chain.store)
+            try StateReader(after: block.hash, in: isInTables ? chain.store : try chain.store.snapshot())
         }
         if let reader, !reader.isArchived { return WorldState(reader) }
         guard try isWithinReach(block.number) || importer.mayLeaveState else {
@@ -294,15 +287,15 @@ struct ImportRun {
             let capacity = ImportOutcome.maxDroppedTransactions - outcome.droppedTransactions.count
             outcome.droppedTransactions += transactions.dropped.prefix(capacity)
             outcome.addedTransactions += transactions.added
-        } else if let diff, !isPinned {
+        } else if let diff {
             let id = BlockID(number: candidate.number, hash: candidate.hash)
             var pending = PendingDiff(block: id, body: body, diff: diff)
             if !movesHead { pending.writeNodeHistory(to: chain.store) }
             outcome.pendingDiff = pending
         }
-        // A block that the store already had wasn't executed, and the state after a new head is in the tables.
-        if diff == nil || move != nil { state = nil }
-        (last, kept) = (candidate, nil)
+        // The state after a new head is in the tables.
+        if move != nil, kept?.block == candidate.hash { _ = kept.take()?.take() }
+        last = candidate
         outcome.imported.append(candidate)
     }
 

@@ -106,13 +106,12 @@ struct StateRun {
         // The chain has returned to a branch that it had left.
         if isKept { return try move(to: next) }
         guard let header else { throw .waiting }
-        var state = try self.state(after: parent)
         var batch = WriteBatch()
         let diff =
             if let executor = importer.executor {
-                try execute(header, on: parent, by: executor, &state, &batch)
+                try execute(header, on: parent, by: executor, &batch)
             } else {
-                try applyAccessList(of: header, to: &state)
+                try applyAccessList(of: header, after: parent)
             }
         do throws(StateError) {
             try chain.put(diff, after: next, parent: parent.hash, isHead: true, into: &batch)
@@ -124,27 +123,36 @@ struct StateRun {
     }
 
     /// Returns the state in the tables. It reads from the live store, which has no other writer meanwhile.
-    private func state(after block: BlockID) throws(StateAdvance.End) -> WorldState {
-        let reader = try reading { () throws(StorageError) in try StateReader(after: block.hash, in: chain.store) }
-        guard let reader else { throw failed(.execution(.stateNotKept(block.hash))) }
+    private func state(after block: BlockID) throws(ImportError.Reason) -> WorldState {
+        let reader: StateReader?
+        do throws(StorageError) { reader = try StateReader(after: block.hash, in: chain.store) } catch {
+            throw .storage(error)
+        }
+        guard let reader else { throw .execution(.stateNotKept(block.hash)) }
         return WorldState(reader)
     }
 
     // MARK: With an executor
 
     private mutating func execute(
-        _ header: Header, on parent: BlockID, by executor: any BlockExecutor, _ state: inout WorldState,
-        _ batch: inout WriteBatch
+        _ header: Header, on parent: BlockID, by executor: any BlockExecutor, _ batch: inout WriteBatch
     ) throws(StateAdvance.End) -> StateDiff {
         let body = try reading { () throws(StorageError) in try chain.body(number: next.number, hash: next.hash) }
         guard let body else { throw try lacking() }
         work += body.transactions.count
+        let block = Block(header: header, body: body)
         let execution: BlockExecution
+        var timed = TimedExecution(of: block, by: importer)
         do throws(ImportError.Reason) {
-            execution = try importer.execute(Block(header: header, body: body), by: executor, on: &state)
+            execution = try timed.run(executor, backing: backing) { (executor) throws(ImportError.Reason) in
+                var state = try state(after: parent)
+                return try importer.execute(block, by: executor, on: &state)
+            }
         } catch {
             let error = ImportError(number: next.number, hash: next.hash, reason: error)
-            throw error.cause == .sender ? refuse(error, on: parent) : .failed(error)
+            let end = error.cause == .sender || timed.timeout != nil ? refuse(error, on: parent) : .failed(error)
+            advance.outcome.timeout = timed.timeout
+            throw end
         }
         batch.put(receipts: execution.outcome.receipts, number: next.number, hash: next.hash)
         batch.put(senders: execution.senders, of: next)
@@ -152,8 +160,19 @@ struct StateRun {
         return execution.state
     }
 
-    /// Removes an invalid block and its descendants from the chain, which they had joined unexecuted. The state is then
-    /// at the head, so a new import of the block executes and rejects it.
+    /// The backing of the next block, by the canonical blocks after it.
+    private func backing() throws(StorageError) -> Backing {
+        var headers: [Header] = []
+        while headers.count < Backing.maxHeaders,
+            let header = try chain.header(number: next.number + UInt64(headers.count))
+        {
+            headers.append(header)
+        }
+        return try Backing(headers, isBest: true, importer)
+    }
+
+    /// Removes an invalid or slow block and its descendants from the chain, which they had joined unexecuted. The state is
+    /// then at the head, so a new import of the block executes it first.
     private mutating func refuse(_ error: ImportError, on parent: BlockID) -> StateAdvance.End {
         let outcome = importer.setHead(parent.hash, pendingDiff: nil, checksRewind: false, now: now)
         // The block may be finalized already. Then the state stays behind, and the node produces no blocks.
@@ -172,7 +191,7 @@ struct StateRun {
 
     // MARK: Without an executor
 
-    private func applyAccessList(of header: Header, to state: inout WorldState) throws(StateAdvance.End) -> StateDiff {
+    private func applyAccessList(of header: Header, after parent: BlockID) throws(StateAdvance.End) -> StateDiff {
         guard header.blockAccessListHash != nil else { throw .lost(.beforeAccessLists) }
         let (rlp, body) = try reading { () throws(StorageError) in
             (try chain.encodedAccessList(next.hash), try chain.encodedBody(next.hash))
@@ -185,6 +204,8 @@ struct StateRun {
         } catch {
             throw .lost(.invalidList(error))
         }
+        var state: WorldState
+        do throws(ImportError.Reason) { state = try self.state(after: parent) } catch { throw failed(error) }
         let diff: StateDiff
         do throws(ExecutionError) {
             try state.apply(list.changes)

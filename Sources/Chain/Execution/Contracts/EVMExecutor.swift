@@ -13,7 +13,7 @@ public struct EVMExecutor: ContractExecutor {
     /// Polled during system calls. JSON-RPC simulations need it, because a state override can replace a system
     /// contract's code.
     package var isSystemCallCancelled: (@Sendable () -> Bool)?
-    /// Whether the time for building the block has run out. No transaction starts after that.
+    /// Whether the time for building or importing the block has run out. No transaction starts after that.
     private var isLate: (@Sendable () -> Bool)?
     /// The time after which a transaction of a new block is abandoned, if its gas doesn't bound it (`mayRunLong`).
     private var transactionTimeout: Duration?
@@ -41,7 +41,8 @@ public struct EVMExecutor: ContractExecutor {
         options.guaranteedGas = guaranteedGas
         // A builder bypasses the cache, so that its execution time predicts that of other nodes, whose caches differ.
         options.cachesPrecompiles = transactionTimeout == nil
-        if let transactionTimeout, transaction.mayRunLong { options.isOver = timer?(transactionTimeout) }
+        // An import has one deadline for all transactions.
+        if transaction.mayRunLong { options.isOver = transactionTimeout.flatMap { timer?($0) } ?? isLate }
         do throws(ExecutionError) {
             return try apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config, options: options)
         } catch {
@@ -120,8 +121,6 @@ public struct EVMExecutor: ContractExecutor {
         package var movedPrecompiles: [Address: Address] = [:]
         /// Overrides the context's blob base fee.
         package var blobBaseFee: UInt256?
-        /// Overrides BLOCKHASH, for simulated blocks whose ancestors aren't all in the store.
-        package var blockHash: ((UInt64) throws(ExecutionError) -> Hash32)?
 
         package init() {}
     }
@@ -144,6 +143,12 @@ extension EVMExecutor: TimedExecutor {
         executor.isLate = timer?(fillTime)
         executor.transactionTimeout = time
         executor.guaranteedGas = RecoveredTransaction.maxBoundingGas
+        return executor
+    }
+
+    package func forImport(within time: Duration) -> any BlockExecutor {
+        var executor = self
+        executor.isLate = timer?(time)
         return executor
     }
 }

@@ -1,4 +1,4 @@
-import Chain
+package import Chain
 
 extension RecoveredTransaction {
     /// The highest gas limit that keeps execution within a few seconds without a timer: about one block of a public
@@ -6,8 +6,16 @@ extension RecoveredTransaction {
     package static let maxBoundingGas: UInt64 = 60_000_000
 
     /// Whether the gas limit is too high to end an infinite loop soon, as is common on free-gas networks. Such a
-    /// transaction needs an additional limit, except when a block is imported.
+    /// transaction needs an additional limit.
     package var mayRunLong: Bool { transaction.gasLimit > Self.maxBoundingGas }
+}
+
+extension BlockBody {
+    /// Whether the transactions' gas limits together are too high to bound the block's execution.
+    package var mayRunLong: Bool {
+        let bound = RecoveredTransaction.maxBoundingGas
+        return transactions.reduce(0) { $0 + min($1.gasLimit, bound + 1) } > bound
+    }
 }
 
 extension ExecutionError {
@@ -18,7 +26,7 @@ extension ExecutionError {
     package static let timedOut: ExecutionError = .refused("it runs longer than the time limit for building a block")
     package static let blockTimeOver: ExecutionError = .refused("the time limit for building the block has passed")
 
-    /// Whether a time limit of `EVMExecutor.forNewBlock` has caused the error.
+    /// Whether a time limit of a `TimedExecutor` has caused the error.
     package var isTimeLimit: Bool {
         if case .inTransaction(_, let error) = self {
             error.isTimeLimit
@@ -33,6 +41,9 @@ package protocol TimedExecutor: BlockExecutor {
     /// Returns the executor for a block in which no transaction starts after `fillTime`. A transaction is abandoned after `time`,
     /// but not before it has used `RecoveredTransaction.maxBoundingGas`.
     func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor
+
+    /// Returns an executor with the same results, which abandons a block once `time` has passed.
+    func forImport(within time: Duration) -> any BlockExecutor
 }
 
 extension BlockExecutor {

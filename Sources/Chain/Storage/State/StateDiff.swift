@@ -21,6 +21,9 @@ public struct StateDiff: Sendable {
     /// Whether the caller writes the replaced trie nodes itself (`WriteBatch.put(nodeHistoryOf:after:)`).
     package var omitsNodeHistory: Bool = false
 
+    /// Whether the diff was computed on the state head, and so has the changed trie nodes.
+    package var hasNodes: Bool { nodes != nil }
+
     /// The number of changed accounts, slots and trie nodes.
     public var count: Int { rows.count + (nodes?.count ?? 0) }
 }

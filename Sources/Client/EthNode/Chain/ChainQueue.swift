@@ -37,6 +37,13 @@ struct ChainQueue: Sendable {
         /// without changing its hash.
         fileprivate var excludesIndexing: Bool { if case .change = self { true } else { false } }
 
+        fileprivate var executesPeersBlocks: Bool {
+            switch self {
+            case .download, .pushed, .state: true
+            case .trusted, .headers, .request, .openState, .change, .closeGap: false
+            }
+        }
+
         /// Whether the work may add receipts or state history below the head.
         fileprivate var completesOldBlocks: Bool {
             switch self {
@@ -69,6 +76,7 @@ struct ChainQueue: Sendable {
     var indexing: BackgroundIndexing = .init()
     var badBlocks = BadBlocks()
     var slowTransactions = SlowTransactions()
+    private var slowBlocks: SlowBlocks = .init()
     /// The first pair of conflicting final blocks that the node has seen since it started.
     private(set) var conflict: FinalityConflict?
     /// Whether the node is stopping, and therefore rejects external requests.
@@ -162,11 +170,20 @@ struct ChainQueue: Sendable {
         return running
     }
 
+    /// Keeps slow transactions and slow blocks from holding up the queue.
+    func applyTimeLimits(to updater: inout ChainUpdater, for work: Work, _ node: ChainContext) {
+        slowTransactions.removePostponed(from: &updater.transactions, now: node.now)
+        // A trusted source or a quorum has already decided on other blocks.
+        guard work.executesPeersBlocks, node.configuration.trust == nil, !node.rules.isFinalAtOnce else { return }
+        updater.importer.timeLimit = slowBlocks.limit(buildTime: updater.timeLimit(after: head), now: node.now)
+    }
+
     /// Records the statistics and the failures of a job.
     mutating func record(_ work: Work, _ result: ChainJobResult, _ pool: TransactionPool, _ node: inout ChainContext) {
         activity.record(work, result, node)
         badBlocks.record(work, result)
         slowTransactions.record(result.update, pool, &node)
+        slowBlocks.record(result.outcome, &node)
         if !result.outcome.imported.isEmpty {
             node.withBranches {
                 $0.imported(result.outcome.imported, finalized: tip.finality.finalized?.number ?? 0, &$1)

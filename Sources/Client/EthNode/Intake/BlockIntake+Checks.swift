@@ -123,6 +123,7 @@ extension BlockIntake {
             orphans.insert(checked)
             let head = PeerHead(hash: block.hash, number: block.number)
             downloader.headChanged(of: peer, to: head, isWanted: true, now: node.now)
+        case (.tooSlowToImport, _): checked.report(.dropped, &node)
         case (_, .clock(let moment)): delay(checked, until: moment, &chain, &node)
         default:
             reject(checked.source, block.header, failure.error, isHeaderValid: checked.totalDifficulty != nil, &node)

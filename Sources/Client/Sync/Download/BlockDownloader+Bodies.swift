@@ -136,8 +136,8 @@ extension BlockDownloader {
             peers[syncPeer.connection]?.hasFutureBlock = true
             end(now, backOff: false)
         case .local:
-            guard case .storage = failure.error.reason else { return end(now, backOff: session?.isBranch == false) }
-            // A full disk isn't the peer's fault, and may be freed at any time, so the back-off doesn't grow.
+            guard failure.error.isTransient else { return end(now, backOff: session?.isBranch == false) }
+            // A full disk or a slow block isn't the peer's fault, so the back-off doesn't grow.
             peers[syncPeer.connection]?.notBefore = now + limits.backOff
             end(now, backOff: false)
         }

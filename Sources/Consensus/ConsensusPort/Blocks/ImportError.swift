@@ -51,6 +51,9 @@ public struct ImportError: Error, Hashable, Sendable {
     /// Vote for it only if a quorum has already done so, since it may be final.
     public var exceedsVotingLimits: Bool { reason == .tooLargeToVote || reason == .tooSlowToVote }
 
+    /// Whether the same block may be imported at any later time: the store has failed, or the time limit has run out.
+    package var isTransient: Bool { if case .storage = reason { true } else { reason == .tooSlowToImport } }
+
     /// The party at fault.
     public var cause: Cause {
         switch reason {
@@ -70,6 +73,7 @@ extension ImportError.Reason {
             "a proposal may have at most \(BlockLimits.maxProposedTransactionBytes >> 20) MiB of transactions, and "
                 + "\(BlockLimits.maxProposedHeaderBytes >> 10) KiB besides them"))
     package static let tooSlowToVote: Self = .execution(.refused("checking the proposal exceeded the time limit"))
+    package static let tooSlowToImport: Self = .execution(.executorFailed("its execution exceeded the time limit"))
 }
 
 extension ExecutionError {

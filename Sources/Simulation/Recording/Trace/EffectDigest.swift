@@ -76,7 +76,8 @@ extension EffectDigest {
         case .capability(let name, let payload):
             switch ChainEvent(payload: payload) {
             case .chain(let event): write(event, to: out.byte(5))
-            case .localTransactions, .pluginFailed, .engine, .unknownCommand, .transactionTimedOut, .indexing,
+            case .localTransactions, .pluginFailed, .engine, .unknownCommand, .transactionTimedOut, .blockTimedOut,
+                .indexing,
                 .conflictingFinality, .finalizedBlockAbandoned, .signingResumed:
                 out.byte(6).put(name)
             }

@@ -3,7 +3,7 @@ package import Execution
 package import Primitives
 import Synchronization
 
-/// The EVM of a simulated node on which contract creations take virtual time. The time limit for building a block applies to it.
+/// The EVM of a simulated node on which contract creations take virtual time. The time limits of blocks apply to it.
 package struct SlowExecutor: TimedExecutor {
     private final class Meter: Sendable {
         let elapsed: Mutex<Duration> = Mutex(.zero)
@@ -37,6 +37,12 @@ package struct SlowExecutor: TimedExecutor {
     package func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor {
         var limited = self
         limited.executor = executor.forFirstAttempt(within: time, fillTime: fillTime)
+        return limited
+    }
+
+    package func forImport(within time: Duration) -> any BlockExecutor {
+        var limited = self
+        limited.executor = (executor as? any TimedExecutor)?.forImport(within: time) ?? executor
         return limited
     }
 

@@ -22,7 +22,8 @@ extension ScenarioRun {
             case .localTransactions(let report): users?.note(report, of: node.index, at: elapsed)
             case .pluginFailed(let fault) where tally.pluginFailure == nil:
                 tally.pluginFailure = "the consensus plugin of \(Roster.name(node.index)) failed: \(fault)"
-            case .pluginFailed, .engine, .unknownCommand, .transactionTimedOut, .indexing, .conflictingFinality,
+            case .pluginFailed, .engine, .unknownCommand, .transactionTimedOut, .blockTimedOut, .indexing,
+                .conflictingFinality,
                 .finalizedBlockAbandoned, .signingResumed:
                 break
             case nil: observe(event, by: node.index, indexes)

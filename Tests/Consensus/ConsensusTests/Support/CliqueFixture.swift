@@ -26,7 +26,7 @@ struct CliqueFixture {
     init(
         signers: String, period: UInt64 = 1, epoch: UInt64 = 30_000, isLondon: Bool = false, fork: Fork? = nil,
         store: any KeyValueStore = MemoryStore(), proposals: [CliqueProposal] = [],
-        sections: [String: ConfigSection] = [:]
+        sections: [String: ConfigSection] = [:], gasLimit: UInt64 = 8_000_000
     ) throws {
         var config = ChainConfig(chainID: 7)
         config.homesteadBlock = 0
@@ -56,7 +56,7 @@ struct CliqueFixture {
         config.clique = CliqueConfig(period: period, epoch: epoch)
         config.sections = sections
         var genesis = Genesis(
-            config: config, gasLimit: 8_000_000, difficulty: 1,
+            config: config, gasLimit: gasLimit, difficulty: 1,
             alloc: funded.map {
                 GenesisAllocation(address: Self.address($0), account: GenesisAccount(balance: Self.ether))
             })

@@ -1,4 +1,5 @@
 import Chain
+import Consensus
 import DevP2P
 import EthCrypto
 import EthNode
@@ -154,6 +155,12 @@ struct NodeLog {
                 .warning, "transaction timed out",
                 "transaction \(hash) from \(sender) exceeded the time limit for building a block; it is left out for \(delay.components.seconds) s"
             )
+        case .blockTimedOut(let timeout, let delay):
+            line = .limited(
+                .warning, "block timed out",
+                "block \(timeout.block.number) (\(timeout.block.hash)) by \(timeout.author) wasn't executed within "
+                    + "\(timeout.time.components.seconds) s; it is tried again in \(delay.components.seconds) s if peers "
+                    + "still follow it, or as soon as a majority has built on it")
         case .conflictingFinality(let conflict): line = .limited(.error, "conflicting finality", "\(conflict)")
         case .finalizedBlockAbandoned(let number):
             line = .limited(

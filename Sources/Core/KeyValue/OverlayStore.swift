@@ -1,10 +1,9 @@
-import KeyValue
 import Synchronization
 
 /// A writable view of a database snapshot. Its writes stay in memory, and never reach the database.
 ///
-/// It is meant for the writes of a single block, because each scan sorts all keys that were written to its column.
-final class OverlayStore: KeyValueStore {
+/// It is meant for the writes of a few blocks, because each scan sorts all keys that were written to its column.
+package final class OverlayStore: KeyValueStore {
     private struct Table {
         /// Nil marks a deleted key.
         var values: [[UInt8]: [UInt8]?] = [:]
@@ -26,16 +25,16 @@ final class OverlayStore: KeyValueStore {
     private let base: any KeyValueReader
     private let tables: Mutex<[Column: Table]> = Mutex([:])
 
-    init(_ base: any KeyValueReader) { self.base = base }
+    package init(_ base: any KeyValueReader) { self.base = base }
 
-    func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
+    package func get(_ key: [UInt8], in column: Column) throws(StorageError) -> [UInt8]? {
         guard let table = tables.withLock({ $0[column] }), table.hides(key) else {
             return try base.get(key, in: column)
         }
         return table.values[key] ?? nil
     }
 
-    func scan(
+    package func scan(
         _ column: Column, from start: [UInt8]?, reverse: Bool, limit: Int, _ body: ([UInt8], [UInt8]) -> Bool
     ) throws(StorageError) {
         guard let table = tables.withLock({ $0[column] }) else {
@@ -61,7 +60,7 @@ final class OverlayStore: KeyValueStore {
         for entry in written { emit(entry.key, entry.value) }
     }
 
-    func write(_ batch: WriteBatch, durable: Bool) {
+    package func write(_ batch: WriteBatch, durable: Bool) {
         tables.withLock { tables in
             for change in batch.changes {
                 switch change {
@@ -77,7 +76,7 @@ final class OverlayStore: KeyValueStore {
         }
     }
 
-    func snapshot() -> any KeyValueReader {
+    package func snapshot() -> any KeyValueReader {
         let copy = OverlayStore(base)
         copy.tables.withLock { $0 = tables.withLock { $0 } }
         return copy
