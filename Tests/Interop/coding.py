@@ -45,6 +45,10 @@ def content(item: bytes) -> bytes:
     return item[slice(*bounds(item))]
 
 
+def decode(item: bytes) -> Item:
+    return [decode(part) for part in split(item)] if item[0] >= 0xC0 else content(item)
+
+
 def split(data: bytes) -> list[bytes]:
     """The items of a list, still encoded."""
     items = []

@@ -57,6 +57,9 @@ def sealed(plain: bytes, remote: bytes) -> bytes:
 class Peer:
     """A session with a node. It claims to have the node's chain."""
 
+    # The message codes of snap in this file are those after eth/69.
+    eth_version = 69
+
     def __init__(self, enode: str, has_txids: bool = False, stream=None) -> None:
         """`stream` replaces the TCP socket."""
         url, key = urlsplit(enode), coincurve.PrivateKey()
@@ -66,7 +69,7 @@ class Peer:
         self.received_bytes = 0
         self.exchange_keys(key, bytes.fromhex(url.username))
         self.is_compressed = False
-        capabilities = [[b"eth", 69], [b"snap", 1]] + [[b"st.txids", 1]] * has_txids
+        capabilities = [[b"eth", self.eth_version], [b"snap", 1]] + [[b"st.txids", 1]] * has_txids
         self.send(HELLO, encode([5, b"measuring peer", capabilities, 0, public(key)]))
         self.expect(HELLO)
         self.is_compressed = True

@@ -3,6 +3,7 @@
 import os
 import shlex
 import subprocess
+import time
 from collections.abc import Callable
 from dataclasses import replace
 
@@ -73,6 +74,10 @@ def geth() -> Part:
     return replace(part, environment={**part.environment, "STARLING_GETH": os.environ.get("TEST_STARLING_GETH", "")})
 
 
+def block_trees(name: str, options: str) -> Part:
+    return interop(name, f"env PYTHONPATH=Tests/Interop {{python}} -m block_trees --starling {{starling}} {options}", 1)
+
+
 def mistakes(name: str, options: str, cores: float) -> Part:
     return RELEASE.script(name, f"Tests/Mistakes/run.py {options} --profile {RELEASE.profile}", cores)
 
@@ -107,6 +112,7 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("resume", run + "resume.py {starling}", WAITS),
         interop("address families", run + "address_families.py {starling}", WAITS, no_routers),
         interop("engine cases", "env PYTHONPATH=Tests/Interop {python} -m engine_cases --starling {starling}", 1),
+        block_trees("block trees", "--seconds 60"),
         RELEASE.script("proof-of-stake chaos", "env -C .build {starling} chaos --consensus pos --seeds 1..6 --jobs 1 --no-shrink"),
         interop("curves", run + "curves.py {starling}", 1),
         RELEASE.script("package", "Tests/Package/run {starling}"),
@@ -164,6 +170,8 @@ def nightly_scripts() -> list[Part]:
         interop("execution fixtures", "Tools/conformance fixtures", 1),
         replace(evm, needs=("conformance build",), uses_network=False),
         mistakes("mistakes", "", 1),
+        # Each day has its own seeds.
+        block_trees("block trees campaign", f"--seconds 600 --seed {int(time.time()) // 86_400 * 1_000}"),
         RELEASE.script("instruction counts", "Tools/bench counts --program {starling}"),
         # This checks that the benchmarks work and that responses are complete. It asserts no time.
         interop("benchmarks", run + "speed.py speed --quick --cache {scratch}/chains --starling {starling} --floor " + FLOOR, 1),

@@ -36,8 +36,11 @@ class BlockServer(Peer):
         while block:
             self.by_hash[block.hash] = self.by_number[block.number] = block
             block = block.parent
-        self.send(BLOCK_RANGE_UPDATE, encode([0, tip.number, tip.hash]))
+        self.announce(tip)
         self.thread = threading.Thread(target=self.serve)
+
+    def announce(self, tip: Block) -> None:
+        self.send(BLOCK_RANGE_UPDATE, encode([0, tip.number, tip.hash]))
 
     def __enter__(self) -> Self:
         self.thread.start()
