@@ -39,7 +39,7 @@ def failure_of(tree: Tree, kind: type, steps: list[tuple], counts: Counter) -> t
                 subject.perform(step)
         subject.perform(("finish",))
     except (AssertionError, RuntimeError, EngineError, *DISCONNECTED) as error:
-        return f"{type(error).__name__}: {error}", done, subject.node.tail()
+        return f"{type(error).__name__}: {error}", done, subject.node.tail(8)
     finally:
         tree.discard(subject.node)
     return None

@@ -23,6 +23,8 @@ class EngineSubject(Subject):
 
     tree: EngineTree
     MODES = ("each", "batch", "side", "side")
+    # How many blocks a step delivers, and how far above the lowest undelivered block it may begin.
+    LENGTHS, LEADS = (1, 1, 2, 3, 5, 20), (2, 6, 1_000)
 
     def __init__(self, tree: EngineTree, counts: Counter) -> None:
         super().__init__(tree, counts)
@@ -80,6 +82,8 @@ class EngineSubject(Subject):
             self.interrupted_delivery(block)
             return self.node.block()["hash"] == data(block.hash)
 
+        # A kill may have left a request half done.
+        self.engine.connection.close()
         if all(one.parent in self.executed for one in self.missing(block)[:1]):
             poll(is_chosen, f"{block} becomes the head")
             self.set_head(block)
@@ -120,6 +124,8 @@ class CliqueSubject(Subject):
     """A node that follows the heaviest chain of its peers."""
 
     MODES = ("gossip", "gossip", "download")
+    # Branches must stay close, because the node ignores those that fall behind.
+    LENGTHS, LEADS = (1, 1, 1, 2, 2, 3, 6), (0, 1, 3)
 
     def __init__(self, tree: Tree, counts: Counter) -> None:
         super().__init__(tree, counts)
@@ -196,8 +202,8 @@ def sequence(tree: Tree, subject: type[EngineSubject | CliqueSubject], random: R
     steps: list[tuple] = []
     while waiting := [rest for branch in waiting if (rest := [block for block in branch if block not in delivered])]:
         lowest = min(branch[0].number for branch in waiting)
-        branch = random.choice([one for one in waiting if one[0].number <= lowest + random.choice([2, 6, tree.height])])
-        blocks = branch[: random.choice([1, 1, 2, 3, 5, 20])]
+        branch = random.choice([one for one in waiting if one[0].number <= lowest + random.choice(subject.LEADS)])
+        blocks = branch[: random.choice(subject.LENGTHS)]
         match random.randrange(40) if delivered else 39:
             case 0:
                 steps.append(("restart", random.choice(["stop", "kill"]), random.choice([8, 8, 64])))

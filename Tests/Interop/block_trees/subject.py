@@ -141,7 +141,7 @@ class Subject:
 
     def rewind(self, depth: int) -> None:
         target = [self.tree.genesis, *self.head.ancestors()][max(0, self.head.number - depth)]
-        if target in self.executed:
+        if target in self.executed and target is not self.head:
             self.node.call("debug_setHead", hex(target.number))
             self.head = target
             self.counts["rewinds"] += 1
