@@ -30,7 +30,11 @@ public struct Account: Hashable, Sendable {
 }
 
 extension Account: RLPEncodable, RLPDecodable {
+    /// The longest encoding. Reserving it saves growing the output four times.
+    private static let maxEncodedBytes: Int = 110
+
     public func encode(to writer: inout RLPWriter) {
+        if writer.bytes.isEmpty { writer.reserveCapacity(Self.maxEncodedBytes) }
         writer.list { list in
             list.write(nonce)
             list.write(balance)
@@ -72,6 +76,7 @@ extension Account {
     /// The slim encoding.
     public var slim: [UInt8] {
         var writer = RLPWriter()
+        writer.reserveCapacity(hasCode ? Self.maxEncodedBytes : 24)
         writer.list { list in
             list.write(nonce)
             list.write(balance)

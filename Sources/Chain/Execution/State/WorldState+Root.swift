@@ -17,8 +17,9 @@ extension WorldState {
             var tries = if let tries { tries } else { try StateTries(reader, rebuilding: true) }
             // Drop the second reference, so that the tries are mutated without a copy.
             self.tries = nil
-            for (address, old) in changedAccounts.sorted(by: { $0.key < $1.key }) {
-                try update(address, old, in: &tries)
+            let changed = changedAccounts.sorted { $0.key < $1.key }
+            for ((address, old), hash) in zip(changed, Keccak256.hashes(of: changed.map(\.key))) {
+                try update(address, at: hash, old, in: &tries)
             }
             updatedAccounts.formUnion(changedAccounts.keys)
             changedAccounts = [:]
@@ -52,7 +53,9 @@ extension WorldState {
         return Dictionary(uniqueKeysWithValues: addresses.lazy.map { ($0, (accounts[$0] ?? nil) ?? Account()) })
     }
 
-    private mutating func update(_ address: Address, _ old: Account?, in tries: inout StateTries) throws(StateError) {
+    private mutating func update(_ address: Address, at hash: Hash32, _ old: Account?, in tries: inout StateTries)
+        throws(StateError)
+    {
         let account = accounts[address] ?? nil
         if account?.storageRoot ?? .emptyTrieRoot == .emptyTrieRoot { emptied.insert(address) }
         var slots: [SlotChange] = []
@@ -64,7 +67,7 @@ extension WorldState {
             // In the trie's order, neighboring insertions share their paths.
             slots.sort { $0.hash < $1.hash }
         }
-        let root = try tries.update(account, replacing: old, at: Keccak256.hash(address), slots: slots)
+        let root = try tries.update(account, replacing: old, at: hash, slots: slots)
         accounts[address]??.storageRoot = root
     }
 

@@ -85,10 +85,13 @@ extension MerkleTrie {
     package static func mayReadChild(of node: [UInt8], at path: [UInt8], key: [UInt8], value: [UInt8]?) -> Bool {
         guard let branch = PlainBranch(node[...]), let nibble = path.last else { return true }
         guard let child = branch.child(Int(nibble)) else { return false }
-        // The child of a full branch is too rarely a leaf to justify computing the leaf's hash.
-        guard let value, !branch.isFull else { return true }
+        guard let value, branch.childCount <= maxChildrenAboveLeaves else { return true }
         return child != Keccak256.hash(leaf(key, value, depth: path.count))
     }
+
+    /// Below a branch with more children, fewer than one in eight entries has its leaf. That is too rare to justify hashing
+    /// the leaf in order to save a read.
+    static let maxChildrenAboveLeaves: Int = 13
 
     /// The encoding of the leaf that holds an entry.
     ///

@@ -209,12 +209,12 @@ extension MerkleTrie {
         if stored != nil, arena[index].kind != .leaf { stored?[PackedPath(path.nibbles)] = encoding }
     }
 
-    /// Whether a node is a leaf often enough to justify computing the leaf's hash. The child of a full branch isn't.
+    /// Whether a node is a leaf often enough to justify computing the leaf's hash.
     private func mayBeLeaf(under link: Link) -> Bool {
         switch link {
         case .root: true
         case .below: false
-        case .child(let slot): arena.children[(slot - slot % 17)...].prefix(16).contains(0)
+        case .child(let slot): arena.childCount(beside: slot) <= Self.maxChildrenAboveLeaves
         }
     }
 

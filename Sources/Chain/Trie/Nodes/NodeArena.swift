@@ -123,6 +123,9 @@ struct NodeArena: Sendable {
     @inline(__always)
     func slot(_ branch: UInt32, _ nibble: Int) -> Int { Int(nodes[Int(branch)].link) + nibble }
 
+    /// The number of children of the branch that has this slot, without its own entry.
+    func childCount(beside slot: Int) -> Int { children[(slot - slot % 17)...].prefix(16).count { $0 != 0 } }
+
     /// Frees a node, but not its children.
     mutating func free(_ index: UInt32) {
         if nodes[Int(index)].kind == .branch { freeBranches.append(nodes[Int(index)].link) }

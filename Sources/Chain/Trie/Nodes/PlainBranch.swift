@@ -17,7 +17,7 @@ struct PlainBranch {
         self.present = present
     }
 
-    var isFull: Bool { present == .max }
+    var childCount: Int { present.nonzeroBitCount }
 
     func child(_ nibble: Int) -> Hash32? {
         guard present >> UInt16(nibble) & 1 == 1 else { return nil }
