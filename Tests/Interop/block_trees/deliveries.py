@@ -14,8 +14,8 @@ from .trees import EngineTree, Tree, poll
 
 # A node snap-syncs only a chain that is longer than the distance to its pivot block.
 MIN_SNAP_HEIGHT = 80
-# A node ignores pushed blocks that are further below its head, more of them at once, and a signer's further blocks at one height.
-MAX_BELOW_HEAD, MAX_PUSHES, MAX_SIBLINGS = 7, 32, 4
+# A node ignores pushed blocks that are further from its head, more of them at once, and a signer's further blocks at one height.
+NEAR_HEAD, MAX_PUSHES, MAX_SIBLINGS = range(-7, 65), 32, 4
 
 
 class EngineSubject(Subject):
@@ -35,7 +35,8 @@ class EngineSubject(Subject):
         answer = self.engine.call(f"engine_newPayloadV{version}", *parameters)
         is_valid = block in self.tree.blocks
         assert answer["status"] != ("INVALID" if is_valid else "VALID"), f"{block} gets {answer['status']}: {answer['validationError']}"
-        if answer["status"] == "VALID" and block not in self.executed:
+        # After a snap sync, older blocks are VALID too, but the node lacks their states.
+        if answer["status"] == "VALID" and block not in self.executed and block.parent in self.executed:
             self.counts["verdicts"] += 1
             self.counts["side blocks"] += block.parent is not self.head
             self.executed.add(block)
@@ -45,7 +46,6 @@ class EngineSubject(Subject):
         """The head follows each block, the last one, or none."""
         for one in self.missing(block):
             status = self.send(one)
-            # After a snap sync, the node lacks the states of older blocks.
             assert status == "VALID" or one.parent not in self.executed, f"{one} gets {status}"
             if mode == "each":
                 self.set_head(one)
@@ -136,7 +136,7 @@ class CliqueSubject(Subject):
         """Returns whether the node is obliged to check the block, even if it isn't better than the head."""
         peer.push(block)
         self.siblings[block.number, block.signer].add(block.hash)
-        return block.number + MAX_BELOW_HEAD >= self.head.number and len(self.siblings[block.number, block.signer]) <= MAX_SIBLINGS
+        return block.number - self.head.number in NEAR_HEAD and len(self.siblings[block.number, block.signer]) <= MAX_SIBLINGS
 
     def bad_blocks(self) -> set[str]:
         rejected = {one["hash"] for one in self.node.call("debug_getBadBlocks")}

@@ -31,7 +31,7 @@ class Subject:
         self.node = tree.start("subject", "--cluster-member", "0/1")
         self.command = self.node.command
         self.head = tree.genesis
-        # The blocks that the node has executed.
+        # The blocks whose states the node must have.
         self.executed = {tree.genesis}
         self.reader_failures: list[BaseException] = []
 
