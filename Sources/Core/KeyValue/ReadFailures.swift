@@ -1,6 +1,6 @@
 import Synchronization
 
-/// The reads of a store that have failed since it was opened. Many readers treat a failure as a missing record, so the store counts them.
+/// The reads of a store that have failed since it was opened. The store counts them, because some readers only retry, or send a peer less.
 package final class ReadFailures: Sendable {
     private struct State {
         var count: Int = 0
@@ -29,7 +29,8 @@ package final class ReadFailures: Sendable {
         }
     }
 
-    private func record(_ error: StorageError) {
+    /// Counts an error that a reader has found itself, such as a missing record.
+    package func record(_ error: StorageError) {
         let (count, observer) = state.withLock { state in
             state.count += 1
             if case .damaged = error { state.damage = state.damage ?? error }

@@ -17,7 +17,7 @@ package struct BlockItems: Sendable {
     /// The transactions at ascending indices, which may repeat; nil if any is missing.
     func transactions(at indices: [Int], of block: BlockID) throws(StorageError) -> [Transaction]? {
         let key = Schema.blockKey(block.number, block.hash)
-        guard let bytes = try store.get(key, in: .bodies) else { return nil }
+        guard let bytes = try store.history(in: .bodies, of: block) else { return nil }
         do throws(RLPError) {
             var reader = RLPReader(bytes)
             var body = try reader.readList()

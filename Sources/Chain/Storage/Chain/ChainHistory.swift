@@ -16,26 +16,24 @@ package struct ChainHistory: Sendable {
     package init(_ chain: ChainStore) { self.chain = chain }
 
     /// Returns the stored gaps; nil if this database has never recorded any.
-    package func gaps() throws(StorageError) -> HistoryGaps? {
-        guard let bytes = try chain.store.get(Schema.gapsKey, in: .metadata) else { return nil }
-        var gaps: HistoryGaps = HistoryGaps()
-        do throws(RLPError) {
-            var reader: RLPReader = RLPReader(bytes)
-            var list: RLPReader = try reader.readList()
-            while !list.isAtEnd {
-                let (start, end): (UInt64, UInt64) = (try list.read(), try list.read())
-                guard start < end else { throw .invalidValue }
-                gaps.insert(start..<end)
-            }
-        } catch {
-            throw .malformedRecord(.metadata, key: Schema.gapsKey, error)
-        }
-        return gaps
-    }
+    package func gaps() throws(StorageError) -> HistoryGaps? { try HistoryGaps(chain.store) }
 
     /// Returns the first block from which all canonical blocks have their history.
-    package func firstCompleteBlock() throws(StorageError) -> UInt64 {
-        max(try chain.historyStart(), try gaps()?.end ?? 0)
+    package func firstCompleteBlock() throws(StorageError) -> UInt64 { try chain.store.firstCompleteBlock() }
+
+    /// Returns nil if the block is unknown, or if its body is pruned, not downloaded yet, or on a side branch and absent.
+    package func block(_ id: BlockID) throws(StorageError) -> Block? {
+        guard let bytes = try chain.store.history(in: .bodies, of: id),
+            let header = try chain.header(number: id.number, hash: id.hash)
+        else { return nil }
+        do throws(RLPError) { return Block(header: header, body: try BlockBody(rlp: bytes)) } catch {
+            throw .malformedRecord(.bodies, key: Schema.blockKey(id.number, id.hash), error)
+        }
+    }
+
+    /// Throws `damaged` if a block lacks the receipts of its execution. Call it only on a node that executes blocks.
+    package func checkReceipts(of block: BlockID) throws(StorageError) {
+        _ = try chain.store.history(in: .receipts, of: block)
     }
 
     /// Returns `head`, unless it is in a gap and lacks its body. In that case, returns the block before the gap if that

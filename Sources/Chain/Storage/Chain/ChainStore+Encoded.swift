@@ -7,11 +7,14 @@ import RLP
 // return nil if the block is unknown.
 extension ChainStore {
     /// The header's RLP.
-    public func encodedHeader(_ hash: Hash32) throws(StorageError) -> [UInt8]? { try encoded(.headers, hash) }
+    public func encodedHeader(_ hash: Hash32) throws(StorageError) -> [UInt8]? {
+        guard let number = try number(of: hash) else { return nil }
+        return try encodedHeader(of: BlockID(number: number, hash: hash))
+    }
 
     /// The header's RLP, in one look-up.
     package func encodedHeader(of block: BlockID) throws(StorageError) -> [UInt8]? {
-        try store.get(Schema.blockKey(block.number, block.hash), in: .headers)
+        try store.encodedHeader(of: block)
     }
 
     /// The body's RLP, as in the BlockBodies message.
@@ -22,6 +25,10 @@ extension ChainStore {
 
     /// The block's access list (EIP-7928).
     public func encodedAccessList(_ hash: Hash32) throws(StorageError) -> [UInt8]? { try encoded(.accessLists, hash) }
+
+    package func encodedAccessList(of block: BlockID) throws(StorageError) -> [UInt8]? {
+        try store.get(Schema.blockKey(block.number, block.hash), in: .accessLists)
+    }
 
     /// The first block that may lack its record in `column` (bodies, receipts or access lists). It tracks the download
     /// of blocks that aren't executed.
@@ -45,17 +52,18 @@ extension ChainStore {
         from number: UInt64, limit: Int, _ body: (_ hash: Hash32, _ encoded: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {
         // `limit` is at most a few thousand, so this array stays small.
-        var hashes: [Hash32] = []
-        try store.scanInPlace(.canonical, from: Schema.numberKey(number), limit: limit) { _, value in
-            guard value.count == Hash32.byteCount else { return false }
-            hashes.append(value.loadUnaligned(as: Hash32.self))
-            return true
-        }
-        guard !hashes.isEmpty else { return }
+        let hashes = try store.canonicalHashes(from: number, limit: limit)
         var index = 0
-        _ = try scan(.headers, hashes[...], from: number) { encoded in
+        func visit(_ encoded: UnsafeRawBufferPointer) -> Bool {
             defer { index += 1 }
             return body(hashes[index], encoded)
+        }
+        while index < hashes.count {
+            let count = try scan(.headers, hashes[index...], from: number + UInt64(index), visit)
+            guard count != nil, index < hashes.count else { return }
+            // The scan has ended among side branches, or at a hole, which the lookup reports.
+            let header = try encodedHeader(of: BlockID(number: number + UInt64(index), hash: hashes[index]))
+            guard let header, header.withUnsafeBytes(visit) else { return }
         }
     }
 
@@ -104,8 +112,8 @@ extension ChainStore {
         var count = 0
         var isEnded = false
         let first = Schema.blockKey(number, hashes[hashes.startIndex])
-        try store.scanInPlace(column, from: first, limit: Self.scanLimit(hashes.count)) { key, value in
-            guard let found = Schema.block(key) else { return false }
+        try store.visit(column, from: first, limit: Self.scanLimit(hashes.count)) { (key, value) throws(StorageError) in
+            guard let found = Schema.block(key) else { throw .malformedRecord(column, key: key) }
             let next = BlockID(number: number &+ UInt64(count), hash: hashes[hashes.startIndex + count])
             // Blocks of other branches are skipped.
             guard found == next else { return (found.number, found.hash) < (next.number, next.hash) }

@@ -13,13 +13,14 @@ extension ChainStore {
         var branch = [Schema.blockKey(block.number, block.hash)]
         var hashes: Set<Hash32> = [block.hash]
         // Headers are in the order of their numbers, so parents come first.
-        try store.scan(.headers, from: Schema.numberKey(block.number)) { key, header in
-            var reader = RLPReader(header)
+        try store.visit(.headers, from: Schema.numberKey(block.number)) { (key, header) throws(StorageError) in
+            var reader = RLPReader(Array(header))
             guard var fields = try? reader.readList(), let parent = try? fields.read(Hash32.self),
-                hashes.contains(parent), let hash = Hash32(key.dropFirst(8))
-            else { return true }
+                let hash = Schema.block(key)?.hash
+            else { throw .malformedRecord(.headers, key: Array(key), .invalidValue) }
+            guard hashes.contains(parent) else { return true }
             hashes.insert(hash)
-            branch.append(key)
+            branch.append(Array(key))
             return true
         }
         for key in branch {

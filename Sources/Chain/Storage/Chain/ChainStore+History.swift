@@ -6,13 +6,7 @@ import RLP
 // History pruning deletes old bodies, senders, receipts and access lists. Headers and block 0 are kept.
 extension ChainStore {
     /// The number of the first block whose history (body, receipts, access list) isn't pruned; 0 if nothing is pruned.
-    public func historyStart() throws(StorageError) -> UInt64 {
-        guard let bytes = try store.get(Schema.historyKey, in: .metadata) else { return 0 }
-        guard let number = Schema.number(bytes) else {
-            throw .malformedRecord(.metadata, key: Schema.historyKey, .invalidValue)
-        }
-        return number
-    }
+    public func historyStart() throws(StorageError) -> UInt64 { try store.historyStart() }
 
     /// Prunes the history of the blocks below `end`.
     ///
@@ -26,7 +20,7 @@ extension ChainStore {
         let first = max(start, min(end, try firstBody(from: start) ?? end))
         let last = first + min(end - first, limit)
         var batch = WriteBatch()
-        let canonical = try canonicalHashes(from: first, count: Int(clamping: last - first))
+        let canonical = Set(try store.canonicalHashes(from: first, limit: Int(clamping: last - first)).map(\.bytes))
         for column in [Column.bodies, .receipts, .accessLists] {
             try store.scan(column, from: Schema.numberKey(first)) { key, value in
                 guard let number = Schema.number(key.prefix(8)), number < last else { return false }
@@ -53,14 +47,5 @@ extension ChainStore {
             return false
         }
         return found
-    }
-
-    private func canonicalHashes(from number: UInt64, count: Int) throws(StorageError) -> Set<[UInt8]> {
-        var hashes: Set<[UInt8]> = []
-        try store.scan(.canonical, from: Schema.numberKey(number), limit: count) { _, hash in
-            hashes.insert(hash)
-            return true
-        }
-        return hashes
     }
 }

@@ -8,19 +8,13 @@ import RLP
 extension ChainStore {
     /// The hash of the block with this number on the trusted chain; nil if it isn't known, or if the block has joined the
     /// local chain.
-    public func trustedHash(_ number: UInt64) throws(StorageError) -> Hash32? {
-        let key = Schema.numberKey(number)
-        guard let bytes = try store.get(key, in: .trusted) else { return nil }
-        guard let hash = Hash32(bytes) else { throw .malformedRecord(.trusted, key: key, .invalidValue) }
-        return hash
-    }
+    public func trustedHash(_ number: UInt64) throws(StorageError) -> Hash32? { try store.trustedHash(number) }
 
     /// The header of a block, which needn't be in the local chain.
     public func header(number: UInt64, hash: Hash32) throws(StorageError) -> Header? {
-        let key = Schema.blockKey(number, hash)
-        guard let bytes = try store.get(key, in: .headers) else { return nil }
+        guard let bytes = try store.encodedHeader(of: BlockID(number: number, hash: hash)) else { return nil }
         do throws(RLPError) { return try Header(rlp: bytes) } catch {
-            throw .malformedRecord(.headers, key: key, error)
+            throw .malformedRecord(.headers, key: Schema.blockKey(number, hash), error)
         }
     }
 
@@ -42,15 +36,7 @@ extension ChainStore {
 
     /// The hashes of the trusted chain from `number` on, without gaps, in one scan.
     public func trustedHashes(from number: UInt64, limit: Int) throws(StorageError) -> [Hash32] {
-        var hashes: [Hash32] = []
-        try store.scan(.trusted, from: Schema.numberKey(number), limit: limit) { key, value in
-            guard key == Schema.numberKey(number &+ UInt64(hashes.count)), let hash = Hash32(value) else {
-                return false
-            }
-            hashes.append(hash)
-            return true
-        }
-        return hashes
+        try store.consecutiveHashes(in: .trusted, from: number, limit: limit)
     }
 }
 

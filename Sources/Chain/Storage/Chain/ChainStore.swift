@@ -5,8 +5,9 @@ import RLP
 
 /// Reads blocks, receipts and indices from a key-value store. Extensions of `WriteBatch` write them.
 ///
-/// Copies share the store, and may be used on other threads. All methods throw the errors of the store, and
-/// `malformedRecord` if a record can't be decoded.
+/// Copies share the store, and may be used on other threads. All methods throw the errors of the store,
+/// `malformedRecord` if a record can't be decoded, and `damaged` if a known block lacks its header or total difficulty, or a
+/// number up to the head's has no canonical block.
 public struct ChainStore: Sendable {
     /// The key-value store.
     public let store: any KeyValueStore
@@ -27,11 +28,10 @@ public struct ChainStore: Sendable {
     }
 
     /// The hash of the head, in one lookup; nil before the genesis block is written.
-    package func headHash() throws(StorageError) -> Hash32? {
-        guard let bytes = try store.get(Schema.headKey, in: .metadata) else { return nil }
-        guard let hash = Hash32(bytes) else { throw .malformedRecord(.metadata, key: Schema.headKey, .invalidValue) }
-        return hash
-    }
+    package func headHash() throws(StorageError) -> Hash32? { try store.headHash() }
+
+    /// The head by number and hash; nil before the genesis block is written.
+    package func headBlock() throws(StorageError) -> BlockID? { try store.headBlock() }
 
     /// The newest block that was declared safe or finalized; nil if none was. A finalized block is also safe.
     public func newest(_ finality: Finality) throws(StorageError) -> ChainHead? {
@@ -48,37 +48,39 @@ public struct ChainStore: Sendable {
 
     /// A block with its total difficulty, canonical or not; nil if it is unknown.
     public func head(_ hash: Hash32) throws(StorageError) -> ChainHead? {
-        guard let header = try header(hash), let total = try totalDifficulty(hash) else { return nil }
+        guard let header = try header(hash),
+            let total = try totalDifficulty(of: BlockID(number: header.number, hash: hash))
+        else { return nil }
         return ChainHead(hash: hash, header: header, totalDifficulty: total)
     }
 
     /// The header of a block, canonical or not; nil if it is unknown.
-    public func header(_ hash: Hash32) throws(StorageError) -> Header? { try read(.headers, hash) }
+    public func header(_ hash: Hash32) throws(StorageError) -> Header? {
+        guard let number = try number(of: hash) else { return nil }
+        return try header(number: number, hash: hash)
+    }
 
     /// The canonical header with this number; nil if the number is above the head.
     public func header(number: UInt64) throws(StorageError) -> Header? {
         guard let hash = try canonicalHash(number) else { return nil }
-        return try decode(.headers, Schema.blockKey(number, hash))
+        return try header(number: number, hash: hash)
+    }
+
+    /// The canonical header with a number that can't be above the head's, because no import runs meanwhile.
+    package func canonicalHeader(_ number: UInt64) throws(StorageError) -> Header {
+        guard let header = try header(number: number) else { throw .damaged(reason: "block \(number) is missing") }
+        return header
     }
 
     /// Whether the store has the block, canonical or not.
     public func contains(_ hash: Hash32) throws(StorageError) -> Bool { try number(of: hash) != nil }
 
     /// The number of a block, canonical or not; nil if it is unknown.
-    public func number(of hash: Hash32) throws(StorageError) -> UInt64? {
-        guard let bytes = try store.get(hash.bytes, in: .numbers) else { return nil }
-        guard let number = Schema.number(bytes) else {
-            throw .malformedRecord(.numbers, key: hash.bytes, .invalidValue)
-        }
-        return number
-    }
+    public func number(of hash: Hash32) throws(StorageError) -> UInt64? { try store.number(of: hash) }
 
     /// The hash of the canonical block with this number; nil if the number is above the head.
     public func canonicalHash(_ number: UInt64) throws(StorageError) -> Hash32? {
-        let key = Schema.numberKey(number)
-        guard let bytes = try store.get(key, in: .canonical) else { return nil }
-        guard let hash = Hash32(bytes) else { throw .malformedRecord(.canonical, key: key, .invalidValue) }
-        return hash
+        try store.canonicalBlock(number)?.hash
     }
 
     /// Whether the block is in the canonical chain.
@@ -88,7 +90,10 @@ public struct ChainStore: Sendable {
     }
 
     /// The body of a block; nil if it is unknown.
-    public func body(_ hash: Hash32) throws(StorageError) -> BlockBody? { try read(.bodies, hash) }
+    public func body(_ hash: Hash32) throws(StorageError) -> BlockBody? {
+        guard let number = try number(of: hash) else { return nil }
+        return try body(number: number, hash: hash)
+    }
 
     /// A block, canonical or not; nil if it is unknown.
     public func block(_ hash: Hash32) throws(StorageError) -> Block? {
@@ -99,7 +104,11 @@ public struct ChainStore: Sendable {
     /// The receipts of a block; nil if they aren't stored.
     public func receipts(_ hash: Hash32) throws(StorageError) -> [Receipt]? {
         guard let number = try number(of: hash) else { return nil }
-        let key = Schema.blockKey(number, hash)
+        return try receipts(of: BlockID(number: number, hash: hash))
+    }
+
+    package func receipts(of block: BlockID) throws(StorageError) -> [Receipt]? {
+        let key = Schema.blockKey(block.number, block.hash)
         guard let bytes = try store.get(key, in: .receipts) else { return nil }
         do throws(RLPError) {
             var reader = RLPReader(bytes)
@@ -116,8 +125,15 @@ public struct ChainStore: Sendable {
     /// The total difficulty of the branch up to and including this block; nil if it is unknown.
     public func totalDifficulty(_ hash: Hash32) throws(StorageError) -> UInt256? {
         guard let number = try number(of: hash) else { return nil }
-        let key = Schema.blockKey(number, hash)
-        guard let bytes = try store.get(key, in: .difficulties) else { return nil }
+        return try totalDifficulty(of: BlockID(number: number, hash: hash))
+    }
+
+    package func totalDifficulty(of block: BlockID) throws(StorageError) -> UInt256? {
+        let key = Schema.blockKey(block.number, block.hash)
+        let record = try store.get(key, in: .difficulties) { (store) throws(StorageError) in
+            try store.number(of: block.hash) == block.number
+        }
+        guard let bytes = record else { return nil }
         do throws(RLPError) {
             var reader = RLPReader(bytes)
             return try reader.read(UInt256.self)
@@ -139,15 +155,5 @@ public struct ChainStore: Sendable {
     /// A contract's code; nil if it is unknown.
     public func code(_ hash: Hash32) throws(StorageError) -> [UInt8]? {
         hash == .emptyCodeHash ? [] : try store.get(hash.bytes, in: .code)
-    }
-
-    private func read<Value: RLPDecodable>(_ column: Column, _ hash: Hash32) throws(StorageError) -> Value? {
-        guard let number = try number(of: hash) else { return nil }
-        return try decode(column, Schema.blockKey(number, hash))
-    }
-
-    private func decode<Value: RLPDecodable>(_ column: Column, _ key: [UInt8]) throws(StorageError) -> Value? {
-        guard let bytes = try store.get(key, in: column) else { return nil }
-        do throws(RLPError) { return try Value(rlp: bytes) } catch { throw .malformedRecord(column, key: key, error) }
     }
 }

@@ -14,7 +14,7 @@ package struct ChainTail {
         var high = head.number + 1
         while low < high {
             let middle = low + (high - low) / 2
-            if try chain.header(number: middle)?.timestamp ?? 0 < time { low = middle + 1 } else { high = middle }
+            if try chain.canonicalHeader(middle).timestamp < time { low = middle + 1 } else { high = middle }
         }
         return low > 0 ? low - 1 : nil
     }

@@ -13,6 +13,23 @@ package struct HistoryGaps: Hashable, Sendable {
 
     package init() {}
 
+    /// Reads the stored gaps; nil if the database has never recorded any.
+    init?(_ store: any KeyValueReader) throws(StorageError) {
+        guard let bytes = try store.get(Schema.gapsKey, in: .metadata) else { return nil }
+        do throws(RLPError) {
+            var reader = RLPReader(bytes)
+            var list = try reader.readList()
+            while !list.isAtEnd {
+                let start: UInt64 = try list.read()
+                let end: UInt64 = try list.read()
+                guard start < end else { throw .invalidValue }
+                insert(start..<end)
+            }
+        } catch {
+            throw .malformedRecord(.metadata, key: Schema.gapsKey, error)
+        }
+    }
+
     /// The first block above all gaps; 0 if there are none.
     package var end: UInt64 { ranges.last?.upperBound ?? 0 }
 

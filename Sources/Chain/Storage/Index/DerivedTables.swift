@@ -18,8 +18,9 @@ package enum DerivedTables {
         var start: [UInt8]? = column == .numbers || column == .transactions ? [] : nil
         while let key = start {
             var blocks: [BlockID] = []
-            try chain.store.scanInPlace(.headers, from: key, limit: 64) { key, _ in
-                if let block = Schema.block(key) { blocks.append(block) }
+            try chain.store.visit(.headers, from: key, limit: 64) { (key, _) throws(StorageError) in
+                guard let block = Schema.block(key) else { throw .malformedRecord(.headers, key: key) }
+                blocks.append(block)
                 return true
             }
             for block in blocks {

@@ -96,13 +96,3 @@ struct IndexManifest: Sendable {
             .map { ($0..<max($0, $1)).clamped(to: range) }.filter { !$0.isEmpty }
     }
 }
-
-extension KeyValueReader {
-    func canonicalBlock(_ number: UInt64) throws(StorageError) -> BlockID? {
-        try get(Schema.numberKey(number), in: .canonical).flatMap { Hash32($0) }.map {
-            BlockID(number: number, hash: $0)
-        }
-    }
-
-    func isCanonical(_ block: BlockID) throws(StorageError) -> Bool { try canonicalBlock(block.number) == block }
-}

@@ -38,19 +38,20 @@ struct IndexSegment: Sendable {
     ) throws(StorageError) -> [Posting] {
         guard count > 0 else { return [] }
         var found: [Posting] = []
-        var isIntact = true
         let start = Schema.pageKey(id, range.lowerBound)
-        try store.scanInPlace(column, from: start, within: Schema.numberKey(id), limit: Self.maxPagesPerRead) {
-            _, page in
+        try store.visit(column, from: start, within: Schema.numberKey(id), limit: Self.maxPagesPerRead) {
+            (_, page) throws(StorageError) in
             var wantsMore = true
-            isIntact = PostingPage.decode(page) { posting in
+            let isIntact = PostingPage.decode(page) { posting in
                 if range.contains(posting) { found.append(posting) }
                 wantsMore = posting < range.upperBound && found.count < limit
                 return wantsMore
             }
-            return isIntact && wantsMore
+            guard isIntact else {
+                throw .malformedRecord(column, key: start, reason: "a page of the index is truncated")
+            }
+            return wantsMore
         }
-        guard isIntact else { throw .malformedRecord(column, key: start, reason: "a page of the index is truncated") }
         return found
     }
 }

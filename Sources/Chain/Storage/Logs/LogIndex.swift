@@ -128,8 +128,8 @@ package struct LogIndex: Sendable {
             return true
         }
         if let failure { throw failure }
-        // A block without a header is skipped.
-        return (candidates, max(number, range.lowerBound + 1))
+        // Without any header, the head has moved below the range since the search began.
+        return (candidates, number > range.lowerBound ? number : range.upperBound + 1)
     }
 
     /// The fields before the bloom filter have fixed sizes: five hashes and the beneficiary.

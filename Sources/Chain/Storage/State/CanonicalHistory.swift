@@ -53,8 +53,9 @@ struct CanonicalHistory: Sendable {
         var start = prefix + Schema.numberKey(first)
         while true {
             var found: (block: BlockID, value: [UInt8])?
-            try store.scanInPlace(.stateHistory, from: start, within: prefix, limit: 1) { entry, value in
-                found = Schema.historyEntry(entry).map { ($0.block, Array(value)) }
+            try store.visit(.stateHistory, from: start, within: prefix, limit: 1) {
+                (entry, value) throws(StorageError) in
+                found = (try Schema.historyEntry(entry).block, Array(value))
                 return false
             }
             guard let (block, value) = found else { return nil }
@@ -71,10 +72,9 @@ struct CanonicalHistory: Sendable {
         for block in lead where block.number / Schema.historyWindow == window {
             ranks[block.hash] = Int(block.number - blocks.lowerBound)
         }
-        try store.scan(.canonical, from: Schema.numberKey(first), limit: Int(Schema.historyWindow)) { key, value in
-            guard let number = Schema.number(key), number <= last, let hash = Hash32(value) else { return false }
-            ranks[hash] = Int(number - blocks.lowerBound)
-            return true
+        let count = first <= last ? Int(last - first + 1) : 0
+        for (offset, hash) in try store.canonicalHashes(from: first, limit: count).enumerated() {
+            ranks[hash] = Int(first - blocks.lowerBound) + offset
         }
         return ranks
     }

@@ -15,9 +15,7 @@ extension ChainStore {
         else {
             throw .notKept(.zero)
         }
-        let record = try inStorage { () throws(StorageError) in
-            try store.get(Schema.blockKey(block.number, block.hash), in: .states)
-        }
+        let record = try inStorage { () throws(StorageError) in try StateRecord(of: block, in: store) }
         try inStorage { () throws(StorageError) in try StateHistorySource.invalidate(block, in: store, &batch) }
         for row in diff.rows + nodes {
             let key = Schema.historyKey(row.key, block)
@@ -28,6 +26,6 @@ extension ChainStore {
             batch.set(row.key, to: row.new)
         }
         for (hash, code) in diff.codes { batch.put(code: code, hash: hash) }
-        batch.put(state: diff.root, after: block, parent: record.flatMap { Hash32($0.prefix(32)) } ?? .zero)
+        batch.put(state: diff.root, after: block, parent: record?.parent ?? .zero)
     }
 }

@@ -49,7 +49,9 @@ extension ChainStore {
     /// root in its header.
     public func hasReachedState(after hash: Hash32) throws(StorageError) -> Bool {
         guard let head = try stateHead(), let number = try number(of: hash) else { return false }
-        guard number < head.rowsFrom else { return try hasRecord(in: .states, number: number, hash: hash) }
+        guard number < head.rowsFrom else {
+            return try StateRecord(of: BlockID(number: number, hash: hash), in: store) != nil
+        }
         // After a deep reorg, the state head may be on another branch, which proves nothing about this one.
         return try isCanonical(hash) ? try isCanonical(head.base(in: store).hash) : false
     }

@@ -109,9 +109,8 @@ extension ChainStore {
         }
         guard let root = found else { return nil }
         let counts = scan.counts
-        let key = Schema.blockKey(head.block.number, head.block.hash)
-        let record = try inStorage { () throws(StorageError) in try store.get(key, in: .states) }
-        guard record?.suffix(32).elementsEqual(root.bytes) == true else {
+        let record = try inStorage { () throws(StorageError) in try StateRecord(of: head.block, in: store) }
+        guard record?.root == root else {
             throw .storage(
                 .damaged(reason: "the accounts hash to \(root), not to the state root of block \(head.block.number)"))
         }

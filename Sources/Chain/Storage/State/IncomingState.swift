@@ -28,8 +28,7 @@ package struct IncomingState: Sendable {
     /// - Returns: the new state's block and root after the last step; nil before it.
     package func adopt(maxBytes: Int) throws(StorageError) -> (block: BlockID, root: Hash32)? {
         guard try chain.stateProgress() == nil, let block = try chain.stateHead()?.block,
-            let record = try chain.store.get(Schema.blockKey(block.number, block.hash), in: .states),
-            let root = Hash32(record.suffix(32))
+            let root = try StateRecord(of: block, in: chain.store)?.root
         else { throw .damaged(reason: "the downloaded state is incomplete") }
         try removeOutgoingState()
         for column in [Column.accounts, .slots, .trieNodes] {
@@ -63,13 +62,11 @@ package struct IncomingState: Sendable {
         }
         let loader: any SortedLoader = try store.loader(for: column)
         var bytes: Int = 0
-        var failure: StorageError?
-        try chain.store.scanInPlace(column, from: start, limit: .max) { key, value in
-            do throws(StorageError) { try loader.add(ArraySlice(key), ArraySlice(value)) } catch { failure = error }
+        try chain.store.visit(column, from: start) { (key, value) throws(StorageError) in
+            try loader.add(ArraySlice(key), ArraySlice(value))
             bytes += key.count + value.count
-            return failure == nil && bytes < maxBytes
+            return bytes < maxBytes
         }
-        if let failure { throw failure }
         if bytes > 0 { try loader.finish() }
         return bytes > 0
     }

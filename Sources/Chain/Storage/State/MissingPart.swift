@@ -91,12 +91,13 @@ extension ChainStore {
     /// The parts of the state that are missing: accounts, slots, codes, then changes.
     public func missingParts() throws(StorageError) -> [MissingPart] {
         var parts: [MissingPart] = []
-        var damaged: [UInt8]?
-        try store.scan(.missingState) { key, value in
-            if let part = MissingPart(key, value) { parts.append(part) } else { damaged = key }
-            return damaged == nil
+        try store.visit(.missingState, from: []) { (key, value) throws(StorageError) in
+            guard let part = MissingPart(Array(key), Array(value)) else {
+                throw .malformedRecord(.missingState, key: Array(key), .invalidValue)
+            }
+            parts.append(part)
+            return true
         }
-        if let damaged { throw .malformedRecord(.missingState, key: damaged, .invalidValue) }
         return parts
     }
 }

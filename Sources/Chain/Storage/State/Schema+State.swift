@@ -90,8 +90,10 @@ extension Schema {
     }
 
     /// Splits a key of `state_history` into the record's key and the block.
-    static func historyEntry(_ bytes: UnsafeRawBufferPointer) -> (key: UnsafeRawBufferPointer, block: BlockID)? {
-        guard bytes.count >= 49 else { return nil }
+    static func historyEntry(_ bytes: UnsafeRawBufferPointer) throws(StorageError) -> (
+        key: UnsafeRawBufferPointer, block: BlockID
+    ) {
+        guard bytes.count >= 49 else { throw .malformedRecord(.stateHistory, key: bytes) }
         let end: Int = bytes.count - 40
         let number: UInt64 = UInt64(bigEndian: bytes.loadUnaligned(fromByteOffset: end, as: UInt64.self))
         let hash: Hash32 = bytes.loadUnaligned(fromByteOffset: end + 8, as: Hash32.self)

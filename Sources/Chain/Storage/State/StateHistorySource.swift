@@ -46,8 +46,9 @@ struct StateHistorySource: IndexSource {
             let window = (first - 1) / Schema.historyWindow
             for table in [StateTable.accounts, .slots] {
                 let prefix = Schema.historyPrefix(table, window: window)
-                try store.scanInPlace(.stateHistory, from: prefix, within: prefix, limit: .max) { entry, _ in
-                    if let (key, block) = Schema.historyEntry(entry), range.contains(block.number) {
+                try store.visit(.stateHistory, from: prefix, within: prefix) { (entry, _) throws(StorageError) in
+                    let (key, block) = try Schema.historyEntry(entry)
+                    if range.contains(block.number) {
                         postings.append(
                             Posting(term: Self.term(table, key), position: Posting.position(block: block.number)))
                     }

@@ -18,8 +18,7 @@ package struct StateLead: Sendable {
     /// Returns nil unless the state head is above the chain's head, on a branch whose states are kept.
     init?(_ head: StateHead, in store: any KeyValueReader) throws(StorageError) {
         // The steps of `applyRepairStep` have synthetic hashes, which aren't in `numbers`.
-        guard try store.get(Schema.numberKey(head.block.number), in: .canonical) == nil,
-            try store.get(head.block.hash.bytes, in: .numbers) != nil
+        guard try store.canonicalBlock(head.block.number) == nil, try store.number(of: head.block.hash) != nil
         else { return nil }
         var blocks: [BlockID] = []
         var block = head.block
@@ -29,7 +28,7 @@ package struct StateLead: Sendable {
             else { return nil }
             blocks.append(block)
             block = parent
-        } while try store.get(Schema.numberKey(block.number), in: .canonical) != block.hash.bytes
+        } while try !store.isCanonical(block)
         self.blocks = blocks
         base = block
     }

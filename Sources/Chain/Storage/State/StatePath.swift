@@ -38,7 +38,7 @@ struct StatePath: Sendable {
         let distance = head.block.number - min(head.block.number, block.number)
         // Otherwise each block of an unexecuted branch would cost a long walk from the head down to its height.
         if distance > min(maxNamed, Self.shortDistance),
-            try store.get(Schema.blockKey(block.number, block.hash), in: .states) == nil
+            try StateRecord(of: block, in: store) == nil
         {
             return nil
         }
@@ -100,11 +100,7 @@ struct StatePath: Sendable {
     }
 
     static func parent(of block: BlockID, in store: any KeyValueReader) throws(StorageError) -> BlockID? {
-        let key = Schema.blockKey(block.number, block.hash)
-        guard let record = try store.get(key, in: .states) else { return nil }
-        guard record.count == 64, let parent = Hash32(record[..<32]) else {
-            throw .malformedRecord(.states, key: key, .invalidValue)
-        }
+        guard let parent = try StateRecord(of: block, in: store)?.parent else { return nil }
         return parent.isZero || block.number == 0 ? nil : BlockID(number: block.number - 1, hash: parent)
     }
 }

@@ -12,8 +12,10 @@ extension StateReader {
         from start: [UInt8], within prefix: [UInt8], limit: Int,
         _ body: (_ key: UnsafeRawBufferPointer, _ block: BlockID, _ value: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {
-        try store.scanInPlace(.stateHistory, from: start, within: prefix, limit: limit) { entry, value in
-            Schema.historyEntry(entry).map { body($0.key, $0.block, value) } ?? false
+        try store.visit(.stateHistory, from: start, within: prefix, limit: limit) {
+            (entry, value) throws(StorageError) in
+            let (key, block) = try Schema.historyEntry(entry)
+            return body(key, block, value)
         }
     }
 
@@ -149,9 +151,7 @@ extension StateReader {
     package func visitAccounts(
         from start: Hash32, _ body: (_ hash: Hash32, _ slim: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {
-        try forEach(.accounts, from: start.bytes, within: []) { key, value in
-            key.count == Hash32.byteCount && body(key.loadUnaligned(as: Hash32.self), value)
-        }
+        try visitEntries(.accounts, from: start, within: [], body)
     }
 
     /// Calls `body` with each slot of an account from `start` on, in ascending order of their hashes, until it returns false.
@@ -167,9 +167,22 @@ extension StateReader {
     package func visitSlots(
         of account: Hash32, from start: Hash32, _ body: (_ slot: Hash32, _ value: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError) {
-        try forEach(.slots, from: Schema.slotKey(account, start), within: account.bytes) { key, value in
-            key.count == 2 * Hash32.byteCount
-                && body(key.loadUnaligned(fromByteOffset: Hash32.byteCount, as: Hash32.self), value)
+        try visitEntries(.slots, from: start, within: account.bytes, body)
+    }
+
+    /// Visits the records whose keys are `prefix` and a hash.
+    private func visitEntries(
+        _ table: StateTable, from start: Hash32, within prefix: [UInt8],
+        _ body: (Hash32, UnsafeRawBufferPointer) -> Bool
+    ) throws(StorageError) {
+        var malformed: [UInt8]?
+        try forEach(table, from: prefix + start.bytes, within: prefix) { key, value in
+            guard key.count == prefix.count + Hash32.byteCount else {
+                malformed = Array(key)
+                return false
+            }
+            return body(key.loadUnaligned(fromByteOffset: prefix.count, as: Hash32.self), value)
         }
+        if let malformed { throw .malformedRecord(table.column, key: malformed) }
     }
 }

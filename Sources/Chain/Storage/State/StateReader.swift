@@ -37,9 +37,7 @@ public struct StateReader: Sendable {
         guard let head = try StateHead(store) else { return nil }
         var block = head.block
         if block.hash != hash {
-            guard let number = try store.get(hash.bytes, in: .numbers).flatMap({ Schema.number($0) }) else {
-                return nil
-            }
+            guard let number = try store.number(of: hash) else { return nil }
             block = BlockID(number: number, hash: hash)
         }
         try self.init(at: block, head, in: store, naming: maxNamed, isLazy: isLazy)
@@ -159,8 +157,7 @@ public struct StateReader: Sendable {
 
     /// The state root; nil if the block has no record in `states`.
     package func root() throws(StorageError) -> Hash32? {
-        if block.hash.isZero { return .emptyTrieRoot }
-        return try store.get(Schema.blockKey(block.number, block.hash), in: .states).flatMap { Hash32($0.suffix(32)) }
+        block.hash.isZero ? .emptyTrieRoot : try StateRecord(of: block, in: store)?.root
     }
 }
 

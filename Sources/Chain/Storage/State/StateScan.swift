@@ -52,7 +52,10 @@ public struct StateScan: Sendable {
         var isStopped: Bool = false
         try inStorage { () throws(StorageError) in
             try store.scan(.accounts, from: next.bytes) { key, value in
-                guard let hash = Hash32(key) else { return false }
+                guard let hash = Hash32(key) else {
+                    failure = .storage(.malformedRecord(.accounts, key: key))
+                    return false
+                }
                 do throws(StateError) {
                     isStopped = try !add(value, at: hash, in: store, progress, receive)
                 } catch {

@@ -84,8 +84,7 @@ extension ChainStore {
     package func applyRepairStep(_ diff: StateDiff, number: UInt64, in batch: inout WriteBatch) throws(StateError) {
         let parent: BlockID? = try inStorage { () throws(StorageError) in
             guard let head = try stateHead()?.block else { return nil }
-            let record: [UInt8]? = try store.get(Schema.blockKey(head.number, head.hash), in: .states)
-            let hasParent: Bool = record.flatMap { Hash32($0.prefix(32)) }?.isZero == false
+            let hasParent: Bool = try StateRecord(of: head, in: store)?.parent.isZero == false
             let isBlock: Bool = try self.number(of: head.hash) != nil
             return hasParent || isBlock ? head : nil
         }
