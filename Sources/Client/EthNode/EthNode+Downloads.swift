@@ -154,10 +154,9 @@ extension EthNode {
         downloads.states.choosePivot()
         let store = node.store
         node.run("choose a state") {
-            guard let hash = try? store.canonicalHash(number), let header = try? store.header(number: number) else {
-                return .pivot(nil)
-            }
-            return .pivot(StatePivot(block: BlockID(number: number, hash: hash), root: header.stateRoot))
+            // Without a pivot, the choice is repeated.
+            guard let header = try? store.header(number: number) else { return .pivot(nil) }
+            return .pivot(StatePivot(block: BlockID(number: number, hash: header.hash), root: header.stateRoot))
         }
     }
 }

@@ -101,8 +101,10 @@ extension ConsensusDriver {
         var engine = self
         engine.chain.head = head
         engine.chain.store = store
-        engine.chain.genesis =
-            try store.canonicalHash(0).flatMap { (hash) throws(StorageError) in try store.head(hash) } ?? head
+        guard let genesis = try store.head(try store.canonicalHeader(0).hash) else {
+            throw .damaged(reason: "the genesis block is missing")
+        }
+        engine.chain.genesis = genesis
         engine.chain.safe = try store.newest(.safe)
         engine.chain.finalized = try store.newest(.finalized)
         return CapabilityHost(engine)

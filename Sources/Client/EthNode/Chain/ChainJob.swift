@@ -59,11 +59,14 @@ struct ChainJob: Sendable {
             result.hasRestartedState = advance.hasRestarted
             recordInvalidBlock(below: BlockID(number: head.number, hash: head.hash), &result)
             if advance.end == .waiting, executor != nil, let block = advance.block {
-                result.missingBodies = (try? blocksWithoutBodies(after: block.number)) ?? []
+                do throws(StorageError) { result.missingBodies = try blocksWithoutBodies(after: block.number) } catch {
+                    result.stateEnd = .failed(
+                        ImportError(number: block.number + 1, hash: .zero, reason: .storage(error)))
+                }
             }
         }
         recordSignedHeight(after: work, &result)
-        result.state = try? importer.executedBlock()
+        result.state = Result(catching: importer.executedBlock)
         if importer.mayLeaveState || executor == nil { result.gaps = try? ChainHistory(store).gaps() }
         if let head = result.outcome.newHead ?? (result.stateEnd == .atHead ? head : nil) {
             readAccounts(at: head, &result)
@@ -160,7 +163,7 @@ struct ChainJobResult: Sendable {
     /// The height that the job has added to the `SigningRecord`.
     var signedHeight: UInt64?
     /// The block that the state has reached; nil if there is no state.
-    var state: BlockID?
+    var state: Result<BlockID?, StorageError> = .success(nil)
     /// The result of `ChainQueue.Work.change`.
     var change: Result<DevelopmentResult, ExecutionError>?
     /// The result of `ChainQueue.Work.openState`.
@@ -180,4 +183,7 @@ struct ChainJobResult: Sendable {
     var invalidChain: InvalidChain?
 
     var outcome: ImportOutcome { update.outcome }
+
+    /// Whether the state is known to have reached a block.
+    func hasState(of head: ChainHead) -> Bool { state == .success(head.id) }
 }

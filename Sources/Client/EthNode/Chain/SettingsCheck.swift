@@ -54,8 +54,8 @@ struct SettingsCheck {
         let period = settings.period(at: numbers.lowerBound)
         guard period > 0 else { return nil }
         for number in numbers.reversed() {
-            guard let header = try store.header(number: number), let parent = try store.header(number: number - 1)
-            else { continue }
+            let header = try store.canonicalHeader(number)
+            let parent = try store.canonicalHeader(number - 1)
             let interval = header.timestamp - min(header.timestamp, parent.timestamp)
             guard interval < period else { continue }
             return

@@ -1,4 +1,5 @@
 import Consensus
+import KeyValue
 import Primitives
 import Storage
 import Sync
@@ -93,12 +94,15 @@ struct StateCatchUp: Sendable {
     /// Updates the status after any chain job. After a state job, call `ended` first.
     ///
     /// - Parameters:
-    ///   - block: the block that the state has reached.
+    ///   - reached: the block that the state has reached. After a failed read the previous one stays, because a state that
+    ///     counts as absent is downloaded again.
     ///   - isNew: whether the head has changed.
     ///   - isReorganized: whether blocks have left the chain.
-    mutating func chainChanged(_ block: BlockID?, head: ChainHead, isNew: Bool, isReorganized: Bool) {
+    mutating func chainChanged(
+        _ reached: Result<BlockID?, StorageError>, head: ChainHead, isNew: Bool, isReorganized: Bool
+    ) {
         guard !isFetched else { return }
-        if isIgnoringNext { isIgnoringNext = false } else { self.block = block }
+        if isIgnoringNext { isIgnoringNext = false } else if case .success(let block) = reached { self.block = block }
         guard isBehind(head) else {
             (isDue, end) = (false, .atHead)
             return

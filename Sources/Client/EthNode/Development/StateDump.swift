@@ -42,7 +42,9 @@ package struct StateDump: Sendable {
         var accounts = RLPWriter()
         for hash in hashes where accounts.bytes.count <= maxBytes {
             guard let account = try state.account(hash) else { continue }
-            let code = try state.code(account.codeHash) ?? []
+            guard let code = try state.code(account.codeHash) else {
+                throw .damaged(reason: "the code of account \(hash) is missing")
+            }
             var slots = RLPWriter()
             try state.forEachSlot(of: hash) { slot, value in
                 slots.list { pair in

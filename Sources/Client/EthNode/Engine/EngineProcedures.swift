@@ -50,12 +50,18 @@ package struct EngineProcedures: Sendable {
             try hasExecuted(parentHash, store) ? parent.difficulty.isZero ? parentHash : .zero : nil
         return .request(.insert(handed)) { response in
             guard case .inserted(_, let isVerified, let error)? = response else { return .stopping }
-            guard let error else { return .respond(isVerified ? .valid(hash) : unverified) }
+            guard let error else {
+                if isVerified { return .respond(.valid(hash)) }
+                // `isVerified` is also false after a failed read.
+                return .read { (store) throws(StorageError) in
+                    .respond(try hasExecuted(hash, store) ? .valid(hash) : unverified)
+                }
+            }
             return .useMemory { memory in
                 guard isInvalid(error) else {
                     // Keep the payload: the consensus client won't send it again, and peers may not have it.
                     memory.waiting.add(handed)
-                    return .respond(unverified)
+                    return error.reason.isDatabaseFailure ? .internalError("\(error)") : .respond(unverified)
                 }
                 let status = PayloadStatus.invalid("\(error)", latestValid: latestValid)
                 memory.invalid.add(hash, status)
@@ -143,5 +149,17 @@ package struct EngineProcedures: Sendable {
 
     private func hasExecuted(_ hash: Hash32, _ store: ChainStore) throws(StorageError) -> Bool {
         isExecuting ? try store.hasReachedState(after: hash) : false
+    }
+}
+
+extension ImportError.Reason {
+    /// Whether the database is unreadable or damaged. A full disk only delays a block.
+    fileprivate var isDatabaseFailure: Bool {
+        switch self {
+        case .storage(let error), .header(.storage(let error)), .execution(.storage(let error)): !error.isTemporary
+        case .execution(.state), .execution(.malformedState): true
+        case .execution(.inTransaction(_, let error)): Self.execution(error).isDatabaseFailure
+        default: false
+        }
     }
 }

@@ -25,21 +25,23 @@ package struct ForkchoiceState: Hashable, Sendable {
         // The new head is a canonical block below the finalized one. Such a call is ignored, so it needs no check.
         if try header.number < store.newest(.finalized)?.number ?? 0, try store.isCanonical(head) { return nil }
         for (finality, hash) in [(Finality.finalized, finalized), (.safe, safe)] where !hash.isZero {
-            guard try isAncestor(hash, in: store) ?? !knowsAllAncestors else { return finality }
+            guard try isAncestor(hash, of: header, in: store) ?? !knowsAllAncestors else { return finality }
         }
         return nil
     }
 
     /// Returns whether a block is the head or one of its ancestors; nil if the block is unknown.
-    private func isAncestor(_ hash: Hash32, in store: ChainStore) throws(StorageError) -> Bool? {
+    private func isAncestor(_ hash: Hash32, of header: Header, in store: ChainStore) throws(StorageError) -> Bool? {
         guard let number = try store.number(of: hash) else { return nil }
-        var cursor: Hash32 = head
-        while cursor != hash {
-            guard let header = try store.header(cursor), header.number > number else { return false }
-            if try store.canonicalHash(header.number) == cursor { return try store.canonicalHash(number) == hash }
-            cursor = header.parentHash
+        var cursor = BlockID(number: header.number, hash: head)
+        while cursor.number > number {
+            if try store.canonicalHash(cursor.number) == cursor.hash { return try store.canonicalHash(number) == hash }
+            guard let parent = try store.header(number: cursor.number, hash: cursor.hash)?.parentHash else {
+                throw .damaged(reason: "block \(head) has no stored ancestor \(cursor.number)")
+            }
+            cursor = BlockID(number: cursor.number - 1, hash: parent)
         }
-        return true
+        return cursor.hash == hash
     }
 }
 

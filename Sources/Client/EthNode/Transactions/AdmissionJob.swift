@@ -1,6 +1,7 @@
 import Chain
 import Execution
 import Gossip
+import KeyValue
 import Primitives
 import Storage
 
@@ -21,19 +22,23 @@ struct AdmissionJob: Sendable {
     let entries: [(entry: Admission.Entry, sender: Address?)]
 
     func run() -> AdmissionResult {
-        let lookup = accounts?(head, store)
-        // Without a state, `lookup` is nil too, and the executor isn't called.
-        var state = (try? WorldState(after: head.hash, in: store)) ?? WorldState()
+        var lookup = accounts?(head, store)
+        var state = WorldState()
+        do throws(ExecutionError) { state = try WorldState(after: head.hash, in: store) } catch .stateNotKept {
+            // Without a state, `lookup` is nil too, and the executor isn't called.
+        } catch {
+            if lookup != nil { lookup = { (_) throws(ExecutionError) in throw error } }
+        }
         let checked = entries.map { entry, sender -> (Admission.Entry, AdmissionVerdict) in
-            // Most transactions in the journal are already mined, so checking that first saves their sender recovery.
-            if entry.origin.isJournal, let mined = mined(entry.transaction) { return (entry, mined) }
             var (entry, sender) = (entry, sender)
             do throws(PoolError) {
+                // Most transactions in the journal are already mined, so checking that first saves their sender recovery.
+                if entry.origin.isJournal, let mined = try mined(entry.transaction) { return (entry, mined) }
                 let verdict = try check(&entry, sender: &sender, lookup, &state)
                 guard entry.origin.peer != nil, case .candidate(let candidate) = verdict,
                     candidate.transaction.nonce < candidate.account.nonce
                 else { return (entry, verdict) }
-                return (entry, mined(entry.transaction) ?? verdict)
+                return (entry, try mined(entry.transaction) ?? verdict)
             } catch {
                 return (entry, .rejected(error, sender: sender))
             }
@@ -42,8 +47,12 @@ struct AdmissionJob: Sendable {
     }
 
     /// The verdict for a transaction that is in the canonical chain; nil for others.
-    private func mined(_ transaction: PooledTransaction) -> AdmissionVerdict? {
-        (try? store.transactionLocation(transaction.hash)).map { .mined(block: $0.number) }
+    private func mined(_ transaction: PooledTransaction) throws(PoolError) -> AdmissionVerdict? {
+        do throws(StorageError) {
+            return try store.transactionLocation(transaction.hash).map { .mined(block: $0.number) }
+        } catch {
+            throw .notExecutable(.storage(error))
+        }
     }
 
     /// - Parameter known: the sender. If it is nil, it is recovered and set.

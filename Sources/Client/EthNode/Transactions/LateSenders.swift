@@ -20,7 +20,7 @@ struct LateSenders: Sendable {
 
     /// Starts a job for the senders that an import has missed, if there are any.
     static func read(after result: ChainJobResult, _ transactions: Transactions, _ node: inout ChainContext) {
-        guard result.outcome.changedAccounts == nil, result.state?.hash == node.head.hash else { return }
+        guard result.outcome.changedAccounts == nil, result.hasState(of: node.head) else { return }
         read(transactions.senders.filter { result.accounts[$0] == nil }.sorted(), &node)
     }
 

@@ -1,11 +1,13 @@
 import Chain
 import Gossip
+import KeyValue
 import Primitives
 import Storage
 
 /// The statuses of local transactions whose nonces have been used on chain: each is either mined or replaced.
 struct SupersededLookup: Sendable {
-    private let results: [(item: LocalTransactions.Superseded, status: TransactionStatus)]
+    /// A status is nil if it can't be read.
+    private let results: [(item: LocalTransactions.Superseded, status: TransactionStatus?)]
 
     /// Reads the store and recovers senders, so it runs in a job.
     ///
@@ -18,12 +20,13 @@ struct SupersededLookup: Sendable {
             replacements[sender, default: [:]][transaction.nonce] = transaction.hash
         }
         results = superseded.map { item in
-            let location = try? store.transactionLocation(item.transaction.hash)
-            return (
-                item,
-                location.map { .mined(block: $0.number) }
-                    ?? .replaced(by: replacements[item.sender]?[item.transaction.nonce])
-            )
+            do throws(StorageError) {
+                let location = try store.transactionLocation(item.transaction.hash)
+                let rival = replacements[item.sender]?[item.transaction.nonce]
+                return (item, location.map { .mined(block: $0.number) } ?? .replaced(by: rival))
+            } catch {
+                return (item, nil)
+            }
         }
     }
 
@@ -35,6 +38,8 @@ struct SupersededLookup: Sendable {
                 local.noteMined(PooledTransaction(item.transaction), block: block)
             } else if case .replaced(let rival) = status {
                 local.noteReplaced(item, by: rival)
+            } else {
+                local.postpone(item)
             }
         }
     }

@@ -36,7 +36,7 @@ extension Transactions {
             gossip.headChanged(to: ChainPosition(head), block: usage, pool: pool, now: node.now)
         }
         LateSenders.read(after: result, self, &node)
-        if result.state?.hash == node.head.hash, hasAccounts(node) { checkUnchecked(&node) }
+        if result.hasState(of: node.head), hasAccounts(node) { checkUnchecked(&node) }
         beginAdmission(&node)
     }
 

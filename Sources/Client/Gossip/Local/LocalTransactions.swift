@@ -86,12 +86,15 @@ package struct LocalTransactions: Sendable {
         return report
     }
 
-    /// Removes and returns the transactions whose outcome must be looked up in the chain. Call `finish`, `noteMined` or
-    /// `noteReplaced` for each.
+    /// Removes and returns the transactions whose outcome must be looked up in the chain. Call `finish`, `noteMined`,
+    /// `noteReplaced` or `postpone` for each.
     package mutating func takeSuperseded() -> [Superseded] {
         defer { superseded = [] }
         return superseded
     }
+
+    /// Keeps a transaction whose lookup has failed for the next `takeSuperseded`.
+    package mutating func postpone(_ item: Superseded) { superseded.append(item) }
 
     // MARK: Entering and leaving the pool
 

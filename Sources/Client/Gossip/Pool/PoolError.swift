@@ -80,7 +80,8 @@ public enum PoolError: Error, Hashable, Sendable {
         case .insufficientFunds, .replacementUnderpriced, .delegatedSender, .authorityReserved, .underpriced,
             .futureReplacesPending, .blockedWhenFull, .senderShareReached, .poolFull, .queueFull, .senderLimitReached,
             .gasLimitAboveBlock, .blobsUnverified, .invalid(.notEnabled), .notExecutable(.executorFailed),
-            .notExecutable(.stateNotKept), .notExecutable(.state), .notExecutable(.storage):
+            .notExecutable(.stateNotKept), .notExecutable(.state), .notExecutable(.malformedState),
+            .notExecutable(.storage):
             true
         case .alreadyKnown, .nonceTooLow, .blobsUnderpriced, .oversized, .falseBlobs, .falseProofs, .invalid,
             .notExecutable:

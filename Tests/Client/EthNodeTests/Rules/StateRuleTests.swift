@@ -138,7 +138,7 @@ struct StateRuleTests {
         #expect(queue.state.isBehind(queue.head))
         guard case .state? = queue.begin() else { throw StorageError.damaged(reason: "no work") }
         #expect(queue.state.ended(.lost(.absent)) == nil, "nobody is told")
-        queue.state.chainChanged(nil, head: queue.head, isNew: true, isReorganized: false)
+        queue.state.chainChanged(.success(nil), head: queue.head, isNew: true, isReorganized: false)
         _ = queue.finish()
         #expect(queue.begin() == nil)
         batch = WriteBatch()
