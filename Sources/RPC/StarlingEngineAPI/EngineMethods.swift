@@ -135,7 +135,7 @@ extension RPCMethod {
             work: .scan
         ) { (chain, arguments) throws(RPCError) in
             let hashes = try arguments.value(0) { (json) throws(ArgumentError) in try json.hashes() }
-            return try chain.payloadBodies(hashes.count, version) { hashes[$0] }
+            return try chain.payloadBodies(hashes.count, version) { .hash(hashes[$0], mustBeCanonical: false) }
         }
     }
 
@@ -149,9 +149,7 @@ extension RPCMethod {
             let head = try chain.head().number
             let available = start > head ? 0 : head - start + 1
             if count > ChainReader.maxBodies { throw .tooLargeRequest("\(count) bodies") }
-            return try chain.payloadBodies(Int(min(count, available)), version) { (index) throws(RPCError) in
-                try chain.hash(.number(start + UInt64(index)))
-            }
+            return try chain.payloadBodies(Int(min(count, available)), version) { .number(start + UInt64($0)) }
         }
     }
 
@@ -204,21 +202,20 @@ extension ChainReader {
     private static let maxBodyBytes = 64 << 20
 
     fileprivate func payloadBodies(
-        _ count: Int, _ version: Int, hash: (Int) throws(RPCError) -> Hash32?
+        _ count: Int, _ version: Int, selector: (Int) -> BlockSelector
     ) throws(RPCError) -> JSON {
         guard count <= Self.maxBodies else { throw .tooLargeRequest("\(count) bodies") }
         var bodies: [JSON] = []
         var bytes = 0
         for index in 0..<count {
-            guard let hash = try hash(index), let block = try load({ () throws(StorageError) in try store.block(hash) })
-            else {
+            guard let id = try id(selector(index)), let block = try storedBlock(id) else {
                 bodies.append(.null)
                 continue
             }
             var members = JSON.payloadBody(block.body)
             bytes += block.approximateBytes
             if version >= 2 {
-                let list = try load { () throws(StorageError) in try store.encodedAccessList(hash) }
+                let list = try load { () throws(StorageError) in try store.encodedAccessList(of: id) }
                 members.append("blockAccessList", .optional(list) { .data($0) })
                 bytes += list?.count ?? 0
             }

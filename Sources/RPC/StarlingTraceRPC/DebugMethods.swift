@@ -1,6 +1,7 @@
 import Chain
 import EthCrypto
 import Execution
+import KeyValue
 import Primitives
 import RLP
 import StarlingEthRPC
@@ -171,21 +172,21 @@ extension JSON {
     fileprivate static func slots(
         of account: Hash32, from first: Hash32, count: Int, in reader: StateReader
     ) throws(StateError) -> JSON {
-        var (slots, next) = ([Member](), JSON.null)
+        var stored: [(key: Hash32, value: [UInt8])] = []
         do throws(StorageError) {
             try reader.forEachSlot(of: account, from: first) { key, value in
-                guard slots.count < count else {
-                    next = .data(key)
-                    return false
-                }
-                var number = RLPReader(value)
-                let word = (try? number.read(UInt256.self)) ?? .zero
-                slots.append(key.description, ["key": nil, "value": .data(word.bigEndian)])
-                return true
+                stored.append((key, value))
+                return stored.count <= count
             }
-        } catch {
-            throw .storage(error)
+        } catch { throw .storage(error) }
+        var slots: [Member] = []
+        for (key, value) in stored.prefix(count) {
+            var word = RLPReader(value)
+            do throws(RLPError) {
+                slots.append(key.description, ["key": nil, "value": .data(try word.read(UInt256.self).bigEndian)])
+            } catch { throw .storage(.malformedRecord(.slots, key: account.bytes + key.bytes, error)) }
         }
+        let next = JSON.optional(stored.dropFirst(count).first) { .data($0.key) }
         return ["storage": .object(slots), "nextKey": next]
     }
 }

@@ -176,6 +176,7 @@ struct Replay {
     ) throws(RPCError) -> [UInt8] {
         let text = tracer.text(of: result)
         try tracer.budget.check()
+        guard !tracer.budget.hasFailedRead else { throw .internalError("the tracer can't read the state") }
         guard heldBytes + text.count <= maxBytes else { throw tooLarge(maxBytes) }
         return text
     }

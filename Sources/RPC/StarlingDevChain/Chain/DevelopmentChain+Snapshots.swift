@@ -59,8 +59,8 @@ extension DevelopmentChain {
         defer { unlock() }
         (snapshots, impersonated, impersonatesAll) = ([], [], false)
         try await node.clearPool()
-        let genesis: Hash32? = try node.read { (chain) throws(StorageError) in try chain.canonicalHash(0) }
-        try await rewind(to: BlockID(number: 0, hash: genesis ?? .zero), by: .restart)
+        let genesis: Hash32 = try node.read { (chain) throws(StorageError) in try chain.canonicalHeader(0).hash }
+        try await rewind(to: BlockID(number: 0, hash: genesis), by: .restart)
         settings = BlockSettings(after: head, coinbase: defaultCoinbase, startsAtHead: startsAtHead, now: Self.now)
         instanceID = Self.newInstanceID()
         try await updatePool()

@@ -1,7 +1,9 @@
 import Chain
 import Gossip
+import KeyValue
 package import Primitives
 package import StarlingJSONRPC
+import Storage
 
 // The blobs of recent blocks, as anvil serves them. A development chain and the nodes of a cluster have these methods.
 extension RPCMethod {
@@ -12,7 +14,11 @@ extension RPCMethod {
         ) { (context, arguments) async throws(RPCError) in
             let hash = try arguments.hash(0)
             // The head's transactions may not have left the pool yet.
-            if let blob = try? await context.blobs(in: .latest, matching: [hash]).blobs.first { return .data(blob) }
+            do throws(RPCError) {
+                if let blob = try await context.blobs(in: .latest, matching: [hash]).blobs.first { return .data(blob) }
+            } catch {
+                if error.isInternal { throw error }
+            }
             for pooled in await context.node.minedWithSidecars() where pooled.transaction.blobHashes.contains(hash) {
                 guard let mined = try await context.minedTransaction(pooled.hash) else { continue }
                 return .optional(try await context.blobs(of: [mined], matching: [hash]).first) { .data($0) }
@@ -46,8 +52,8 @@ extension RPCContext {
     ) {
         let (block, isFinal): (Block, Bool) = try await read { (chain) throws(RPCError) in
             guard let block = try chain.block(selector) else { throw .failed("Block not found") }
-            let isCanonical = try chain.hash(.number(block.number)) == block.hash
-            return (block, isCanonical && block.number <= (try? chain.header(.finalized))?.number ?? 0)
+            let finalized = try chain.load { () throws(StorageError) in try chain.store.newest(.finalized) }
+            return (block, try chain.id(.number(block.number)) == block.id && block.number <= finalized?.number ?? 0)
         }
         return (try await blobs(of: block.transactions, matching: hashes), isFinal)
     }

@@ -7,6 +7,8 @@ package final class TraceBudget {
     private var remainingBytes: Int
     private let error: RPCError
     package private(set) var isExhausted: Bool = false
+    /// Whether the tracer has failed to read the state. The transaction may have succeeded nevertheless.
+    package private(set) var hasFailedRead: Bool = false
 
     /// - Parameter error: the client's error if the budget is exceeded.
     package init(bytes: Int, error: RPCError = .responseTooLarge) {
@@ -27,6 +29,14 @@ package final class TraceBudget {
     /// The size of revert data in a response: its hex digits, and its reason as a JSON string, where a control character takes 6 bytes.
     package static func size(ofRevert output: [UInt8]) -> Int {
         2 * output.count + (RevertReason.text(in: output)?.utf8.reduce(0) { $0 + ($1 < 0x20 ? 6 : 1) } ?? 0)
+    }
+
+    /// Reads the state for a tracer, whose callbacks can't throw. Returns nil after a failure, which voids the trace.
+    package func reading<Value>(_ read: () throws -> Value) -> Value? {
+        do { return try read() } catch {
+            hasFailedRead = true
+            return nil
+        }
     }
 
     /// Throws if a reservation has failed.

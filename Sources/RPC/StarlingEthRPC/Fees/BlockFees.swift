@@ -17,11 +17,11 @@ final class BlockFees: Sendable {
 
     /// Returns the fees of a stored block, from the cache if possible.
     static func read(
-        _ hash: Hash32, withTips: Bool, _ chain: ChainReader, _ cache: HashCache<BlockFees>
+        _ block: BlockID, withTips: Bool, _ chain: ChainReader, _ cache: HashCache<BlockFees>
     ) throws(RPCError) -> BlockFees {
-        if let fees = cached(hash, withTips: withTips, cache) { return fees }
-        let fees = try BlockFees(hash, withTips: withTips, chain)
-        cache.insert(fees, bytes: 1_024 + fees.header.extraData.count + 40 * (fees.tips?.count ?? 0), for: hash)
+        if let fees = cached(block.hash, withTips: withTips, cache) { return fees }
+        let fees = try BlockFees(block, withTips: withTips, chain)
+        cache.insert(fees, bytes: 1_024 + fees.header.extraData.count + 40 * (fees.tips?.count ?? 0), for: block.hash)
         return fees
     }
 
@@ -29,11 +29,11 @@ final class BlockFees: Sendable {
         cache[hash].flatMap { $0.tips != nil || !withTips ? $0 : nil }
     }
 
-    private init(_ hash: Hash32, withTips: Bool, _ chain: ChainReader) throws(RPCError) {
-        let header = try chain.header(.hash(hash, mustBeCanonical: false))
+    private init(_ block: BlockID, withTips: Bool, _ chain: ChainReader) throws(RPCError) {
+        guard let header = try chain.header(of: block) else { throw .failed("header not found") }
         let maxBlobs = BlobGas.parameters(at: header.timestamp, config: chain.config)?.max ?? 0
         let maxBlobGas = Double(maxBlobs) * Double(GasRules.gasPerBlob)
-        tips = withTips ? try Self.tips(hash, chain) : nil
+        tips = withTips ? try Self.tips(block, chain) : nil
         self.header = header
         baseFee = .quantity(header.baseFeePerGas ?? .zero)
         gasRatio = .double(header.gasLimit == 0 ? 0 : Double(header.gasUsed) / Double(header.gasLimit))
@@ -41,10 +41,8 @@ final class BlockFees: Sendable {
         blobRatio = .double(maxBlobs == 0 ? 0 : Double(header.blobGasUsed ?? 0) / maxBlobGas)
     }
 
-    private static func tips(_ hash: Hash32, _ chain: ChainReader) throws(RPCError) -> [(tip: UInt256, gas: UInt64)] {
-        guard let block = try chain.block(.hash(hash, mustBeCanonical: false)) else {
-            throw .failed("block \(hash) not found")
-        }
+    private static func tips(_ id: BlockID, _ chain: ChainReader) throws(RPCError) -> [(tip: UInt256, gas: UInt64)] {
+        guard let block = try chain.block(id: id) else { throw .failed("block \(id.hash) not found") }
         var tips = zip(block.transactions, try chain.indexedReceipts(of: block)).map {
             (tip: $0.effectiveTip(baseFee: block.header.baseFeePerGas) ?? .zero, gas: $1.gasUsed)
         }

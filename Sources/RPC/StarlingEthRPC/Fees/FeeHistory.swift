@@ -86,8 +86,8 @@ struct FeeHistory: Scan {
     mutating func advance(on chain: ChainReader) throws(RPCError) -> Bool {
         guard let numbers else { return true }
         let isLast = numbers.count == 1
-        guard let hash = try chain.hash(.number(numbers.lowerBound)) else { throw .failed("header not found") }
-        add(try BlockFees.read(hash, withTips: !percentiles.isEmpty, chain, cache), isLast: isLast, chain)
+        guard let block = try chain.id(.number(numbers.lowerBound)) else { throw .failed("header not found") }
+        add(try BlockFees.read(block, withTips: !percentiles.isEmpty, chain, cache), isLast: isLast, chain)
         if !isLast { self.numbers = numbers.lowerBound + 1...numbers.upperBound }
         return isLast
     }

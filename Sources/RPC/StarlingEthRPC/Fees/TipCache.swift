@@ -1,5 +1,4 @@
 import Chain
-import KeyValue
 import Primitives
 import StarlingJSONRPC
 import Storage
@@ -30,38 +29,27 @@ package final class TipCache: Sendable {
     /// - Complexity: reads 20 blocks at each new head.
     func suggestion(for head: ChainHead, _ chain: ChainReader) throws(RPCError) -> UInt256 {
         // During a sync, the newest blocks and the older ones may both lack their bodies.
-        let newest = try BlockSelector.latest.blockID(in: chain)?.hash ?? head.hash
+        let newest = try BlockSelector.latest.blockID(in: chain) ?? head.id
         let known = last.withLock { $0 }
-        if known.head == newest { return known.tip }
+        if known.head == newest.hash { return known.tip }
         // If the base fee is 0, transactions are free, so the fallback is a tip of 0.
         let usual = head.header.baseFeePerGas == .zero ? .zero : known.tip
         var tips: [UInt256] = []
-        var hash = newest
+        var id = newest
         for _ in 0..<Self.blockCount {
-            guard try chain.hasBody(hash), let block = try chain.block(.hash(hash, mustBeCanonical: false)),
-                block.number > 0
-            else { break }
+            guard id.number > 0, let block = try chain.availableBlock(id) else { break }
             let paid = block.transactions
                 .compactMap { $0.effectiveTip(baseFee: block.header.baseFeePerGas) }
                 .filter { $0 >= Self.ignoredBelow }
                 .sorted()
             // A block without usable tips contributes the fallback, which is normally the previous suggestion.
             tips += paid.isEmpty ? [usual] : paid.prefix(Self.tipsPerBlock)
-            hash = block.header.parentHash
+            id = BlockID(number: id.number - 1, hash: block.header.parentHash)
         }
         tips.sort()
         let tip = tips.isEmpty ? usual : min(tips[(tips.count - 1) * Self.percentile / 100], Self.maximum)
-        last.withLock { $0 = (newest, tip) }
+        last.withLock { $0 = (newest.hash, tip) }
         return tip
-    }
-}
-
-extension ChainReader {
-    fileprivate func hasBody(_ hash: Hash32) throws(RPCError) -> Bool {
-        try load { () throws(StorageError) in
-            guard let number = try store.number(of: hash) else { return false }
-            return try store.hasRecord(in: .bodies, number: number, hash: hash)
-        }
     }
 }
 

@@ -1,4 +1,5 @@
 import Chain
+import KeyValue
 import Primitives
 package import StarlingJSONRPC
 import Storage
@@ -100,7 +101,9 @@ extension ChainReader {
     fileprivate func blockText(_ selector: BlockSelector, isFull: Bool) throws(RPCError) -> [UInt8] {
         guard let block: Block = try block(selector) else { return JSON.null.encoded }
         // Total difficulty is meaningless on proof-of-stake networks, and execution-apis doesn't define it.
-        let total: UInt256? = config.terminalTotalDifficulty == nil ? try totalDifficulty(block.hash) : nil
+        let total: UInt256? = try load { () throws(StorageError) in
+            config.terminalTotalDifficulty == nil ? try store.totalDifficulty(of: block.id) : nil
+        }
         let senders: [Address?]? = isFull ? senders(of: block) : nil
         // Estimate the size: two hex digits per byte, plus each transaction's member names and position.
         let count: Int = block.transactions.count

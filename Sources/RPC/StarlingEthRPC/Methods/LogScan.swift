@@ -31,9 +31,8 @@ struct LogScan: Scan {
         self.filter = filter
         switch filter.blocks {
         case .one(let hash):
-            let number = try chain.load { () throws(StorageError) in try chain.store.number(of: hash) }
-            guard let number else { throw .failed("unknown block") }
-            candidates = [LogIndex.Candidate(block: BlockID(number: number, hash: hash))]
+            guard let block = try chain.id(.hash(hash, mustBeCanonical: false)) else { throw .failed("unknown block") }
+            candidates = [LogIndex.Candidate(block: block)]
         case .range(let from, let to):
             if case .number(let number) = to, number > (try chain.head().number) {
                 throw .invalidParameters("block range extends beyond current head block")
@@ -78,7 +77,7 @@ struct LogScan: Scan {
         {
             return (header, logs.filter { filter.matches($0.log) })
         }
-        guard let (block, receipts) = try chain.block(candidate.block.hash, ifAnyLog: filter.matches) else {
+        guard let (block, receipts) = try chain.block(candidate.block, ifAnyLog: filter.matches) else {
             return nil
         }
         var logs: [LocatedLog] = []

@@ -93,7 +93,10 @@ public actor TransactionJournal {
     /// The transactions in the file that were neither replaced nor dropped, in the order in which they were written.
     package func transactions() -> [PooledTransaction] {
         if let damage = Self.damage(at: path) { logger.warning("\(damage)") }
-        return read().map(\.transaction)
+        do { return try read().map(\.transaction) } catch {
+            logger.warning("\(path) can't be read, so its transactions aren't restored: \(error.localizedDescription)")
+            return []
+        }
     }
 
     /// The status of a transaction that was replaced or dropped, even before the last restart.
@@ -203,7 +206,7 @@ public actor TransactionJournal {
     package func rotate(_ pooled: Pooled) async {
         rotations += 1
         defer { rotations -= 1 }
-        let before: [JournalFormat.Line] = currentLines()
+        guard let before: [JournalFormat.Line] = currentLines() else { return }
         var omitted: Set<Hash32> = []
         // Query in batches, so that the node isn't blocked for long.
         for start in stride(from: 0, to: before.count, by: 4_096) {
@@ -212,8 +215,9 @@ public actor TransactionJournal {
         }
         let outcomes = outcomes.withLock { $0 }
         // More transactions may have been appended while `pooled` ran.
+        guard let current = currentLines() else { return }
         var kept: [JournalFormat.Line] = JournalFormat.latest(
-            of: currentLines().lazy.filter { !omitted.contains($0.hash) && outcomes[$0.hash] == nil })
+            of: current.lazy.filter { !omitted.contains($0.hash) && outcomes[$0.hash] == nil })
         let start: [UInt8] = outcomes.all.flatMap { JournalFormat.line(of: $0.hash, $0.status) }
         // Close the file before replacing it. If it has another hard link, the next append wouldn't notice the change.
         file.close()
@@ -234,22 +238,29 @@ public actor TransactionJournal {
     }
 
     /// The lines of transactions. The file is decoded only if it differs from what this journal has written.
-    private func currentLines() -> [JournalFormat.Line] {
-        let size: UInt64 = (try? FileHandle(forReadingAtPath: path)?.seekToEnd()) ?? 0
-        return (size == bytes ? lines : nil) ?? read().map(\.line)
+    ///
+    /// - Returns: nil if the file can't be read. It must not be rewritten then.
+    private func currentLines() -> [JournalFormat.Line]? {
+        if let lines, (try? FileHandle(forReadingAtPath: path)?.seekToEnd()) == UInt64(bytes) { return lines }
+        do { return try read().map(\.line) } catch {
+            fail("\(path) can't be read: \(error.localizedDescription)")
+            return nil
+        }
     }
 
-    private func content() -> [UInt8] {
-        guard let file = FileHandle(forReadingAtPath: path), let size = try? file.seekToEnd() else { return [] }
-        try? file.seek(toOffset: 0)
-        return (try? file.read(upToCount: min(Int(clamping: size), maxBytes))).map { [UInt8]($0) } ?? []
+    private func content() throws -> [UInt8] {
+        guard FileManager.default.fileExists(atPath: path) else { return [] }
+        let file = try FileHandle(forReadingFrom: URL(fileURLWithPath: path))
+        let size = try file.seekToEnd()
+        try file.seek(toOffset: 0)
+        return try file.read(upToCount: min(Int(clamping: size), maxBytes)).map { [UInt8]($0) } ?? []
     }
 
     /// Reads the transactions of the file, and adds its outcomes to `outcomes`.
-    private func read() -> [(line: JournalFormat.Line, transaction: PooledTransaction)] {
+    private func read() throws -> [(line: JournalFormat.Line, transaction: PooledTransaction)] {
         var all = outcomes.withLock { $0 }
         defer { outcomes.withLock { [all] in $0 = all } }
-        return JournalFormat.decode(content(), outcomes: &all)
+        return JournalFormat.decode(try content(), outcomes: &all)
     }
 
     private func fail(_ why: String) {

@@ -23,19 +23,23 @@ struct BlockResults {
     private let isRemoved: Bool
     private var entries: [Entry] = []
 
-    /// - Throws: if the body or the receipts aren't stored, for example because they are still being downloaded.
-    init(_ step: ChainTrail.Step, _ chain: ChainReader) throws(RPCError) {
+    /// Returns nil if the body or the receipts are pruned, or still being downloaded.
+    init?(_ step: ChainTrail.Step, _ chain: ChainReader) throws(RPCError) {
         let header: Header
         (header, isRemoved) =
             switch step {
             case .joined(let header): (header, false)
             case .left(let header): (header, true)
             }
-        guard let block: Block = try chain.block(.hash(header.hash, mustBeCanonical: false)) else {
-            throw .failed("the body of block \(header.number) isn't in the database")
+        guard let block = try chain.availableBlock(BlockID(number: header.number, hash: header.hash)) else {
+            return nil
         }
-        (self.chain, self.block) = (chain, block)
-        receipts = try chain.indexedReceipts(of: block)
+        do throws(RPCError) { receipts = try chain.indexedReceipts(of: block) } catch {
+            if error.isInternal { throw error }
+            return nil
+        }
+        self.chain = chain
+        self.block = block
         for (index, indexed) in receipts.enumerated() {
             for log in indexed.receipt.logs { entries.append(Entry(log: log, transaction: index)) }
         }

@@ -60,16 +60,12 @@ struct ChainNews: Sendable {
         let filters = topics.compactMapValues(\.filter).filter { $0.value.concerns(header) }
         let receivers = receivers(of: step)
         guard !filters.isEmpty || !receivers.isEmpty else { return true }
-        do throws(RPCError) {
-            var block = try BlockResults(step, chain)
-            for (id, filter) in filters { add(block.texts(matching: filter), to: id) }
-            for (id, hashes) in receivers {
-                if let receipts = block.text(of: hashes, config: chain.config) { add([receipts], to: id) }
-            }
-            return true
-        } catch {
-            return try !BlockResults.areExpected(of: header, chain)
+        guard var block = try BlockResults(step, chain) else { return try !BlockResults.areExpected(of: header, chain) }
+        for (id, filter) in filters { add(block.texts(matching: filter), to: id) }
+        for (id, hashes) in receivers {
+            if let receipts = block.text(of: hashes, config: chain.config) { add([receipts], to: id) }
         }
+        return true
     }
 
     /// Returns the transaction hash filter of each `transactionReceipts` topic, if the block is new and isn't empty.

@@ -89,7 +89,9 @@ package struct ChainTrail: Hashable, Sendable {
                 (number, hash) = (head.number, head.hash)
                 continue
             }
-            guard let next = try store.canonicalHash(number + 1), let header = try store.header(next) else {
+            guard let next = try store.canonicalHash(number + 1),
+                let header = try store.header(number: number + 1, hash: next)
+            else {
                 return nil
             }
             // The chain may have changed between the reads.

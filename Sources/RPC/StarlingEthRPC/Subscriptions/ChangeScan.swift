@@ -57,12 +57,10 @@ struct ChangeScan: Scan {
     private mutating func add(_ step: ChainTrail.Step, _ chain: ChainReader) throws(RPCError) -> Bool {
         if let filter {
             guard filter.concerns(step.header) else { return true }
-            do throws(RPCError) {
-                var block = try BlockResults(step, chain)
-                for log in block.texts(matching: filter) { add(log) }
-            } catch {
+            guard var block = try BlockResults(step, chain) else {
                 return try !BlockResults.areExpected(of: step.header, chain)
             }
+            for log in block.texts(matching: filter) { add(log) }
         } else if case .joined(let header) = step {
             add(JSON.data(header.hash).encoded)
         }

@@ -11,6 +11,9 @@ public struct RPCError: Error, Hashable, Sendable {
     /// The range of stored blocks, which is sent as `data` because clients match the message exactly.
     var storedBlocks: ClosedRange<UInt64>?
 
+    /// Whether the node itself has failed.
+    package var isInternal: Bool { code == -32603 }
+
     /// Creates an error with a method-specific code.
     public init(code: Int, message: String) {
         self.code = code

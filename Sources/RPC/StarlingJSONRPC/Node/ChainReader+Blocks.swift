@@ -13,9 +13,20 @@ extension ChainReader {
     /// - Throws: `prunedHistory` if its body was pruned, or hasn't been backfilled.
     package func block(_ selector: BlockSelector) throws(RPCError) -> Block? {
         guard let id: BlockID = try selector.blockID(in: self) else { return nil }
+        return try block(id: id)
+    }
+
+    /// Like `block(_:)`, for a block whose number and hash are known.
+    package func block(id: BlockID) throws(RPCError) -> Block? {
+        if let block: Block = try availableBlock(id) { return block }
+        guard try header(of: id) != nil else { return nil }
+        throw try missingBody(id.number)
+    }
+
+    /// Returns nil if the block is unknown, or its body is pruned or not downloaded yet.
+    package func availableBlock(_ id: BlockID) throws(RPCError) -> Block? {
         if let block: Block = try cachedBlock(id) { return block }
-        guard let header: Header = try header(of: id) else { return nil }
-        guard let block: Block = try storedBlock(id, header) else { throw try missingBody(id.number) }
+        guard let block: Block = try storedBlock(id) else { return nil }
         if try isWithin(Self.cachedDepth, ofHead: id.number) { recentBlocks.insert(BlockCache.Entry(block)) }
         return block
     }
@@ -41,12 +52,14 @@ extension ChainReader {
     /// Like `receipts(of:)`, with each receipt's own gas and the index of its first log.
     package func indexedReceipts(of block: Block) throws(RPCError) -> [IndexedReceipt] {
         if let cached: [IndexedReceipt] = recentBlocks[block.hash]?.receipts { return cached }
-        guard let stored = try load({ () throws(StorageError) in try store.receipts(block.hash) }),
+        guard let stored = try load({ () throws(StorageError) in try store.receipts(of: block.id) }),
             stored.count == block.transactions.count
         else {
             // The genesis block is stored without receipts.
             if block.transactions.isEmpty { return [] }
-            throw try missingReceipts(block.number)
+            try checkReceipts(of: block.id)
+            try checkStored(block.number)
+            throw .failed("the receipts of block \(block.number) are not in the database yet")
         }
         let receipts: [IndexedReceipt] = IndexedReceipt.all(stored)
         recentBlocks.update(block.hash) { $0.receipts = receipts }
@@ -57,18 +70,18 @@ extension ChainReader {
     ///
     /// Full bloom filters match by chance, so the body is only read once a log has matched.
     package func block(
-        _ hash: Hash32, ifAnyLog matches: (Log) -> Bool
+        _ id: BlockID, ifAnyLog matches: (Log) -> Bool
     ) throws(RPCError) -> (block: Block, receipts: [IndexedReceipt])? {
-        var known: [IndexedReceipt]? = recentBlocks[hash]?.receipts
+        var known: [IndexedReceipt]? = recentBlocks[id.hash]?.receipts
         let isCached: Bool = known != nil
         if !isCached {
-            known = try load { () throws(StorageError) in try store.receipts(hash).map(IndexedReceipt.all) }
+            known = try load { () throws(StorageError) in try store.receipts(of: id).map(IndexedReceipt.all) }
         }
         guard known?.contains(where: { $0.receipt.logs.contains(where: matches) }) ?? true,
-            let block: Block = try block(.hash(hash, mustBeCanonical: false))
+            let block: Block = try block(id: id)
         else { return nil }
         guard let known, known.count == block.transactions.count else { return (block, try indexedReceipts(of: block)) }
-        if !isCached { recentBlocks.update(hash) { $0.receipts = known } }
+        if !isCached { recentBlocks.update(id.hash) { $0.receipts = known } }
         return (block, known)
     }
 
@@ -76,10 +89,9 @@ extension ChainReader {
         try load { () throws(StorageError) in try store.header(number: id.number, hash: id.hash) }
     }
 
-    /// Returns nil if the body isn't stored.
-    func storedBlock(_ id: BlockID, _ header: Header) throws(RPCError) -> Block? {
-        try load { () throws(StorageError) in try store.body(number: id.number, hash: id.hash) }
-            .map { Block(header: header, body: $0) }
+    /// Like `availableBlock`, without the cache.
+    package func storedBlock(_ id: BlockID) throws(RPCError) -> Block? {
+        try load { () throws(StorageError) in try ChainHistory(store).block(id) }
     }
 
     /// A known block from the cache; nil if it isn't there, or has been pruned since.
@@ -93,14 +105,14 @@ extension ChainReader {
         try load { () throws(StorageError) in try store.canonicalHash(number &+ depth) } == nil
     }
 
+    /// Throws an internal error if this node has executed a block, and lacks its receipts.
+    func checkReceipts(of block: BlockID) throws(RPCError) {
+        if isExecuted { try load { () throws(StorageError) in try ChainHistory(store).checkReceipts(of: block) } }
+    }
+
     func missingBody(_ number: UInt64) throws(RPCError) -> RPCError {
         try checkStored(number)
         return .failed("header found, but block body is missing")
-    }
-
-    func missingReceipts(_ number: UInt64) throws(RPCError) -> RPCError {
-        try checkStored(number)
-        return .failed("the receipts of block \(number) are not in the database yet")
     }
 
     /// Returns the stored senders. An unreadable record counts as missing, because they can be recovered instead.
@@ -123,13 +135,10 @@ extension BlockSelector {
     ///
     /// During a sync, headers join the chain before their bodies. `latest` is then the newest block that can be returned.
     package func blockID(in chain: ChainReader) throws(RPCError) -> BlockID? {
-        guard let hash = try chain.hash(self),
-            let number = try chain.load({ () throws(StorageError) in try chain.store.number(of: hash) })
-        else { return nil }
-        let id = BlockID(number: number, hash: hash)
+        guard let id = try chain.id(self) else { return nil }
         switch self {
         case .latest, .pending:
-            guard chain.recentBlocks[hash] == nil else { return id }
+            guard chain.recentBlocks[id.hash] == nil else { return id }
             return try chain.load { () throws(StorageError) in
                 try ChainHistory(chain.store).newestBlock(withBodyUpTo: id)
             }

@@ -23,7 +23,7 @@ extension ChainReader {
     package func transaction(_ hash: Hash32) throws(RPCError) -> (block: Block, index: Int)? {
         guard let mined: MinedTransaction = try minedTransaction(hash) else { return nil }
         if let block: Block = mined.decoded { return (block, mined.index) }
-        return try storedBlock(mined.block, mined.header).map { ($0, mined.index) }
+        return try storedBlock(mined.block).map { ($0, mined.index) }
     }
 
     /// A transaction of the canonical chain; nil if it isn't there.
@@ -72,6 +72,7 @@ extension ChainReader {
             try BlockItems(store).receipt(at: mined.index, of: mined.block)
         }
         if let stored { return stored }
+        try checkReceipts(of: mined.block)
         let number = mined.block.number
         if try load({ () throws(StorageError) in try number < store.historyStart() }) { try checkStored(number) }
         throw .failed("the receipt isn't available yet: the receipts of block \(number) are not in the database yet")
@@ -92,8 +93,7 @@ extension ChainReader {
 
     private func cachedOrPrefetchedBlock(_ id: BlockID) throws(RPCError) -> Block? {
         if let block: Block = try cachedBlock(id) { return block }
-        guard try isWithin(Self.prefetchedDepth, ofHead: id.number), let header: Header = try header(of: id),
-            let block: Block = try storedBlock(id, header)
+        guard try isWithin(Self.prefetchedDepth, ofHead: id.number), let block: Block = try storedBlock(id)
         else { return nil }
         recentBlocks.insert(BlockCache.Entry(block))
         return block

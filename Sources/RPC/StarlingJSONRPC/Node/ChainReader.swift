@@ -49,31 +49,28 @@ package struct ChainReader: Sendable {
         return head
     }
 
-    /// The hash of the block that a client asks for; nil if there is none.
+    /// The block that a client asks for; nil if it is unknown.
     ///
     /// - Throws: for `safe` and `finalized` if there is no such block yet, as go-ethereum does.
-    package func hash(_ selector: BlockSelector) throws(RPCError) -> Hash32? {
+    package func id(_ selector: BlockSelector) throws(RPCError) -> BlockID? {
         switch selector {
         case .latest, .pending:
-            if let pinnedHead { return pinnedHead.block.hash }
-            guard let hash: Hash32 = try load({ () throws(StorageError) in try store.headHash() }) else {
-                throw Self.noChain
-            }
-            return hash
+            if let pinnedHead { return pinnedHead.block }
+            guard let head = try load({ () throws(StorageError) in try store.headBlock() }) else { throw Self.noChain }
+            return head
         // The oldest block with complete history, as in go-ethereum.
-        case .earliest:
-            let number: UInt64 = min(try firstCompleteBlock(), try head().number)
+        case .earliest: return try id(.number(min(try firstCompleteBlock(), try head().number)))
+        case .number(let number):
             return try load { () throws(StorageError) in try store.canonicalHash(number) }
-        case .number(let number): return try load { () throws(StorageError) in try store.canonicalHash(number) }
+                .map { BlockID(number: number, hash: $0) }
         case .safe: return try newest(.safe)
         case .finalized: return try newest(.finalized)
         case .hash(let hash, let mustBeCanonical):
-            if mustBeCanonical, try load({ () throws(StorageError) in try store.contains(hash) }) {
-                guard try load({ () throws(StorageError) in try store.isCanonical(hash) }) else {
-                    throw .failed("hash is not currently canonical")
-                }
+            guard let number = try load({ () throws(StorageError) in try store.number(of: hash) }) else { return nil }
+            if mustBeCanonical, try id(.number(number))?.hash != hash {
+                throw .failed("hash is not currently canonical")
             }
-            return hash
+            return BlockID(number: number, hash: hash)
         }
     }
 
@@ -89,31 +86,31 @@ package struct ChainReader: Sendable {
         throw .prunedHistory(stored: first <= head ? first...head : nil)
     }
 
-    private func newest(_ finality: Finality) throws(RPCError) -> Hash32 {
+    private func newest(_ finality: Finality) throws(RPCError) -> BlockID {
         guard let head = try load({ () throws(StorageError) in try store.newest(finality) }) else {
             throw .unknownBlock(finality.rawValue)
         }
-        return head.hash
+        return head.id
     }
 
     /// The header that a client asks for.
     ///
     /// - Throws: go-ethereum's errors if it is unknown.
     package func header(_ selector: BlockSelector) throws(RPCError) -> Header {
-        guard let hash = try hash(selector) else { throw .failed("header not found") }
-        if case .latest = selector, let head = recentBlocks.head, head.hash == hash { return head.header }
-        guard let header = try load({ () throws(StorageError) in try store.header(hash) }) else {
+        guard let header = try knownHeader(selector) else {
             if case .hash = selector { throw .failed("header for hash not found") }
             throw .failed("header not found")
         }
-        if case .latest = selector { recentBlocks.head = (hash, header) }
         return header
     }
 
     /// The header that a client asks for; nil if it is unknown.
     package func knownHeader(_ selector: BlockSelector) throws(RPCError) -> Header? {
-        guard let hash = try hash(selector) else { return nil }
-        return try load { () throws(StorageError) in try store.header(hash) }
+        guard let id = try id(selector) else { return nil }
+        if let head = recentBlocks.head, head.hash == id.hash { return head.header }
+        let header = try header(of: id)
+        if case .latest = selector, let header { recentBlocks.head = (id.hash, header) }
+        return header
     }
 
     /// The encoded access list of a block.
@@ -131,10 +128,6 @@ package struct ChainReader: Sendable {
         return list
     }
 
-    package func totalDifficulty(_ hash: Hash32) throws(RPCError) -> UInt256? {
-        try load { () throws(StorageError) in try store.totalDifficulty(hash) }
-    }
-
     /// Reads the state after the block that a client asks for.
     package func state<Value>(
         at selector: BlockSelector, _ body: (inout WorldState) throws(ExecutionError) -> Value
@@ -146,7 +139,7 @@ package struct ChainReader: Sendable {
     /// Most requests are for the latest state. They need the head's header only for an error message.
     private func state(of selector: BlockSelector) throws(RPCError) -> WorldState {
         if case .latest = selector, let pinnedHead { return WorldState(pinnedHead) }
-        if case .latest = selector, let hash: Hash32 = try hash(selector),
+        if case .latest = selector, let hash: Hash32 = try? store.headHash(),
             let state: WorldState = try? WorldState(after: hash, in: store)
         {
             return state

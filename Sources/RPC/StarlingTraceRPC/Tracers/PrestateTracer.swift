@@ -80,7 +80,9 @@ final class PrestateTracer: ResultTracer {
         (journal, use) = (step.journal, Use())
         if let slot = step.usedSlot {
             if options.showsStorage, entries[step.address]?.slots[slot] == nil {
-                use.slot = (step.address, slot, (try? step.journal.slot(slot, of: step.address)) ?? .zero)
+                use.slot = (
+                    step.address, slot, budget.reading { try step.journal.slot(slot, of: step.address) } ?? .zero
+                )
             }
         } else if let address = step.usedAccount {
             note(address, step.journal)
@@ -113,7 +115,7 @@ final class PrestateTracer: ResultTracer {
     /// Returns an address's current delegate (EIP-7702). It isn't read from `entries`, because the transaction may have
     /// changed it.
     private func delegate(of address: Address, _ journal: Journal) -> Address? {
-        fork >= .prague ? (try? journal.code(of: address))?.delegation : nil
+        fork >= .prague ? budget.reading { try journal.code(of: address) }?.delegation : nil
     }
 
     private func note(_ address: Address, _ journal: Journal) {
@@ -121,10 +123,10 @@ final class PrestateTracer: ResultTracer {
         use.accounts.append((address, entry))
     }
 
-    /// Returns nil if the state can't be read, in which case the transaction fails anyway.
+    /// Returns nil if the state can't be read.
     private func entry(of address: Address, _ journal: Journal) -> Entry? {
         if let entry = entries[address] { return entry }
-        return try? Entry(stored: journal.account(address), code: journal.code(of: address))
+        return budget.reading { try Entry(stored: journal.account(address), code: journal.code(of: address)) }
     }
 
     private func add(_ entry: Entry, at address: Address) {

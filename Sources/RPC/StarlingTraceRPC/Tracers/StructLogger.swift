@@ -110,7 +110,9 @@ final class StructLogger: ResultTracer {
         let isWriting = step.instruction == 0x55
         guard !isWriting || step.stack.count >= 2 else { return }
         storage[step.address, default: [:]][slot] =
-            isWriting ? step.stack[step.stack.count - 2] : (try? step.journal.slot(slot, of: step.address)) ?? .zero
+            isWriting
+            ? step.stack[step.stack.count - 2]
+            : budget.reading { try step.journal.slot(slot, of: step.address) } ?? .zero
         let slots = (storage[step.address] ?? [:]).sorted { $0.key < $1.key }
         entry.beginObject("storage")
         for slot in slots { entry.member(slot.key.bigEndian, slot.value.bigEndian) }

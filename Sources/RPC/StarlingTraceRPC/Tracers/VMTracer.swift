@@ -58,8 +58,10 @@ final class VMTracer: ResultTracer {
     func step(_ step: TracedStep) {
         guard !budget.isExhausted, let frame = frames.last else { return }
         if let address = frame.codeAddress {
-            var code = try? step.journal.code(of: address)
-            if fork >= .prague, let delegate = code?.delegation { code = try? step.journal.code(of: delegate) }
+            var code = budget.reading { try step.journal.code(of: address) }
+            if fork >= .prague, let delegate = code?.delegation {
+                code = budget.reading { try step.journal.code(of: delegate) }
+            }
             (code?.bytes ?? []).withUnsafeBytes { write(code: $0) }
         }
         if let open = frame.open { close(open, before: step) }
