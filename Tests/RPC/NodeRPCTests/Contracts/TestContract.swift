@@ -1,5 +1,6 @@
 import Chain
 import Execution
+import KeyValue
 import Primitives
 
 /// Contracts of a few instructions, in the genesis of a node whose own EVM executes them.
@@ -31,8 +32,10 @@ enum TestContract: UInt8, CaseIterable {
         }
     }
 
-    static func node(executor: (any BlockExecutor)? = EVMExecutor()) throws -> TestNode {
-        try TestNode(executor: executor) { genesis in
+    static func node(store: any KeyValueStore = MemoryStore(), executor: (any BlockExecutor)? = EVMExecutor()) throws
+        -> TestNode
+    {
+        try TestNode(store: store, executor: executor) { genesis in
             genesis.setAlloc(
                 genesis.alloc
                     + allCases.map { contract in
