@@ -30,7 +30,7 @@ extension RocksStore {
     }
 
     /// A consistent view of the store. Reads throw `closed` once the store is closed.
-    private final class Snapshot: ObjectCachingReader {
+    private final class Snapshot: ObjectCachingReader, MonitoredStore {
         private let store: RocksStore
         private let address: UInt
         private let options: ReadOptions
@@ -42,6 +42,8 @@ extension RocksStore {
         }
 
         var objects: HashCache<any AnyObject & Sendable> { store.objects }
+        var readFailures: ReadFailures { store.readFailures }
+        var stalledTime: Duration { store.stalledTime }
 
         deinit { store.release(snapshot: address) }
 

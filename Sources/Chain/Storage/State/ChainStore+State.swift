@@ -72,6 +72,12 @@ extension ChainStore {
         if let last {
             try move.cross(last.block, last.diff.rows.map { ($0.key, $0.new ?? []) }, isUndone: false)
         }
+        let root = try inStorage { () throws(StorageError) in
+            if let last { last.diff.root } else { try StateRecord(of: target, in: store)?.root }
+        }
+        guard move.root() == root else {
+            throw .storage(.damaged(reason: "the state history doesn't lead to the state of block \(target.number)"))
+        }
         move.finish(&batch)
         var head = head
         head.move(
@@ -114,6 +120,8 @@ private struct StateMove {
             values[row.key] = .some(row.new)
         }
     }
+
+    mutating func root() -> Hash32 { tries.rootHash() }
 
     func finish(_ batch: inout WriteBatch) {
         batch.append(history)

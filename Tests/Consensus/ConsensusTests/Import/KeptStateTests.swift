@@ -57,6 +57,24 @@ struct KeptStateTests {
         #expect(maxCachedState == 8 || usedCount > 20)
     }
 
+    @Test("a reorg over a state history with a lost record is damage, and changes nothing")
+    func lostHistory() throws {
+        let (own, rival) = (try branch(of: "X", vanity: []), try branch(of: "Y", vanity: [1]))
+        let node = try CliqueFixture(signers: "AB")
+        try node.add(own[0])
+        #expect(node.importer.insert(rival[0], known: ImportKnowledge(), now: node.now).failure == nil)
+        var batch = WriteBatch()
+        try node.chain.store.scan(.stateHistory) { key, _ in
+            if key.contains(rival[0].hash.bytes) { batch.delete(.stateHistory, key) }
+            return batch.isEmpty
+        }
+        try #require(!batch.isEmpty)
+        try node.chain.store.write(batch, durable: false)
+        #expect(node.importer.setHead(rival[0].hash, now: node.now).failure?.error.cause == .local)
+        #expect(try node.head().hash == own[0].hash)
+        #expect(try node.chain.verifyState() != nil)
+    }
+
     @Test("no state is kept that the tables hold")
     func headState() throws {
         let block = try branch(of: "X", vanity: [])[0]
