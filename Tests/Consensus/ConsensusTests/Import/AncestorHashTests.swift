@@ -22,6 +22,17 @@ struct AncestorHashTests {
         }
     }
 
+    @Test func aStateWithoutAChainHasNoAncestors() throws {
+        let config = try CliqueFixture(signers: "AB", fork: .prague).genesis.config
+        let block = try branch(of: "X", count: 2)[1]
+        var state = WorldState()
+        let transaction = try RecoveredTransaction(recovering: block.transactions[0], at: .prague)
+        try state.setAccount(Account(nonce: 1, balance: UInt256(UInt64.max)), at: transaction.sender)
+        let context = BlockContext(block, author: .zero, config: config)
+        let receipt = try EVMExecutor().apply(transaction, on: &state, in: context, gasUsed: 0, config: config)
+        #expect(receipt.status == .succeeded)
+    }
+
     @Test func aSideBranchSeesItsOwnBlocks() throws {
         let node = try CliqueFixture(signers: "AB", fork: .prague)
         try node.add(try branch(of: "X", count: 8))
