@@ -88,14 +88,14 @@ def main() -> None:
     parser.add_argument("--geth", metavar="PATH", help="use this go-ethereum binary as the reference")
     parser.add_argument("--seed", type=int, default=0, help="the first seed (default: 0)")
     limit = parser.add_mutually_exclusive_group()
-    limit.add_argument("--seconds", type=int, default=60, help="begin no further seed after this time (default: 60)")
+    limit.add_argument("--seconds", type=int, default=60, help="after a seed of each kind, begin none after this time (default: 60)")
     limit.add_argument("--blocks", type=int, help="instead, continue until the node has executed this many blocks")
     options = parser.parse_args()
     counts, end = Counter(), time.monotonic() + options.seconds
     for seed in itertools.count(options.seed):
         if not run(options, seed, counts):
             sys.exit(1)
-        if counts["verdicts"] >= options.blocks if options.blocks else time.monotonic() >= end:
+        if counts["verdicts"] >= options.blocks if options.blocks else time.monotonic() >= end and seed - options.seed + 1 >= len(KINDS):
             break
     print(", ".join(f"{count} {name}" for name, count in counts.most_common()))
     required = [name for verdicts, names in REQUIRED.items() if counts["verdicts"] >= verdicts for name in names]
