@@ -7,10 +7,10 @@ public import Primitives
 public struct ApplicationExecutor: ContractExecutor {
     /// Executes the transactions that belong to no application.
     package let contracts: any ContractExecutor
-    /// `contracts`, or its time-limited variant while this node builds or imports a block.
+    /// `contracts`, or its time-limited variant while this node builds a block.
     private var blocks: any BlockExecutor
     private var runs: [Address: ApplicationRun] = [:]
-    /// Returns whether the time for the current block has run out.
+    /// Returns whether the time for building the current block has run out.
     private var isLate: (@Sendable () -> Bool)?
 
     /// - Parameters:
@@ -74,7 +74,7 @@ public struct ApplicationExecutor: ContractExecutor {
         guard let run = run(of: transaction.transaction) else {
             return try blocks.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
         }
-        if let isLate, isLate() { throw .blockTimeOver }
+        if (isLate ?? state.deadline?.check(timedBy: contracts.underlyingEVM))?() == true { throw .blockTimeOver }
         return try run.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
     }
 
@@ -105,13 +105,6 @@ public struct ApplicationExecutor: ContractExecutor {
         return limited(
             to: hasPlugins ? time : fillTime,
             contracts.forFirstAttempt(within: time, fillTime: hasPlugins ? time : fillTime))
-    }
-
-    package func forImport(within time: Duration) -> any BlockExecutor {
-        var executor = self
-        executor.blocks = (contracts as? any TimedExecutor)?.forImport(within: time) ?? contracts
-        executor.isLate = contracts.underlyingEVM?.timer?(time)
-        return executor
     }
 
     private func limited(to time: Duration, _ blocks: any BlockExecutor) -> any BlockExecutor {

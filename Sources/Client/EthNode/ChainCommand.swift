@@ -31,8 +31,8 @@ package enum ChainEvent: Sendable {
     /// A transaction exceeded the time limit for building a block, and is excluded from this node's blocks until
     /// `retryAfter` has passed.
     case transactionTimedOut(Hash32, sender: Address, retryAfter: Duration)
-    /// A peer's block exceeded the time limit for an import. Its author's slow blocks wait until `retryAfter` has passed.
-    case blockTimedOut(ImportTimeout, retryAfter: Duration)
+    /// A peer's block exceeded the time limit for an import.
+    case blockTimedOut(ImportTimeout)
     /// Logs and state history are being indexed in the background. The last event has no blocks left.
     case indexing(blocksLeft: Int)
     case conflictingFinality(FinalityConflict)

@@ -64,7 +64,7 @@ public struct EthNode: CapabilityHosting {
             var hosts = try ChainHosts(
                 configuration, store, genesis: genesis, head: head, unixTime: now.unixSeconds,
                 timeoutScale: timeoutScale)
-            chain = ChainQueue(
+            chain = try ChainQueue(
                 store, head: head,
                 finality: Finalities(safe: hosts.consensus.chain.safe, finalized: hosts.consensus.chain.finalized))
             signing.hold(&hosts.consensus, at: chain.tip)

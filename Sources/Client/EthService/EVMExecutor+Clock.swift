@@ -1,12 +1,13 @@
-package import Execution
+public import Execution
 
 extension EVMExecutor {
-    /// An executor that enforces real-time limits during block building, so that blocks are produced on time.
-    package static let timed = {
+    /// The EVM with limits of real time and memory, as `starling node` uses it. Without them, an infinite loop can halt a network
+    /// whose gas limit is too high to end it.
+    public static let timed: EVMExecutor = {
         var executor = EVMExecutor()
         executor.timer = { time in
-            let end = ContinuousClock.now + time
-            return { ContinuousClock.now >= end }
+            let limit = ExecutionLimit(time: time)
+            return { limit.isExceeded }
         }
         return executor
     }()

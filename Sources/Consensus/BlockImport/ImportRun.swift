@@ -209,13 +209,14 @@ struct ImportRun {
         var timed = TimedExecution(of: block, by: importer)
         defer { outcome.timeout = timed.timeout }
         let importer = importer
-        return try timed.run(executor) { [now] () throws(StorageError) in
+        return try timed.run { [now] () throws(ImportError.Reason) in
             let headers = [block.header] + descendants.prefix(Backing.maxHeaders).map(\.header)
             return try Backing(verifying: headers, importer, now: now)
-        } attempt: { (executor) throws(ImportError.Reason) in
+        } attempt: { (deadline) throws(ImportError.Reason) in
             // An abandoned attempt has used up the state.
             if prepared == nil { prepared = try state(after: parent, isInTables: isInTables) }
             guard var state = prepared.take() else { throw .execution(.stateNotKept(parent.hash)) }
+            state.deadline = deadline
             let execution = try importer.execute(block, by: executor, on: &state, in: context, known)
             if !isInTables { kept = KeptState(state, after: block.hash, blockCount: blockCount) }
             return execution

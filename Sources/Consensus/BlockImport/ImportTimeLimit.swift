@@ -11,10 +11,12 @@ import Storage
 ///
 /// Exceeding it is no verdict on the block. The limit doesn't apply to a block of the best chain on which a majority has built.
 package struct ImportTimeLimit: Sendable {
-    /// The limit of most blocks.
+    /// The limit of a block's first attempt.
     package var time: Duration
-    /// The limits of blocks that have earned more time.
-    package var extended: [Hash32: Duration] = [:]
+    /// The limits of the blocks that have timed out before. Such a block is executed only while it is backed.
+    package var retries: [Hash32: Duration] = [:]
+    /// Returns whether other work waits, which ends a retry.
+    package var isOtherWorkWaiting: (@Sendable () -> Bool)?
     /// The authors whose blocks get no time for now.
     package var paused: Set<Address> = []
 
@@ -25,10 +27,8 @@ package struct ImportTimeLimit: Sendable {
 package struct ImportTimeout: Sendable {
     package let block: BlockID
     package let author: Address
-    /// The limit; zero if the author was paused.
+    /// The limit; zero if the block wasn't executed at all.
     package let time: Duration
-    /// Whether the block's branch is better than the head, or a majority has built on it. Only such a block earns more time.
-    package let isBacked: Bool
 }
 
 /// The verified evidence that other nodes have executed a block.
@@ -43,26 +43,38 @@ struct Backing {
     /// Whether more than half of the producers have made the block or one of its descendants.
     var hasMajority: Bool = false
 
+    var isBacked: Bool { isBest || hasMajority }
+    var liftsLimit: Bool { isBest && hasMajority }
+
     /// Verifies the headers of a block and its descendants, without storing them.
-    init(verifying headers: [Header], _ importer: ChainImporter, now: Instant) throws(StorageError) {
+    init(verifying headers: [Header], _ importer: ChainImporter, now: Instant) throws(ImportError.Reason) {
         var trial = ChainImporter(
             chain: ChainStore(OverlayStore(importer.chain.store)), config: importer.config, rules: importer.rules,
             executor: nil)
         trial.forkChoice = importer.forkChoice
         let outcome = trial.importHeaders(headers, now: now)
+        if case .storage(let error)? = outcome.failure?.error.reason { throw .storage(error) }
         try self.init(outcome.imported.map(\.header), isBest: outcome.newHead != nil, importer)
     }
 
     /// - Parameter headers: the verified headers of a block and its descendants.
-    init(_ headers: [Header], isBest: Bool, _ importer: ChainImporter) throws(StorageError) {
+    init(_ headers: [Header], isBest: Bool, _ importer: ChainImporter) throws(ImportError.Reason) {
         self.isBest = isBest
-        guard let first = headers.first, let parent = try importer.chain.head(first.parentHash) else { return }
-        guard let producers = try? importer.rules.producers(after: parent, chain: importer.chain) else {
-            hasMajority = headers.count > Self.majorityDepth
-            return
+        guard let first = headers.first else { return }
+        let parent: ChainHead?
+        do throws(StorageError) { parent = try importer.chain.head(first.parentHash) } catch { throw .storage(error) }
+        guard let parent else { throw .unknownParent(first.parentHash) }
+        do throws(ConsensusError) {
+            guard let producers = try importer.rules.producers(after: parent, chain: importer.chain)?.all else {
+                hasMajority = headers.count > Self.majorityDepth
+                return
+            }
+            var authors: Set<Address> = []
+            for header in headers { authors.insert(try importer.rules.author(of: header)) }
+            hasMajority = 2 * authors.intersection(producers).count > producers.count
+        } catch {
+            throw .header(error)
         }
-        let authors = Set(headers.compactMap { try? importer.rules.author(of: $0) })
-        hasMajority = 2 * authors.intersection(producers.all).count > producers.all.count
     }
 }
 
@@ -78,31 +90,31 @@ struct TimedExecution {
         self.importer = importer
     }
 
-    /// Calls `attempt` with an executor that has the block's time limit. If that runs out, and the block's backing lifts the
-    /// limit, calls it again without one.
+    /// Calls `attempt` with the block's deadline. If that passes, and the block's backing lifts the limit, calls it again
+    /// without one.
     mutating func run(
-        _ executor: any BlockExecutor, backing: () throws(StorageError) -> Backing,
-        attempt: (any BlockExecutor) throws(ImportError.Reason) -> BlockExecution
+        backing: () throws(ImportError.Reason) -> Backing,
+        attempt: (ImportDeadline?) throws(ImportError.Reason) -> BlockExecution
     ) throws(ImportError.Reason) -> BlockExecution {
-        guard let timeLimit = importer.timeLimit, let timed = executor as? any TimedExecutor, block.body.mayRunLong
-        else {
-            return try attempt(executor)
-        }
+        guard let limit = importer.timeLimit, block.mayRunLong else { return try attempt(nil) }
         let author: Address
         do throws(ConsensusError) { author = try importer.rules.author(of: block.header) } catch {
             throw .header(error)
         }
-        let time = timeLimit.paused.contains(author) ? .zero : timeLimit.extended[block.hash] ?? timeLimit.time
+        let retry = limit.retries[block.hash]
+        let known = retry == nil ? nil : try backing()
+        let isDue = !limit.paused.contains(author) && known.map { $0.isBacked && !$0.liftsLimit } ?? true
+        let time = isDue ? retry ?? limit.time : .zero
         do throws(ImportError.Reason) {
-            if time > .zero { return try attempt(timed.forImport(within: time)) }
+            if isDue {
+                return try attempt(ImportDeadline(time, isCancelled: retry == nil ? nil : limit.isOtherWorkWaiting))
+            }
         } catch {
             guard case .execution(let cause) = error, cause.isTimeLimit else { throw error }
         }
-        let found: Backing
-        do throws(StorageError) { found = try backing() } catch { throw .storage(error) }
-        if found.isBest, found.hasMajority { return try attempt(executor) }
-        timeout = ImportTimeout(
-            block: block.id, author: author, time: time, isBacked: found.isBest || found.hasMajority)
+        let found = if let known { known } else { try backing() }
+        if found.liftsLimit { return try attempt(nil) }
+        timeout = ImportTimeout(block: block.id, author: author, time: time)
         throw .tooSlowToImport
     }
 }

@@ -144,8 +144,9 @@ struct StateRun {
         let execution: BlockExecution
         var timed = TimedExecution(of: block, by: importer)
         do throws(ImportError.Reason) {
-            execution = try timed.run(executor, backing: backing) { (executor) throws(ImportError.Reason) in
+            execution = try timed.run(backing: backing) { (deadline) throws(ImportError.Reason) in
                 var state = try state(after: parent)
+                state.deadline = deadline
                 return try importer.execute(block, by: executor, on: &state)
             }
         } catch {
@@ -161,12 +162,16 @@ struct StateRun {
     }
 
     /// The backing of the next block, by the canonical blocks after it.
-    private func backing() throws(StorageError) -> Backing {
+    private func backing() throws(ImportError.Reason) -> Backing {
         var headers: [Header] = []
-        while headers.count < Backing.maxHeaders,
-            let header = try chain.header(number: next.number + UInt64(headers.count))
-        {
-            headers.append(header)
+        do throws(StorageError) {
+            while headers.count < Backing.maxHeaders,
+                let header = try chain.header(number: next.number + UInt64(headers.count))
+            {
+                headers.append(header)
+            }
+        } catch {
+            throw .storage(error)
         }
         return try Backing(headers, isBest: true, importer)
     }

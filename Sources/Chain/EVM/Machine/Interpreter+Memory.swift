@@ -17,6 +17,7 @@ extension Interpreter {
         let before = frame.pointee.registers.memorySize
         try frame.charge(cost(of: size) - cost(of: before))
         let start = frame.pointee.memoryStart
+        if start + Int(size) > SharedMemory.maxCancellable, isOver != nil { throw .interrupted(.cancelled) }
         guard memory.reserve(start + Int(size), used: start + Int(before)) else { throw .halted(.outOfGas) }
         refreshPointers(frame)
         (frame.pointee.registers.memory + Int(before)).initializeMemory(

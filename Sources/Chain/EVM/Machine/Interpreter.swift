@@ -141,6 +141,8 @@ final class SharedMemory {
     /// More memory costs more gas than any chain's block gas limit. With this cap, a run with unlimited gas fails the
     /// same way.
     static let limit = 1 << 32
+    /// The most that a cancellable run may use, because no poll interrupts an expansion. 60 million gas can't buy as much.
+    static let maxCancellable: Int = 256 << 20
 
     deinit { start.deallocate() }
 

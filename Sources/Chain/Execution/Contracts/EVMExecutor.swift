@@ -13,7 +13,7 @@ public struct EVMExecutor: ContractExecutor {
     /// Polled during system calls. JSON-RPC simulations need it, because a state override can replace a system
     /// contract's code.
     package var isSystemCallCancelled: (@Sendable () -> Bool)?
-    /// Whether the time for building or importing the block has run out. No transaction starts after that.
+    /// Whether the time for building the block has run out. No transaction starts after that.
     private var isLate: (@Sendable () -> Bool)?
     /// The time after which a transaction of a new block is abandoned, if its gas doesn't bound it (`mayRunLong`).
     private var transactionTimeout: Duration?
@@ -36,13 +36,13 @@ public struct EVMExecutor: ContractExecutor {
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
         gasUsed: UInt64, config: ChainConfig
     ) throws(ExecutionError) -> Receipt {
-        if let isLate, isLate() { throw .blockTimeOver }
+        let isImportOver = state.deadline?.check(timedBy: self)
+        if (isLate ?? isImportOver)?() == true { throw .blockTimeOver }
         var options = Options()
         options.guaranteedGas = guaranteedGas
         // A builder bypasses the cache, so that its execution time predicts that of other nodes, whose caches differ.
         options.cachesPrecompiles = transactionTimeout == nil
-        // An import has one deadline for all transactions.
-        if transaction.mayRunLong { options.isOver = transactionTimeout.flatMap { timer?($0) } ?? isLate }
+        if transaction.mayRunLong { options.isOver = transactionTimeout.flatMap { timer?($0) } ?? isImportOver }
         do throws(ExecutionError) {
             return try apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config, options: options)
         } catch {
@@ -143,12 +143,6 @@ extension EVMExecutor: TimedExecutor {
         executor.isLate = timer?(fillTime)
         executor.transactionTimeout = time
         executor.guaranteedGas = RecoveredTransaction.maxBoundingGas
-        return executor
-    }
-
-    package func forImport(within time: Duration) -> any BlockExecutor {
-        var executor = self
-        executor.isLate = timer?(time)
         return executor
     }
 }

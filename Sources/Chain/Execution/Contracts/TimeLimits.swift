@@ -10,11 +10,32 @@ extension RecoveredTransaction {
     package var mayRunLong: Bool { transaction.gasLimit > Self.maxBoundingGas }
 }
 
-extension BlockBody {
-    /// Whether the transactions' gas limits together are too high to bound the block's execution.
+extension Block {
+    /// Whether neither the block's gas limit nor those of its transactions bound its execution.
     package var mayRunLong: Bool {
         let bound = RecoveredTransaction.maxBoundingGas
-        return transactions.reduce(0) { $0 + min($1.gasLimit, bound + 1) } > bound
+        return header.gasLimit > bound && transactions.reduce(0) { $0 + min($1.gasLimit, bound + 1) } > bound
+    }
+}
+
+/// The time for executing one imported block. The state carries it, so that it reaches the EVM through any wrapper.
+package struct ImportDeadline: Sendable {
+    private let time: Duration
+    private let isCancelled: (@Sendable () -> Bool)?
+    private var isOver: (@Sendable () -> Bool)?
+
+    /// - Parameter isCancelled: ends the execution before `time` has passed.
+    package init(_ time: Duration, isCancelled: (@Sendable () -> Bool)? = nil) {
+        self.time = time
+        self.isCancelled = isCancelled
+    }
+
+    /// Returns whether the time has run out, as a closure. The first call starts the EVM's timer; without one, the result is nil.
+    package mutating func check(timedBy evm: EVMExecutor?) -> (@Sendable () -> Bool)? {
+        if isOver == nil, let isLate = evm?.timer?(time) {
+            isOver = { [isCancelled] in isCancelled?() == true || isLate() }
+        }
+        return isOver
     }
 }
 
@@ -26,7 +47,7 @@ extension ExecutionError {
     package static let timedOut: ExecutionError = .refused("it runs longer than the time limit for building a block")
     package static let blockTimeOver: ExecutionError = .refused("the time limit for building the block has passed")
 
-    /// Whether a time limit of a `TimedExecutor` has caused the error.
+    /// Whether a time limit has caused the error.
     package var isTimeLimit: Bool {
         if case .inTransaction(_, let error) = self {
             error.isTimeLimit
@@ -41,9 +62,6 @@ package protocol TimedExecutor: BlockExecutor {
     /// Returns the executor for a block in which no transaction starts after `fillTime`. A transaction is abandoned after `time`,
     /// but not before it has used `RecoveredTransaction.maxBoundingGas`.
     func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor
-
-    /// Returns an executor with the same results, which abandons a block once `time` has passed.
-    func forImport(within time: Duration) -> any BlockExecutor
 }
 
 extension BlockExecutor {

@@ -30,6 +30,8 @@ public struct WorldState: Sendable {
     /// The maximum of `readCodeBytes`. A block can read far more.
     private var maxReadCodeBytes: Int = 32 << 20
     var ancestors: AncestorHashes = .init()
+    /// The time limit of the block that is being imported on this state.
+    package var deadline: ImportDeadline?
     /// The last account whose slot was read, with its hash. The next slot mostly belongs to it too.
     var lastOwner: (address: Address, hash: Hash32)?
     /// The accounts that may differ from the tries, each with its value in the tries.

@@ -4,6 +4,7 @@ import DequeModule
 import DevP2P
 import Execution
 import Gossip
+import KeyValue
 import Primitives
 import SansIO
 import Storage
@@ -89,11 +90,10 @@ struct ChainQueue: Sendable {
     /// The hashes of peers' blocks that are queued, delayed or being imported.
     private var pending: Set<Hash32> = []
 
-    init(_ store: ChainStore, head: ChainHead, finality: Finalities) {
+    init(_ store: ChainStore, head: ChainHead, finality: Finalities) throws(StorageError) {
         self.store = store
         tip = ChainTip(head: head, finality: finality)
-        // If the read fails, the first state job reports the error.
-        state = StateCatchUp((try? store.stateHead())?.block, head: head)
+        state = StateCatchUp(try store.stateHead()?.block, head: head)
         indexing.chainChanged(head: head, affectsOldBlocks: true)
     }
 
@@ -161,6 +161,7 @@ struct ChainQueue: Sendable {
     ///
     /// - Parameter isPostponed: whether advancing the state is postponed.
     mutating func begin(isPostponed: Bool = false) -> Work? {
+        defer { if !slowBlocks.isEmpty { slowBlocks.isOtherWorkWaiting = hasWorkBesidesSlowBlocks } }
         guard running == nil, !indexing.isRunning || local.first?.excludesIndexing != true else { return nil }
         let isStatesTurn =
             state.isDue && !isPostponed && !isClosed && (!lastAdvancedState || local.isEmpty && pushed.isEmpty)
@@ -168,6 +169,14 @@ struct ChainQueue: Sendable {
         if isStatesTurn { state.begin() }
         lastAdvancedState = isStatesTurn
         return running
+    }
+
+    /// Whether the queue has any work other than retries of slow blocks.
+    private var hasWorkBesidesSlowBlocks: Bool {
+        func isRetry(_ work: Work) -> Bool {
+            if case .download(_, let blocks) = work { blocks.contains { slowBlocks.contains($0.hash) } } else { false }
+        }
+        return !local.allSatisfy(isRetry) || !pushed.isEmpty && !pending.allSatisfy(slowBlocks.contains)
     }
 
     /// Keeps slow transactions and slow blocks from holding up the queue.

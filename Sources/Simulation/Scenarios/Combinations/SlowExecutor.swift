@@ -40,12 +40,6 @@ package struct SlowExecutor: TimedExecutor {
         return limited
     }
 
-    package func forImport(within time: Duration) -> any BlockExecutor {
-        var limited = self
-        limited.executor = (executor as? any TimedExecutor)?.forImport(within: time) ?? executor
-        return limited
-    }
-
     package func apply(
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext, gasUsed: UInt64,
         config: ChainConfig

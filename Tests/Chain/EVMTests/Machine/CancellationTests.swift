@@ -91,6 +91,13 @@ struct CancellationTests {
         #expect(throws: Interruption.cancelled) { try Self.run(to: address, input: input, cancelAt: 1) }
     }
 
+    @Test("a cancellable run doesn't expand its memory without bound")
+    func hugeMemory() throws {
+        // MLOAD at 1 MiB, and at 256 MiB.
+        #expect(try Self.run("63 00100000 51", gas: 1 << 50, cancelAt: .max).outcome.ending == .returned)
+        #expect(throws: Interruption.cancelled) { try Self.run("63 10000000 51", gas: 1 << 50, cancelAt: .max) }
+    }
+
     @Test("a cancellable run refuses MODEXP operands that it couldn't interrupt")
     func hugeModulus() {
         let input = Self.words(1, 1, 1 << 20) + [2, 3, 0xff]

@@ -134,7 +134,7 @@ struct StateRuleTests {
         var batch = WriteBatch()
         batch.delete(.metadata, Array("state".utf8))
         try chain.store.write(batch, durable: false)
-        var queue = ChainQueue(chain, head: forge.heads[9], finality: Finalities())
+        var queue = try ChainQueue(chain, head: forge.heads[9], finality: Finalities())
         #expect(queue.state.isBehind(queue.head))
         guard case .state? = queue.begin() else { throw StorageError.damaged(reason: "no work") }
         #expect(queue.state.ended(.lost(.absent)) == nil, "nobody is told")

@@ -9,6 +9,24 @@ import Testing
 
 @Suite("The time limit for a peer's block")
 struct ImportTimeLimitTests {
+    private struct Wrapper: BlockExecutor {
+        let executor: any BlockExecutor
+
+        func apply(
+            _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext, gasUsed: UInt64,
+            config: ChainConfig
+        ) throws(ExecutionError) -> Receipt {
+            try executor.apply(transaction, on: &state, in: context, gasUsed: gasUsed, config: config)
+        }
+
+        func check(
+            _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
+            config: ChainConfig
+        ) throws(ExecutionError) {
+            try executor.check(transaction, on: &state, in: context, config: config)
+        }
+    }
+
     private let node: CliqueFixture
     /// An importer on which every time limit has run out at once.
     private var importer: ChainImporter
@@ -39,7 +57,6 @@ struct ImportTimeLimitTests {
         #expect(outcome.failure?.error.cause == .local)
         #expect(outcome.timeout?.block == branch[0].id)
         #expect(outcome.timeout?.author == CliqueFixture.address("A"))
-        #expect(outcome.timeout?.isBacked == true)
         #expect(try !node.chain.contains(branch[0].hash))
     }
 
@@ -54,7 +71,9 @@ struct ImportTimeLimitTests {
         #expect(try node.chain.receipts(branch[0].hash)?.count == 1)
     }
 
-    @Test func descendantsWithoutValidSealsCountForNothing() throws {
+    @Test mutating func aRetryNeedsDescendantsWithValidSeals() throws {
+        let retries = [branch[0].hash: Duration.seconds(16)]
+        importer.timeLimit?.retries = retries
         for signer in "EDC" { try node.grow(by: signer) }
         var forged = [branch[0]]
         for letter in "UVWXYZ" {
@@ -65,7 +84,28 @@ struct ImportTimeLimitTests {
             forged.append(
                 Block(header: CliqueHeader.sealed(header, with: CliqueFixture.key(letter)), body: branch[1].body))
         }
-        #expect(importer.importBlocks(forged, now: node.now).timeout?.isBacked == false)
+        #expect(importer.importBlocks(forged, now: node.now).timeout?.time == .zero)
+    }
+
+    @Test(arguments: [false, true]) func onlyARetryYieldsToOtherWork(isRetry: Bool) {
+        var executor = EVMExecutor()
+        executor.timer = { _ in { false } }
+        var importer = ChainImporter(
+            chain: node.chain, config: node.genesis.config, rules: node.rules, executor: executor)
+        importer.timeLimit = ImportTimeLimit(time: .seconds(4))
+        importer.timeLimit?.isOtherWorkWaiting = { true }
+        if isRetry { importer.timeLimit?.retries[branch[0].hash] = .seconds(16) }
+        let outcome = importer.importBlocks([branch[0]], now: node.now)
+        #expect(outcome.timeout?.time == (isRetry ? .seconds(16) : nil))
+        #expect((outcome.newHead == nil) == isRetry)
+    }
+
+    @Test func theLimitReachesAWrappedEVM() throws {
+        let wrapper = Wrapper(executor: try #require(importer.executor))
+        var wrapped = ChainImporter(
+            chain: node.chain, config: node.genesis.config, rules: node.rules, executor: wrapper)
+        wrapped.timeLimit = importer.timeLimit
+        #expect(wrapped.importBlocks([branch[0]], now: node.now).timeout?.block == branch[0].id)
     }
 
     @Test(arguments: [2, 3]) func aBlockThatJoinedUnexecutedLeavesTheChainUnlessAMajorityBuiltOnIt(count: Int) throws {

@@ -155,12 +155,12 @@ struct NodeLog {
                 .warning, "transaction timed out",
                 "transaction \(hash) from \(sender) exceeded the time limit for building a block; it is left out for \(delay.components.seconds) s"
             )
-        case .blockTimedOut(let timeout, let delay):
+        case .blockTimedOut(let timeout):
             line = .limited(
                 .warning, "block timed out",
-                "block \(timeout.block.number) (\(timeout.block.hash)) by \(timeout.author) wasn't executed within "
-                    + "\(timeout.time.components.seconds) s; it is tried again in \(delay.components.seconds) s if peers "
-                    + "still follow it, or as soon as a majority has built on it")
+                "block \(timeout.block.number) (\(timeout.block.hash)) by \(timeout.author) exceeded the limit of "
+                    + "\(timeout.time.components.seconds) s or that of memory; it is retried while its branch is the best, "
+                    + "and without limits once a majority has built on it")
         case .conflictingFinality(let conflict): line = .limited(.error, "conflicting finality", "\(conflict)")
         case .finalizedBlockAbandoned(let number):
             line = .limited(
