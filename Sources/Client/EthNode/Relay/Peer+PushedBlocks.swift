@@ -6,11 +6,12 @@ import Gossip
 
 extension ChainContext {
     /// The peers that receive new blocks over `eth`, including those that may already have them.
-    ///
-    /// Empty on a chain with an external fork choice source, where consensus clients deliver the blocks.
-    var pushReceivers: [Peer] {
-        guard configuration.trust == nil else { return [] }
-        return openEthPeers.filter { hosts.blocks.peer($0.connection) == nil && $0.acceptsPushedBlocks }
+    var pushReceivers: [Peer] { openEthPeers.filter(receivesPushedBlocks) }
+
+    /// Whether a peer gets NewBlock and NewBlockHashes. None does on a chain with an external fork choice source, where
+    /// consensus clients deliver the blocks (EIP-3675).
+    func receivesPushedBlocks(_ peer: Peer) -> Bool {
+        configuration.trust == nil && hosts.blocks.peer(peer.connection) == nil && peer.acceptsPushedBlocks
     }
 
     /// Whether a peer shares `eth` but not `blocks/1`.
