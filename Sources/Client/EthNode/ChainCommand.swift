@@ -16,6 +16,8 @@ package indirect enum ChainCommand: Sendable {
     case historyStored
     /// Restricts the pool to the transactions of these senders.
     case allowSenders([Address])
+    /// Replies once more than this many transactions have become executable (`ReadyTransactions`), or the node stops.
+    case awaitReady(after: UInt64, ReplyTo<Void>)
 }
 
 /// An event of the chain. The log, the simulator's scenarios and the recorder switch over it exhaustively.

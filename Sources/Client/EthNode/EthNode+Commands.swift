@@ -33,6 +33,7 @@ extension EthNode {
             node.reply((), to: receiver)
         case .development(let command): handle(command)
         case .allowSenders(let senders): transactions.allow(Set(senders), &node)
+        case .awaitReady(let count, let receiver): transactions.readyLog.waiters.append((count, receiver))
         case .historyStored:
             downloads.backfill.restart(now: node.now)
             recordsStored()

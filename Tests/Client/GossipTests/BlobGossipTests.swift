@@ -173,10 +173,11 @@ import Testing
             rounds.receive(.cells(requestID: next.id, response(transaction)), from: peers[3])
             #expect(rounds.actions().validate.map(\.peer) == [4])
             rounds.gossip.validated(transaction.hash, error: error, from: peers[3], now: rounds.now)
-            #expect(rounds.actions().offences == [culprit: [.protocolBreach]])
-            // The true ones may still come.
+            // The true ones may still come, from whoever wasn't at fault.
             rounds.receive(announcement(transaction, by: peers[4]), from: peers[4])
-            #expect(rounds.actions().requests.map(\.peer) == [5])
+            let sent = rounds.actions()
+            #expect(sent.offences == [culprit: [.protocolBreach]])
+            #expect(sent.requests.map(\.peer) == [error == .falseBlobs ? 5 : 4])
         }
     }
 

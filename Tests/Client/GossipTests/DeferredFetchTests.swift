@@ -91,9 +91,7 @@ import Testing
         rounds.gossip.isAccepting = true
         rounds.wait(.seconds(1))
         let first = rounds.actions().requests
-        #expect(first.map(\.hashes) == [[wallet.transfer(0).hash]])
-        rounds.receive(.pooledTransactions(requestID: first[0].id, EncodedList([])), from: peer)
-        #expect(requested(&rounds) == [wallet.transfer(1).hash])
+        #expect(first.map(\.hashes) == [[wallet.transfer(0).hash, wallet.transfer(1).hash]])
     }
 
     @Test func whenValidationHasCaughtUpAndMeanwhileReadingPauses() {

@@ -63,6 +63,16 @@ extension UInt256 {
     static func + (left: UInt256, right: UInt256) -> UInt256 { left &+ right }
 }
 
+extension TransactionGossipLimits {
+    /// The limits of a program that sets its own wait and intervals, so that they don't adapt.
+    static var fixed: TransactionGossipLimits {
+        var limits = TransactionGossipLimits()
+        limits.arrivalWait = .milliseconds(500)
+        limits.broadcastInterval = .milliseconds(20)
+        return limits
+    }
+}
+
 extension PoolHead {
     static let standard = PoolHead(fork: .prague, chainID: Wallet.chainID, baseFee: gwei, gasLimit: 30_000_000)
 }

@@ -7,7 +7,7 @@ import Testing
 
 @testable import Gossip
 
-/// A discrete-event simulation of nodes that each run `TransactionGossip` and a pool, on links of 10 to 100 ms.
+/// A discrete-event simulation of nodes that each run `TransactionGossip` and a pool, on links of 10 to 100 ms by default.
 final class GossipNetwork {
     private enum Event {
         case submit(Transaction)
@@ -26,6 +26,8 @@ final class GossipNetwork {
     /// The nodes without state, which only announce.
     var stateless: Set<Int> = []
     private(set) var messageCount: Int = 0
+    /// The number of transactions that were sent in full.
+    private(set) var copyCount: Int = 0
     /// For each transaction, the delays after which nodes had it, ascending.
     private(set) var delays: [Hash32: [Duration]] = [:]
 
@@ -40,7 +42,10 @@ final class GossipNetwork {
 
     /// - Parameter dials: for each node, the number of random other nodes that it connects to.
     /// - Parameter listeners: the number of nodes, from the first, that accept connections.
-    init(dials: [Int], listeners: Int, limits: TransactionGossipLimits, hasShortIDs: Bool, seed: UInt64) {
+    init(
+        dials: [Int], listeners: Int, limits: TransactionGossipLimits, hasShortIDs: Bool, seed: UInt64,
+        maxLatency: Duration = .milliseconds(100)
+    ) {
         var random = NodeRandom(seed: seed)
         nextKey = dials.count
         peers = dials.indices.map { index in
@@ -52,7 +57,7 @@ final class GossipNetwork {
         for (index, count) in dials.enumerated() {
             let candidates = (0..<listeners).filter { $0 != index && nodes[index].latencies[$0] == nil }
             for other in candidates.shuffled(using: &random).prefix(count) {
-                let latency = .milliseconds(10) + random.duration(below: .milliseconds(90))
+                let latency = .milliseconds(10) + random.duration(below: maxLatency - .milliseconds(10))
                 for (near, far) in [(index, other), (other, index)] {
                     nodes[near].latencies[far] = latency
                     nodes[near].gossip.peerJoined(peers[far], pool: nodes[near].pool, now: now)
@@ -67,6 +72,19 @@ final class GossipNetwork {
     func submit(_ transaction: Transaction, by wallet: Wallet, at node: Int, after delay: Duration) {
         submissions[transaction.hash] = (wallet, now + delay)
         schedule(.submit(transaction), at: node, after: delay)
+    }
+
+    /// The time of the shortest path from a node to the one that is furthest from it.
+    func shortestTime(from origin: Int) -> Duration? {
+        var times = [origin: Duration.zero]
+        for _ in nodes.indices {
+            for (near, time) in times {
+                for (far, latency) in nodes[near].latencies {
+                    times[far] = min(times[far] ?? time + latency, time + latency)
+                }
+            }
+        }
+        return times.values.max()
     }
 
     /// Runs until no message or timer is left.
@@ -106,6 +124,8 @@ final class GossipNetwork {
             for action in actions {
                 switch action {
                 case .send(let message, let receivers):
+                    if case .transactions(let list) = message { copyCount += list.count * receivers.count }
+                    if case .pooledTransactions(_, let list) = message { copyCount += list.count }
                     for peer in receivers { send(.eth(message, from: index), from: index, to: peer) }
                 case .validate(let transactions, let peer): admit(transactions, from: peer, at: index)
                 case .offence(let offence, let peer): Issue.record("\(offence) by \(peer) at \(index)")

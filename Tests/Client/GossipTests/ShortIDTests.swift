@@ -18,7 +18,7 @@ import Testing
 
     /// A node whose peers have sent their salt, and the node's own salt.
     private func node() throws -> (GossipRounds, ShortIDSalt) {
-        var rounds = GossipRounds()
+        var rounds = GossipRounds(limits: .fixed)
         rounds.join(peers)
         for peer in peers { rounds.receive(.salt(theirs), from: peer) }
         let salts = rounds.gossip.takeShortIDMessages().compactMap { sent -> ShortIDSalt? in
@@ -40,7 +40,7 @@ import Testing
         let large = wallet.transfer(1, gas: 1_000_000, data: [UInt8](repeating: 0, count: 4096))
         rounds.add(wallet, [small, large])
         let (sent, short) = (rounds.actions(), rounds.gossip.takeShortIDMessages())
-        #expect(sent.transactions.count == 3 && short.count == 6)
+        #expect(sent.transactions.count == 5 && short.count == 4)
         #expect(short.allSatisfy { $0.message == .newIDs(first: 0, ack: 0, [theirs.id(of: small.hash)]) })
         #expect(sent.announced.count == 9 && sent.announced.values.allSatisfy { $0 == [large.hash] })
         let asker = try #require(short.first?.peer)
@@ -79,13 +79,13 @@ import Testing
     }
 
     @Test func aFullWindowFallsBackToHashesUntilItIsAcknowledged() {
-        var exchange = ShortIDExchange(salt: theirs, limits: TransactionGossipLimits())
+        var exchange = ShortIDExchange(salt: theirs)
         exchange.peerJoined(peers[0])
         let hashes = [Hash32](repeating: .zero, count: TxIDsMessage.window + 2)
         #expect(exchange.announce(hashes, to: peers[0]) { _ in true }.count == hashes.count, "no salt yet")
-        _ = exchange.received(.salt(theirs), from: peers[0], now: .start) { _ in true }
+        _ = exchange.received(.salt(theirs), from: peers[0], due: .start) { _ in true }
         #expect(exchange.announce(hashes, to: peers[0]) { _ in true }.count == 2)
-        _ = exchange.received(.newIDs(first: 0, ack: 10, []), from: peers[0], now: .start) { _ in true }
+        _ = exchange.received(.newIDs(first: 0, ack: 10, []), from: peers[0], due: .start) { _ in true }
         #expect(exchange.announce(hashes, to: peers[0]) { _ in true }.count == hashes.count - 10)
     }
 

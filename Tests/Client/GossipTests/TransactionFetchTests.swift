@@ -13,7 +13,7 @@ import Testing
     let peers = (1...4).map { makePeer(UInt64($0)) }
 
     func rounds(_ change: (inout TransactionGossipLimits) -> Void = { _ in }) -> GossipRounds {
-        var limits = TransactionGossipLimits()
+        var limits = TransactionGossipLimits.fixed
         change(&limits)
         var rounds = GossipRounds(limits: limits)
         rounds.join(peers)

@@ -97,13 +97,13 @@ struct Sent {
     let wallet = Wallet(1)
     let peers = (1...9).map { makePeer(UInt64($0)) }
 
-    @Test func theSquareRootGetsItInFullTheRestAsAHash() {
+    @Test func somePeersGetItInFullTheRestAsAHash() {
         var rounds = GossipRounds()
         rounds.join(peers)
         let transaction = wallet.transfer(0)
         rounds.add(wallet, [transaction])
         let sent = rounds.actions()
-        #expect(sent.transactions.count == 3 && sent.announced.count == 6)
+        #expect(sent.transactions.count == 5 && sent.announced.count == 4)
         #expect(Set(sent.transactions.keys).union(sent.announced.keys).count == 9)
         #expect(sent.transactions.values.allSatisfy { $0 == [transaction.hash] })
         rounds.wait(.seconds(10))
@@ -123,7 +123,7 @@ struct Sent {
         rounds.join(peers + tabs)
         rounds.add(wallet, [wallet.transfer(0)])
         let sent = rounds.actions()
-        #expect(sent.transactions.count == 3 && sent.announced.count == 106)
+        #expect(sent.transactions.count == 5 && sent.announced.count == 104)
     }
 
     @Test func aSendersTransactionsTakeTheSameWay() {
@@ -171,7 +171,7 @@ struct Sent {
     }
 
     @Test func underLoadMessagesGetLonger() {
-        var rounds = GossipRounds()
+        var rounds = GossipRounds(limits: .fixed)
         rounds.join([peers[0]])
         var sent = 0
         for nonce in 0..<200 {
@@ -186,7 +186,7 @@ struct Sent {
 
     /// Adds 100 transactions that are only announced. Returns the number of messages, and how many were sent without delay.
     private func announce(every gap: Duration) -> (messages: Int, immediate: Int) {
-        var rounds = GossipRounds()
+        var rounds = GossipRounds(limits: .fixed)
         rounds.join([peers[0]])
         var (immediate, delayed, hashes) = (0, 0, 0)
         for nonce in 0..<100 as Range<UInt64> {

@@ -137,7 +137,8 @@ import Testing
             #expect(transactions.allSatisfy { node.pool.contains($0.hash) })
         }
         let perNode = Double(mesh.copies.reduce(0, +)) / 20 / 40
-        #expect(perNode < 3, "\(perNode) copies")
+        // An idle node pushes to five of its six peers.
+        #expect(perNode < 4, "\(perNode) copies")
         #expect(mesh.wires.isEmpty, "it comes to rest")
     }
 

@@ -29,6 +29,10 @@ public struct CellMask: Hashable, Sendable {
 
     /// Whether `other` has all of these cells.
     public func isSubset(of other: CellMask) -> Bool { bits & ~other.bits == 0 }
+
+    package func union(_ other: CellMask) -> CellMask { CellMask(bits: bits | other.bits) }
+
+    package func subtracting(_ other: CellMask) -> CellMask { CellMask(bits: bits & ~other.bits) }
 }
 
 extension CellMask: RLPEncodable, RLPDecodable {

@@ -50,6 +50,8 @@ struct Admission: Sendable {
         /// The cached result of blob verification. A batch is validated again after each new head, so without the cache
         /// it would never finish if verification took longer than a block interval.
         var blobCheck: Result<PooledTransaction, PoolError>?
+        /// As `TransactionGossip.cellParts`.
+        var cellParts: [CellMask]?
 
         init(transaction: PooledTransaction, sender: Address? = nil, origin: Origin) {
             self.transaction = transaction

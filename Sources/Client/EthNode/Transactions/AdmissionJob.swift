@@ -95,31 +95,37 @@ struct AdmissionJob: Sendable {
         guard let sidecar = pooled.sidecar else { throw .blobsUnverified("the transaction has no blob sidecar") }
         try rules.check(sidecar)
         let result: Result<PooledTransaction, PoolError> =
-            entry.blobCheck ?? Result { () throws(PoolError) in try verify(sidecar, of: pooled) }
+            entry.blobCheck
+            ?? Result { () throws(PoolError) in try verify(sidecar, of: pooled, parts: entry.cellParts) }
         entry.blobCheck = result
         return try result.get()
     }
 
-    private func verify(_ sidecar: BlobSidecar, of pooled: PooledTransaction) throws(PoolError) -> PooledTransaction {
+    /// - Parameter parts: the cells that the sidecar has in place of its blobs, if any.
+    private func verify(_ sidecar: BlobSidecar, of pooled: PooledTransaction, parts: [CellMask]?) throws(PoolError)
+        -> PooledTransaction
+    {
         do throws(ChainError) {
             try sidecar.check(hashes: pooled.transaction.blobHashes)
         } catch {
             throw .invalid(error)
         }
-        var (result, verdict) = (pooled, try verdict(on: sidecar))
-        // In eth/72 the cells of several blobs come in one of two orders.
-        if verdict == .falseBlobs, sidecar.blobs.count > 1,
-            let other = try? PooledTransaction(
-                encoded: pooled.encoded(replacingBlobsBy: sidecar.transposedBlobs)[...]),
-            let transposed = other.sidecar
-        {
-            (result, verdict) = (other, try self.verdict(on: transposed))
+        // The cells of several blobs come in one of two orders.
+        for isByIndex in parts != nil && sidecar.blobs.count > 1 ? [false, true] : [false] {
+            var copy: PooledTransaction? = pooled
+            if let parts {
+                copy = sidecar.recoveredBlobs(parts: parts.map(\.indices), isByIndex: isByIndex).flatMap {
+                    try? PooledTransaction(encoded: pooled.encoded(replacingBlobsBy: $0)[...])
+                }
+            }
+            guard let copy, let recovered = copy.sidecar else { continue }
+            switch try verdict(on: recovered) {
+            case .valid: return copy
+            case .falseBlobs: continue
+            case .falseProofs: throw .falseProofs
+            }
         }
-        switch verdict {
-        case .valid: return result
-        case .falseBlobs: throw .falseBlobs
-        case .falseProofs: throw .falseProofs
-        }
+        throw .falseBlobs
     }
 
     private func verdict(on sidecar: BlobSidecar) throws(PoolError) -> BlobVerdict {

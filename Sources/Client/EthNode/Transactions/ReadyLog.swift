@@ -1,7 +1,8 @@
 import DequeModule
+import DevP2P
 package import Primitives
 
-/// The transactions that most recently became executable. Subscribers poll it, so they never block the node.
+/// The transactions that most recently became executable. Subscribers read it at their own pace, so they never block the node.
 struct ReadyLog: Sendable {
     /// About one minute at 500 transactions per second, in 1 MB.
     private static let capacity = 32_768
@@ -9,6 +10,17 @@ struct ReadyLog: Sendable {
     private var hashes: Deque<Hash32> = []
     /// The total since the node started.
     private var count: UInt64 = 0
+
+    /// The readers that wait for more than their `known` entries.
+    var waiters: [(known: UInt64, receiver: ReplyTo<Void>)] = []
+
+    /// Removes and returns the readers once there are new entries for one of them, or if `all` is set.
+    mutating func takeWaiters(all: Bool) -> [ReplyTo<Void>] {
+        let count = count
+        guard waiters.contains(where: { all || $0.known < count }) else { return [] }
+        defer { waiters = [] }
+        return waiters.map(\.receiver)
+    }
 
     mutating func append(_ more: some Collection<Hash32>) {
         hashes.append(contentsOf: more)

@@ -43,6 +43,7 @@ struct Transactions: Sendable {
         let secret = configuration.hasPrivateTransactions ? random.fork() : nil
         gossip = TransactionGossip(localID: localID, random: random)
         gossip.takesBlobs = configuration.blobVerifier != nil && configuration.includesBlobs
+        gossip.takesAnyCells = true
         gossip.follow(ChainPosition(head), period: configuration.period(after: head), now: now)
         if let secret { gossip.makePrivate(random: secret) }
     }
@@ -138,6 +139,7 @@ struct Transactions: Sendable {
         if hasNewTransactions { beginAdmission(&node) }
         let changes = gossip.takeFlowChanges()
         for (peer, isPaused) in changes { node.setBackpressure(isPaused, on: peer) }
+        for receiver in readyLog.takeWaiters(all: isClosed) { node.reply((), to: receiver) }
         if let report = local.takeReport() { node.emit(.localTransactions(report)) }
         return !actions.isEmpty || !changes.isEmpty || !shortIDs.isEmpty
     }
@@ -145,7 +147,9 @@ struct Transactions: Sendable {
     private mutating func validate(_ fresh: [PooledTransaction], from peer: Peer, _ node: inout ChainContext) {
         for transaction in fresh {
             let sender = gossip.sender(ofDeferred: transaction.hash)
-            enqueue(Admission.Entry(transaction: transaction, sender: sender, origin: .peer(peer)), &node)
+            var entry = Admission.Entry(transaction: transaction, sender: sender, origin: .peer(peer))
+            if transaction.sidecar != nil { entry.cellParts = gossip.cellParts(of: transaction.hash) }
+            enqueue(entry, &node)
         }
     }
 }

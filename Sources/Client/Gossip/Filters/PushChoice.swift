@@ -22,9 +22,11 @@ struct PushChoice: Sendable {
 
     /// The indices of the chosen ids.
     ///
+    /// - Parameter extra: the number of further peers that may be chosen, as far as `coveringCount` needs them.
     /// - Complexity: O(n log n).
-    func indices(_ ids: some Collection<NodeID>, topic: [UInt8]) -> [Int] {
-        let count = Self.count(of: ids.count)
+    func indices(_ ids: some Collection<NodeID>, topic: [UInt8], extra: Int = 0) -> [Int] {
+        var count = Self.count(of: ids.count)
+        if extra > 0 { count = min(count + extra, Self.coveringCount(of: ids.count)) }
         guard count < ids.count else { return Array(0..<count) }
         var ranked: [(rank: UInt64, index: Int)] = []
         ranked.reserveCapacity(ids.count)
@@ -40,6 +42,15 @@ struct PushChoice: Sendable {
 
     /// With this many pushes per node, flooding misses fewer than one in 1,000 nodes, which then fetch what was announced.
     private static let ampleCount: Int = 7
+
+    /// The least number of pushes, from `count` on, with which all of a node's peers pass it over less than once in 1,000 times.
+    static func coveringCount(of peers: Int) -> Int {
+        func missRate(_ count: Int) -> Double {
+            (0..<peers).reduce(1) { rate, _ in rate * Double(peers - count) / Double(peers) }
+        }
+        let least = count(of: peers)
+        return (least..<max(least, ampleCount)).first { $0 >= peers || missRate($0) < 0.001 } ?? max(least, ampleCount)
+    }
 
     /// The number of pushes: the square root of `peers`, rounded down if that gives at least `ampleCount`, otherwise
     /// up.

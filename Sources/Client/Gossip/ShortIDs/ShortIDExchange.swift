@@ -5,7 +5,7 @@ import SansIO
 
 /// Announces transactions by short IDs to peers that share `st.txids/1`, and resolves their IDs (docs/specs/txids-1.md).
 ///
-/// Most transactions arrive in full within `arrivalWait` of their first announcement, so their IDs need no further
+/// Most transactions arrive in full soon after their first announcement (`PushDelay`), so their IDs need no further
 /// message. The other IDs are *expanded*: every announcer is asked for an ordinary `eth` announcement, and
 /// `TransactionFetcher` takes over. This type never waits for a response, so it needs no timeouts.
 struct ShortIDExchange: Sendable {
@@ -22,7 +22,6 @@ struct ShortIDExchange: Sendable {
     private static let generationSize: Int = 16_384
 
     private let salt: ShortIDSalt
-    private let limits: TransactionGossipLimits
     private var links: [ConnectionID: ShortIDLink] = [:]
     /// The hashes of the transactions that have arrived recently, by short ID.
     private var index: (young: [UInt64: Hash32], old: [UInt64: Hash32]) = ([:], [:])
@@ -34,7 +33,7 @@ struct ShortIDExchange: Sendable {
     private var due: DeadlineHeap<ConnectionID> = DeadlineHeap()
     var outbox: Outbox<(message: TxIDsMessage, peer: Peer)> = Outbox()
 
-    init(salt: ShortIDSalt, limits: TransactionGossipLimits) { (self.salt, self.limits) = (salt, limits) }
+    init(salt: ShortIDSalt) { self.salt = salt }
 
     var deadline: Instant? { due.next }
 
@@ -77,8 +76,9 @@ struct ShortIDExchange: Sendable {
 
     /// Handles a peer's message.
     ///
+    /// - Parameter due: when to expand the message's IDs.
     /// - Parameter isKnown: whether the node has no need to fetch a transaction.
-    mutating func received(_ message: TxIDsMessage, from peer: Peer, now: Instant, isKnown: (Hash32) -> Bool) -> Outcome
+    mutating func received(_ message: TxIDsMessage, from peer: Peer, due: Instant, isKnown: (Hash32) -> Bool) -> Outcome
     {
         // The link is removed while it changes, so that its queues aren't copied.
         guard var link = links.removeValue(forKey: peer.connection) else { return .held([]) }
@@ -94,14 +94,14 @@ struct ShortIDExchange: Sendable {
             guard first >= link.receivedEnd, link.unresolved.count + ids.count <= TxIDsMessage.window,
                 link.acknowledged(ack) != nil
             else { return .violation }
-            return .held(resolve(ids, from: first, on: &link, now: now, isKnown: isKnown))
+            return .held(resolve(ids, from: first, on: &link, due: due, isKnown: isKnown))
         }
     }
 
     /// Requests the expansion of the IDs whose transactions haven't arrived in time.
-    mutating func deadlineReached(now: Instant) {
+    mutating func deadlineReached(slack: Duration, now: Instant) {
         guard let deadline, deadline <= now else { return }
-        let horizon: Instant = now + limits.gatherSlack
+        let horizon: Instant = now + slack
         while let connection = due.popDue(horizon) {
             guard var link = links.removeValue(forKey: connection) else { continue }
             var positions: [UInt64] = []
@@ -118,7 +118,7 @@ struct ShortIDExchange: Sendable {
 
     /// Returns the known transactions among `ids`, and queues the other IDs.
     private mutating func resolve(
-        _ ids: [UInt64], from first: UInt64, on link: inout ShortIDLink, now: Instant, isKnown: (Hash32) -> Bool
+        _ ids: [UInt64], from first: UInt64, on link: inout ShortIDLink, due: Instant, isKnown: (Hash32) -> Bool
     ) -> [Hash32] {
         var held: [Hash32] = []
         let connection: ConnectionID = link.peer.connection
@@ -127,7 +127,7 @@ struct ShortIDExchange: Sendable {
                 held.append(hash)
             } else if announcers[id]?.contains(connection) != true {
                 announcers[id, default: []].append(connection)
-                link.unresolved.append(.init(id: id, position: first + UInt64(offset), due: now + limits.arrivalWait))
+                link.unresolved.append(.init(id: id, position: first + UInt64(offset), due: due))
             }
         }
         link.receivedEnd = first + UInt64(ids.count)

@@ -60,6 +60,9 @@ struct AnnouncementSchedule: Sendable {
         nextTurn = nil
     }
 
+    /// Lets the next batch be sent at once.
+    mutating func skipInterval() { nextBatch = nil }
+
     /// Records a batch whose largest message had `count` prompt announcements. Staggered ones delay no later batch.
     mutating func recordBatch(promptCount count: Int, now: Instant) {
         if count > 0 { nextBatch = now + interval * min(count, Self.fullBatch) / Self.fullBatch }

@@ -1,3 +1,4 @@
+import Chain
 import DequeModule
 import DevP2P
 import EthWire
@@ -17,12 +18,16 @@ struct GossipPeer: Sendable {
         var isNew: Bool = false
     }
 
-    /// A transaction that the peer has offered, and that this node couldn't fetch or validate at that time.
+    /// A transaction that the peer has offered.
     struct Offer: Sendable {
         let entry: TransactionAnnouncements.Entry
         /// Whether type and size come from the peer's announcement. Otherwise this node derived them from the
         /// transaction.
         let isStated: Bool
+        /// The cells that the peer has, if it is a blob transaction.
+        var cells: CellMask = .all
+
+        var isBlob: Bool { entry.type == TransactionType.blob.rawValue }
     }
 
     let peer: Peer

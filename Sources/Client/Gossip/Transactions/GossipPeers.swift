@@ -7,7 +7,7 @@ import SansIO
 
 /// The peers of transaction gossip, ordered by connection id. They can be changed in place, without a copy.
 struct GossipPeers: Sendable {
-    /// The maximum number of offers in one peer's backlog, and in all together (about 23 MB).
+    /// The maximum number of offers in one peer's backlog, and in all together (about 34 MB).
     private static let maxBacklog: (perPeer: Int, total: Int) = (32_768, 524_288)
 
     private(set) var connections: [ConnectionID] = []

@@ -8,7 +8,8 @@ import SansIO
 
 /// The sending half of transaction gossip: it decides which peer gets which transaction, in what form, and when.
 ///
-/// - A sender's transactions go in full to the square root of the peers, and as announcements to the others.
+/// - A sender's transactions go in full to the square root of the peers, and as announcements to the others. An idle node
+///   (`GossipLoad`) pushes small ones to a few more, and doesn't batch.
 ///   `AnnouncementSchedule` staggers most of these, unless the transaction spreads only by announcements.
 /// - A transaction is never pushed ahead of an earlier nonce that was only announced: the peer would have to queue it
 ///   behind a nonce gap, and pools keep few of those.
@@ -23,6 +24,9 @@ struct TransactionEgress: Sendable {
     /// How long transactions are withheld from a peer that claims to be ahead, if this node isn't syncing.
     private static let maxHold: Duration = .seconds(60)
 
+    /// The bytes that an idle node spends on further pushes of one transaction.
+    private static let extraPushBytes: Int = 512
+
     private let limits: TransactionGossipLimits
     let choice: PushChoice
     var schedule: AnnouncementSchedule
@@ -35,6 +39,7 @@ struct TransactionEgress: Sendable {
     /// The node's own head; nil if the heads of peers don't matter.
     var head: ChainPosition?
     var isSyncing: Bool = false
+    private var load: GossipLoad = .init()
     private var waiting = WaitingRequests()
     private var broadcastDue: Instant?
     private var announceDue: Instant?
@@ -71,11 +76,20 @@ struct TransactionEgress: Sendable {
         let hashes: [Hash32] = stem?.take(hashes, now: now) ?? hashes
         guard !peers.isEmpty, !hashes.isEmpty else { return }
         let isBusy = schedule.recordArrival(now: now)
-        var direct: [Address: [Bool]] = [:]
+        load.record(transactions: hashes.count, now: now)
+        if load.isIdle, !limits.hasFixedIntervals {
+            lastBroadcast = nil
+            broadcastDue = nil
+            announceDue = nil
+            schedule.skipInterval()
+        }
+        var direct: [Address: (extra: Int, isDirect: [Bool])] = [:]
         for hash in hashes {
             guard let entry = pool[hash] else { continue }
-            let isDirect: [Bool] = direct[entry.sender] ?? choose(among: peers, topic: entry.sender.bytes)
-            direct[entry.sender] = isDirect
+            let extra = extraPushes(of: entry)
+            let known = direct[entry.sender].flatMap { $0.extra == extra ? $0.isDirect : nil }
+            let isDirect = known ?? choose(among: peers, for: entry)
+            direct[entry.sender] = (extra, isDirect)
             let mayWait = isBusy && entry.isPushed && availableUploadBytes > 0
             let item = GossipPeer.Outgoing(hash: hash, isNew: true)
             for index in peers.states.indices where peers.knowledge(of: hash, at: index) == .unknown {
@@ -282,7 +296,7 @@ struct TransactionEgress: Sendable {
             let next: ArraySlice<PoolEntry> = (pool.queue(of: last.sender)?.ready(from: last.nonce &+ 1) ?? [])
                 .prefix(limits.hashesPerRequest)
                 .prefix { $0.isPushed && peers.knowledge(of: $0.hash, at: index) == .announced }
-            guard !next.isEmpty, choose(among: peers, topic: last.sender.bytes)[index] else { continue }
+            guard !next.isEmpty, choose(among: peers, for: last)[index] else { continue }
             for entry in next {
                 peers.states[index].enqueue(.init(hash: entry.hash), inFull: true, limit: limits.queuePerPeer)
             }
@@ -302,10 +316,15 @@ struct TransactionEgress: Sendable {
         moment.map { $0 + interval <= now } ?? true
     }
 
-    /// Returns, for each peer, whether the transactions of a topic (a sender's address) are pushed to it.
-    private func choose(among peers: GossipPeers, topic: [UInt8]) -> [Bool] {
+    private func extraPushes(of entry: PoolEntry) -> Int {
+        load.isIdle && availableUploadBytes == .max ? Self.extraPushBytes / entry.transaction.size : 0
+    }
+
+    /// Returns, for each peer, whether the transaction is pushed to it.
+    private func choose(among peers: GossipPeers, for entry: PoolEntry) -> [Bool] {
         var isDirect: [Bool] = Array(repeating: false, count: peers.states.count)
-        for index in peers.nodes(chosenBy: { choice.indices($0, topic: topic) }) { isDirect[index] = true }
+        let chosen = peers.nodes { choice.indices($0, topic: entry.sender.bytes, extra: extraPushes(of: entry)) }
+        for index in chosen { isDirect[index] = true }
         return isDirect
     }
 
@@ -375,7 +394,10 @@ struct TransactionEgress: Sendable {
 
 extension PoolEntry {
     /// Whether the transaction may be sent without a request.
-    var isPushed: Bool {
-        isPayable && transaction.type != .blob && transaction.size <= EthLimits.maxBroadcastTransactionBytes
-    }
+    var isPushed: Bool { isPayable && transaction.isSmall }
+}
+
+extension Transaction {
+    /// Whether its type and size allow a push.
+    var isSmall: Bool { type != .blob && size <= EthLimits.maxBroadcastTransactionBytes }
 }

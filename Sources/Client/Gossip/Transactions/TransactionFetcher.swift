@@ -8,10 +8,12 @@ import SansIO
 /// Fetches announced transactions, each from one peer at a time; the other announcers are alternates (go-ethereum
 /// eth/fetcher/tx_fetcher.go).
 ///
-/// A hash first waits for half a second, because the transaction may arrive without a request. Then it is queued, and
-/// then fetched. Blob transactions are never pushed, so they don't wait. A hash is removed when the transaction arrives
-/// from any peer (with valid blobs, if it has any), or when no announcer is left. A peer has at most one pending
-/// request. After a timeout it gets no request until it has responded, or a minute has passed.
+/// A hash first waits while a push is likely (`PushDelay`). Then it is queued, and then fetched. It is removed when the
+/// transaction arrives from any peer (with valid blobs, if it has any), or when no announcer is left. A peer has at most one
+/// pending request. After a timeout it gets no request until it has responded, or a minute has passed.
+///
+/// A request before the end of `arrivalWait` is *early*. It goes only to a peer that should respond by then, and if that peer
+/// hasn't, the other announcers are asked. So a peer gains nothing by announcing first.
 ///
 /// The cost of an announcement is proportional to its length. Counts are kept up to date, and a queued hash is added to
 /// each announcer's own queue (`Source.line`), so no search is needed.
@@ -25,76 +27,25 @@ struct TransactionFetcher: Sendable {
         let hashes: [Hash32]
     }
 
-    struct Wanted: Sendable {
-        enum Stage: Equatable, Sendable {
-            case waiting
-            case queued
-            case fetching(ConnectionID)
-            /// It has arrived, and its blobs are being checked.
-            case checking
-        }
-
-        struct Announcer: Sendable {
-            let connection: ConnectionID
-            let type: UInt8
-            let size: UInt32
-            /// Whether type and size come from the peer's announcement. Only then is a mismatch an offence.
-            let isStated: Bool
-            /// Whether the hash is in the announcer's line.
-            var isInLine = false
-
-            func isHonest(about transaction: PooledTransaction, _ peer: Peer) -> Bool {
-                !isStated
-                    || type == transaction.transaction.type.rawValue
-                        && EthVersion(of: peer).allows(announcedSize: size, of: transaction)
-            }
-        }
-
-        var stage = Stage.waiting
-        var announcers: [Announcer]
-    }
-
-    struct Source: Sendable {
-        /// A request that awaits its response.
-        struct Flight: Sendable {
-            let id: UInt64
-            let hashes: [Hash32]
-            let sentAt: Instant
-            var isLate: Bool = false
-        }
-
-        let peer: Peer
-        /// The number of wanted hashes that it has announced.
-        var count = 0
-        /// The hashes that it has announced, some of them no longer wanted.
-        var announced: HashLine
-        /// The queued hashes that it can be asked for, in order. Some may no longer be wanted, or be requested from
-        /// another peer.
-        var line: HashLine
-        var flight: Flight?
-        /// The ids of the latest requests that were given up. Responses to them are ignored.
-        var givenUp: [UInt64] = []
-        /// The number of requested transactions that it lacked, minus those that it delivered; at most one more than
-        /// `maxLacking`.
-        var lacking = 0
-
-        init(_ peer: Peer, capacity: Int) {
-            self.peer = peer
-            announced = HashLine(capacity: 2 * capacity)
-            line = HashLine(capacity: 2 * capacity)
-        }
-    }
-
     /// How long a late request blocks further requests to its peer.
     private static let lateRequestTimeout: Duration = .seconds(55)
 
+    /// How long a blob transaction waits for announcers with enough cells.
+    private static let cellsWait: Duration = .seconds(30)
+    private static let maxStrikes: UInt8 = 3
+
     let limits: TransactionGossipLimits
+    var pushDelay: PushDelay
     private var wanted: [Hash32: Wanted] = [:]
     private var sources: [ConnectionID: Source] = [:]
     /// The keys of `sources`, ascending.
     private var order: [ConnectionID] = []
-    /// Hashes that may still arrive without a request, with the time at which they are queued.
+    /// Hashes that may still be pushed, with the ends of their `pushDelay` and of their `arrivalWait`.
+    private var early: Deque<(hash: Hash32, due: Instant, until: Instant)> = []
+    /// Hashes with the end of their `arrivalWait`.
     private var waiting = Deque<(hash: Hash32, due: Instant)>()
+    /// Blob transactions of which too few cells were announced, with the time at which they are given up.
+    private var incomplete: Deque<(hash: Hash32, due: Instant)> = []
     private var timeouts = DeadlineHeap<ConnectionID>()
     private var nextTimeout: Instant?
     private var nextRequestID: UInt64
@@ -103,10 +54,13 @@ struct TransactionFetcher: Sendable {
     init(limits: TransactionGossipLimits, random: NodeRandom) {
         self.limits = limits
         self.random = random
+        pushDelay = PushDelay(limits: limits)
         nextRequestID = self.random.next()
     }
 
-    var deadline: Instant? { .earliest(waiting.first?.due, nextTimeout) }
+    var deadline: Instant? {
+        .earliest(.earliest(early.first?.due, waiting.first?.due), incomplete.first?.due, nextTimeout)
+    }
 
     mutating func peerJoined(_ peer: Peer) {
         guard sources[peer.connection] == nil else { return }
@@ -131,20 +85,22 @@ struct TransactionFetcher: Sendable {
 
     /// Records an announcement of an unknown transaction. Beyond the limits it is ignored.
     ///
-    /// - Parameter isStated: false if this node derived the entry from a transaction that the peer offered earlier.
-    ///   That transaction won't be pushed again, so it doesn't wait.
     /// - Parameter isOverdue: whether the node has already waited for the transaction, after its short ID arrived.
+    /// - Parameter isBeingChecked: whether a copy with blobs has arrived, which may still fail.
     /// - Returns: whether the hash is queued, so that `advance` may request it now.
-    mutating func announced(_ entry: Entry, by peer: Peer, isStated: Bool = true, isOverdue: Bool = false, now: Instant)
-        -> Bool
-    {
-        let connection = peer.connection
+    mutating func announced(
+        _ offer: GossipPeer.Offer, by peer: Peer, isOverdue: Bool = false, isBeingChecked: Bool = false, now: Instant
+    ) -> Bool {
+        let (entry, connection) = (offer.entry, peer.connection)
         guard hasRoom(peer), !isAnnounced(entry.hash, by: connection) else { return false }
-        let announcer = Wanted.Announcer(connection: connection, type: entry.type, size: entry.size, isStated: isStated)
+        let announcer = Wanted.Announcer(
+            cells: offer.cells, connection: connection, type: entry.type, size: entry.size, isStated: offer.isStated,
+            sendsCells: offer.isBlob && EthVersion(of: peer).hasCells)
         if wanted[entry.hash]?.announcers.append(announcer) == nil {
-            let waits: Bool = isStated && !isOverdue && entry.type != TransactionType.blob.rawValue
-            wanted[entry.hash] = Wanted(stage: waits ? .waiting : .queued, announcers: [announcer])
-            if waits { waiting.append((entry.hash, now + limits.arrivalWait)) }
+            var new = Wanted(stage: isBeingChecked ? .checking : .queued, announcers: [announcer])
+            // A transaction that the peer has offered before won't be pushed again.
+            if offer.isStated, !isOverdue, !offer.isBlob { wait(for: entry, &new, now: now) }
+            wanted[entry.hash] = new
         }
         if var source = sources.removeValue(forKey: connection) {
             source.count += 1
@@ -155,6 +111,17 @@ struct TransactionFetcher: Sendable {
         queue(entry.hash)
         return true
     }
+
+    private mutating func wait(for entry: Entry, _ new: inout Wanted, now: Instant) {
+        let (delay, until) = (pushDelay.wait(forBytes: entry.size), now + limits.arrivalWait)
+        waiting.append((entry.hash, until))
+        guard delay > .zero else { return new.earlyUntil = until }
+        new.stage = .waiting
+        if delay < limits.arrivalWait { early.append((entry.hash, now + delay, until)) }
+    }
+
+    /// Whether the node has stopped waiting for a push before the end of `arrivalWait`.
+    func isEarly(_ hash: Hash32) -> Bool { wanted[hash]?.earlyUntil != nil }
 
     /// The connections of the peers that have announced a wanted transaction.
     func announcers(of hash: Hash32) -> [ConnectionID] { wanted[hash]?.announcers.map(\.connection) ?? [] }
@@ -168,43 +135,14 @@ struct TransactionFetcher: Sendable {
         }
     }
 
-    /// Notes that a blob transaction has arrived and is being checked.
-    ///
-    /// Its hash doesn't commit to the sidecar. So the other announcers are asked if the blobs are invalid (`retry`),
-    /// and only the sender's own announcement can be compared with this copy.
-    ///
-    /// - Returns: whether the sender announced the correct type and size.
-    mutating func checking(_ transaction: PooledTransaction, from peer: Peer) -> Bool {
-        let hash = transaction.hash
-        wanted[hash]?.stage = .checking
-        guard let own = wanted[hash]?.announcers.first(where: { $0.connection == peer.connection }) else { return true }
-        abandon(hash, by: peer.connection)
-        return own.isHonest(about: transaction, peer)
-    }
-
-    /// Queues a transaction for another announcer, because its blobs were invalid.
-    ///
-    /// - Returns: whether it was being checked, and there is another announcer.
-    mutating func retry(_ hash: Hash32) -> Bool {
-        guard wanted[hash]?.stage == .checking else { return false }
-        queue(hash)
-        return true
-    }
-
-    /// Handles a blob transaction that wasn't validated, because of its encoding or a lack of capacity. The other
-    /// announcers are asked for it.
-    mutating func failed(_ hash: Hash32, by peer: Peer) {
-        abandon(hash, by: peer.connection)
-        _ = retry(hash)
-    }
-
     /// Removes a transaction that is no longer wanted, although it hasn't arrived.
     mutating func forget(_ hash: Hash32) { _ = remove(hash) }
 
     /// Returns the request that a peer has responded to, in time or late; nil if there was none.
-    mutating func answered(_ id: UInt64, by peer: Peer) -> Source.Flight? {
+    mutating func answered(_ id: UInt64, by peer: Peer, now: Instant) -> Source.Flight? {
         guard let flight = sources[peer.connection]?.flight, flight.id == id else { return nil }
         sources[peer.connection]?.flight = nil
+        sources[peer.connection]?.responseTime = now - flight.sentAt
         setTimeout(of: peer.connection, nil)
         return flight
     }
@@ -238,7 +176,9 @@ struct TransactionFetcher: Sendable {
     }
 
     /// Handles what is due: reports the peers whose requests have timed out, and sends new requests.
-    mutating func advance(_ out: inout Outbox<TransactionGossipAction>, now: Instant) {
+    ///
+    /// - Parameter cells: has the transactions that wait for their blobs. A peer is asked for no more than fit there.
+    mutating func advance(_ out: inout Outbox<TransactionGossipAction>, cells: CellFetcher, now: Instant) {
         defer { nextTimeout = timeouts.next }
         while let connection = timeouts.popDue(now) {
             guard let source = sources[connection], let flight = source.flight else { continue }
@@ -250,32 +190,29 @@ struct TransactionFetcher: Sendable {
             } else {
                 out.append(.offence(.requestTimeout, by: source.peer))
                 sources[connection]?.flight?.isLate = true
+                sources[connection]?.responseTime = now - flight.sentAt
                 timeouts.set(connection, to: now + source.peer.scaled(Self.lateRequestTimeout))
                 // The other announcers are asked next. This one stays, because its response may be cut off.
                 for hash in flight.hashes where wanted[hash]?.stage == .fetching(connection) { queue(hash) }
             }
         }
-        if let due = waiting.first?.due, due <= now {
-            while let (hash, due) = waiting.first, due <= now + limits.gatherSlack {
-                waiting.removeFirst()
-                if wanted[hash]?.stage == .waiting { queue(hash) }
-            }
-        }
-        for request in requests(now: now) {
+        endWaits(now: now)
+        for request in requests(cells, now: now) {
             out.append(.send(.getPooledTransactions(requestID: request.id, request.hashes), to: [request.peer]))
         }
     }
 
     /// Creates a request for each idle peer that has announced something queued. A random peer comes first, so that the
     /// load is spread.
-    private mutating func requests(now: Instant) -> [Request] {
+    private mutating func requests(_ cells: CellFetcher, now: Instant) -> [Request] {
         guard !order.isEmpty, !wanted.isEmpty else { return [] }
         var requests: [Request] = []
         let start = Int.random(in: 0..<order.count, using: &random)
         let idle: [(peer: Peer, isReliable: Bool)] = (order[start...] + order[..<start]).compactMap(idlePeer)
-        for (peer, _) in idle.filter(\.isReliable) + idle.filter({ !$0.isReliable }) {
+        for (peer, isReliable) in idle.filter(\.isReliable) + idle.filter({ !$0.isReliable }) {
             let connection: ConnectionID = peer.connection
-            let hashes = claim(connection)
+            let expected = isReliable ? now + (sources[connection]?.responseTime ?? .zero) : .distantFuture
+            let hashes = claim(connection, cellRoom: cells.room(for: connection), expected: expected, now: now)
             guard !hashes.isEmpty else { continue }
             let request = Request(id: nextRequestID, peer: peer, hashes: hashes)
             nextRequestID &+= 1
@@ -293,18 +230,33 @@ struct TransactionFetcher: Sendable {
     }
 
     /// Takes the first queued hashes from the peer's line, up to the limits of a request.
-    private mutating func claim(_ connection: ConnectionID) -> [Hash32] {
+    ///
+    /// - Parameter expected: when the peer would respond.
+    private mutating func claim(_ connection: ConnectionID, cellRoom: Int, expected: Instant, now: Instant) -> [Hash32]
+    {
         var hashes: [Hash32] = []
         var bytes = 0
+        var cellRoom = cellRoom
         // Stop if another transaction of average size wouldn't fit: votes and blocks wait behind the response.
         while hashes.count < limits.hashesPerRequest, bytes + bytes / max(1, hashes.count) <= limits.bytesPerRequest,
-            let hash = sources[connection]?.line.popFirst()
+            let hash = sources[connection]?.line.hashes.first
         {
-            guard let index = wanted[hash]?.announcers.firstIndex(where: { $0.connection == connection }) else {
+            let index = wanted[hash]?.announcers.firstIndex { $0.connection == connection }
+            let isDue = index.flatMap { wanted[hash]?.mayBeRequested(from: $0, expected: expected) } ?? false
+            if isDue, let index, wanted[hash]?.announcers[index].sendsCells == true {
+                guard cellRoom > 0 else { break }
+                cellRoom -= 1
+            }
+            _ = sources[connection]?.line.popFirst()
+            guard let index else { continue }
+            wanted[hash]?.announcers[index].isInLine = false
+            guard isDue else {
+                if wanted[hash]?.isIncomplete == true, wanted[hash]?.expires == false {
+                    wanted[hash]?.expires = true
+                    incomplete.append((hash, now + Self.cellsWait))
+                }
                 continue
             }
-            wanted[hash]?.announcers[index].isInLine = false
-            guard wanted[hash]?.stage == .queued else { continue }
             wanted[hash]?.stage = .fetching(connection)
             hashes.append(hash)
             bytes += Int(wanted[hash]?.announcers[index].size ?? 0)
@@ -324,6 +276,34 @@ struct TransactionFetcher: Sendable {
 
 // Changes of a hash's state.
 extension TransactionFetcher {
+    /// Queues the hashes whose waits have ended, and gives up incomplete ones.
+    private mutating func endWaits(now: Instant) {
+        if let due = early.first?.due, due <= now {
+            let horizon = now + pushDelay.slack
+            while let (hash, due, until) = early.first, due <= horizon || wanted[hash]?.stage != .waiting {
+                early.removeFirst()
+                guard wanted[hash]?.stage == .waiting else { continue }
+                wanted[hash]?.earlyUntil = until
+                queue(hash)
+            }
+        }
+        if let due = waiting.first?.due, due <= now {
+            // An early request gets all of its time.
+            while let (hash, due) = waiting.first,
+                due <= now + (isEarly(hash) ? .zero : limits.gatherSlack) || wanted[hash] == nil
+            {
+                waiting.removeFirst()
+                guard isEarly(hash) || wanted[hash]?.stage == .waiting else { continue }
+                wanted[hash]?.earlyUntil = nil
+                if wanted[hash]?.stage != .checking { queue(hash) }
+            }
+        }
+        while let (hash, due) = incomplete.first, due <= now {
+            incomplete.removeFirst()
+            if wanted[hash]?.isIncomplete == true { forget(hash) } else { wanted[hash]?.expires = false }
+        }
+    }
+
     /// Queues a hash: adds it to the lines of its announcers.
     private mutating func queue(_ hash: Hash32) {
         guard var known = wanted.removeValue(forKey: hash) else { return }
@@ -345,7 +325,7 @@ extension TransactionFetcher {
         sources[connection]?.count -= 1
         if wanted[hash]?.announcers.isEmpty ?? true {
             wanted[hash] = nil
-        } else if wanted[hash]?.stage == .fetching(connection) {
+        } else if wanted[hash]?.stage == .fetching(connection) || wanted[hash]?.isIncomplete == true {
             queue(hash)
         }
     }
@@ -355,5 +335,49 @@ extension TransactionFetcher {
         guard let announcers = wanted.removeValue(forKey: hash)?.announcers else { return [] }
         for announcer in announcers { sources[announcer.connection]?.count -= 1 }
         return announcers
+    }
+}
+
+// Blob transactions. The hash doesn't commit to the sidecar, so the announcers stay until a copy has been verified.
+extension TransactionFetcher {
+    /// Notes that a blob transaction has arrived, and that its blobs are being fetched or checked. Only the sender's own
+    /// announcement can be compared with this copy.
+    ///
+    /// - Returns: whether the sender announced the correct type and size.
+    mutating func checking(_ transaction: PooledTransaction, from peer: Peer) -> Bool {
+        wanted[transaction.hash]?.stage = .checking
+        let own = wanted[transaction.hash]?.announcers.first { $0.connection == peer.connection }
+        return own?.isHonest(about: transaction, peer) ?? true
+    }
+
+    /// Queues a transaction again, because its copy has failed. A single suspect is no longer asked, and one of several only a
+    /// few more times.
+    mutating func failed(_ hash: Hash32, suspects: [ConnectionID]) {
+        for suspect in suspects {
+            guard let index = wanted[hash]?.announcers.firstIndex(where: { $0.connection == suspect }) else { continue }
+            wanted[hash]?.announcers[index].strikes += suspects.count == 1 ? Self.maxStrikes : 1
+            if wanted[hash]?.announcers[index].strikes ?? 0 >= Self.maxStrikes { abandon(hash, by: suspect) }
+        }
+        if wanted[hash]?.stage == .checking { queue(hash) }
+    }
+
+    func contains(_ hash: Hash32) -> Bool { wanted[hash] != nil }
+
+    /// Removes an announcer that has sent no cells.
+    mutating func lacksCells(of hash: Hash32, _ connection: ConnectionID) { abandon(hash, by: connection) }
+
+    /// The announcers that send cells, the least suspect first, and among those the one with the most cells.
+    func cellHolders(of hash: Hash32) -> [Wanted.Announcer] {
+        (wanted[hash]?.announcers ?? []).filter(\.sendsCells).sorted {
+            ($0.strikes, $1.cells.count) < ($1.strikes, $0.cells.count)
+        }
+    }
+
+    /// Removes a transaction that can't be handled now, and returns its announcements.
+    mutating func withdraw(_ hash: Hash32) -> [(connection: ConnectionID, offer: GossipPeer.Offer)] {
+        remove(hash).map {
+            let entry = Entry(type: $0.type, size: $0.size, hash: hash)
+            return ($0.connection, GossipPeer.Offer(entry: entry, isStated: $0.isStated, cells: $0.cells))
+        }
     }
 }

@@ -26,22 +26,29 @@ extension TransactionGossip {
             peers.states[index].announced.take(Double(announcements.count), now: now)
         else { return }
         var isQueued: Bool = false
-        // Blobs can't be fetched from a peer that has only some of the cells.
-        let hasBlobs = !EthVersion(of: peer).hasCells || CellMask.data.isSubset(of: announcements.cells)
+        let usable = usableCells(announcements.cells, of: peer)
         for entry in announcements.entries {
+            let offer = GossipPeer.Offer(entry: entry, isStated: true, cells: usable)
             let isNew: Bool = isUnknown(entry.hash, pool: pool, now: now)
             if !isNew { peers.record(entry.hash, at: index) }
-            if hasBlobs { cells.announced(entry.hash, by: peer) }
-            guard isNew, entry.isSupported(withBlobs: takesBlobs && hasBlobs),
+            guard isNew || offer.isBlob && isBeingChecked(entry.hash), entry.isSupported(withBlobs: !usable.isEmpty),
                 !deferred.absorbs(entry.hash, announcedBy: peer.connection, now: now)
             else { continue }
             if !peers.states[index].backlog.isEmpty || !takesOffers(of: index, now: now) || !fetcher.hasRoom(peer) {
-                peers.postpone(GossipPeer.Offer(entry: entry, isStated: true), of: index, now: now)
-            } else if fetcher.announced(entry, by: peer, isOverdue: peers.shortIDs.wasExpanded(entry.hash), now: now) {
-                isQueued = true
+                peers.postpone(offer, of: index, now: now)
+            } else {
+                let isOverdue = peers.shortIDs.wasExpanded(entry.hash)
+                let isDue = fetcher.announced(offer, by: peer, isOverdue: isOverdue, isBeingChecked: !isNew, now: now)
+                isQueued = isQueued || isDue || !isNew
             }
         }
-        if isQueued { fetcher.advance(&actions, now: now) }
+        if isQueued { advanceFetches(now: now) }
+    }
+
+    /// Handles timeouts, and requests the cells and transactions that are due.
+    mutating func advanceFetches(now: Instant) {
+        cells.advance(peers, &fetcher, &actions, now: now)
+        fetcher.advance(&actions, cells: cells, now: now)
     }
 
     mutating func receivedAnswer(
@@ -49,7 +56,7 @@ extension TransactionGossip {
     ) {
         guard !fetcher.wasGivenUp(id, at: peer) else { return }
         // go-ethereum disconnects for a response without a request, and for one with more items than requested.
-        guard let flight = fetcher.answered(id, by: peer), list.count <= flight.hashes.count else {
+        guard let flight = fetcher.answered(id, by: peer, now: now), list.count <= flight.hashes.count else {
             actions.append(.fault(.excess, by: peer))
             return
         }
@@ -73,15 +80,15 @@ extension TransactionGossip {
         for transaction in transactions {
             let hash = transaction.hash
             let isBlob = transaction.transaction.type == .blob
-            // Its blobs are being checked; `validated` decides.
-            if isBlob, validating[hash] != nil { continue }
+            // `validated` decides.
+            if isBlob, isBeingChecked(hash) { continue }
             if isBlob, isUnknown(hash, pool: pool, now: now) {
-                fetcher.failed(hash, by: peer)
+                fetcher.failed(hash, suspects: [peer.connection])
             } else {
                 fetcher.forget(hash)
             }
         }
-        fetcher.advance(&actions, now: now)
+        advanceFetches(now: now)
     }
 
     /// Emits `validate` for the new transactions. Those that can't be validated now go to the peer's backlog.
@@ -94,18 +101,24 @@ extension TransactionGossip {
             takesOffers(of: index, now: now) ? limits.validatingPerPeer - peers.states[index].validating.count : 0
         let head: Hash32? = isPushed && peers.states[index].head?.hash == egress.head?.hash ? egress.head?.hash : nil
         var fresh: [PooledTransaction] = []
+        adjustPushDelay(to: transactions, isPushed: isPushed, pool: pool, now: now)
         for transaction in transactions {
             peers.record(transaction.hash, at: index)
             recordArrival(of: transaction.hash)
             if transaction.transaction.type != .blob {
-                _ = announcers(of: transaction)
-            } else if !fetcher.checking(transaction, from: peer) {
-                actions.append(.fault(.misannounced, by: peer))
+                for (peer, isHonest) in fetcher.arrived(transaction) where !isHonest {
+                    actions.append(.fault(.misannounced, by: peer))
+                }
+            } else {
+                cells.remove(transaction.hash)
+                if !fetcher.checking(transaction, from: peer) { actions.append(.fault(.misannounced, by: peer)) }
             }
             guard isUnknown(transaction.hash, pool: pool, now: now) else { continue }
             if fresh.count < room {
                 validating[transaction.hash] = (transaction.size, head)
                 fresh.append(transaction)
+            } else if transaction.transaction.type == .blob {
+                postponeOffers(of: transaction.hash, now: now)
             } else {
                 peers.fetchAgain(transaction.transaction, from: [peer], now: now)
             }
@@ -121,12 +134,18 @@ extension TransactionGossip {
         flowChanges.append((peers.states[index].peer, isPaused))
     }
 
-    /// Stops fetching a transaction that has arrived. Returns the peers that announced its correct type and size, and
-    /// reports the others.
-    mutating func announcers(of transaction: PooledTransaction) -> [Peer] {
-        let announcers = fetcher.arrived(transaction)
-        for (peer, isHonest) in announcers where !isHonest { actions.append(.fault(.misannounced, by: peer)) }
-        return announcers.filter(\.isHonest).map(\.peer)
+    /// Learns from a message whether the node waits too briefly or too long for pushes.
+    private mutating func adjustPushDelay(
+        to transactions: [PooledTransaction], isPushed: Bool, pool: TransactionPool, now: Instant
+    ) {
+        if isPushed, fetcher.pushDelay.isAtLimit { return }
+        for pooled in transactions where pooled.transaction.isSmall {
+            let hash = pooled.hash
+            guard !isPushed || fetcher.isEarly(hash) || peers.shortIDs.wasExpanded(hash),
+                isUnknown(hash, pool: pool, now: now)
+            else { continue }
+            return isPushed ? fetcher.pushDelay.pushWasLate() : fetcher.pushDelay.requestWasNeeded()
+        }
     }
 
     mutating func recordArrival(of hash: Hash32) {

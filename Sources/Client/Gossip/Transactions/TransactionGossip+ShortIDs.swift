@@ -12,7 +12,9 @@ extension TransactionGossip {
     /// Handles an `st.txids/1` message. It is ignored unless the peer has an `eth` session.
     package mutating func received(_ message: TxIDsMessage, from peer: Peer, pool: TransactionPool, now: Instant) {
         guard let index = peers.index(of: peer) else { return }
-        let outcome: ShortIDExchange.Outcome = peers.shortIDs.received(message, from: peer, now: now) {
+        let outcome: ShortIDExchange.Outcome = peers.shortIDs.received(
+            message, from: peer, due: now + fetcher.pushDelay.wait
+        ) {
             pool.contains($0) || validating[$0] != nil || included.contains($0)
         }
         switch outcome {

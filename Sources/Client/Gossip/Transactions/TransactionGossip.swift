@@ -4,7 +4,7 @@ public import EthWire
 public import Primitives
 public import SansIO
 
-/// Propagates transactions: in full to the square root of the peers, as hashes to the others. It also fetches announced
+/// Propagates transactions: in full to some of the peers, as hashes to the others. It also fetches announced
 /// transactions.
 ///
 /// It holds no transactions; the pool does, and is passed in. Every call appends actions, which the caller removes with
@@ -61,7 +61,7 @@ public struct TransactionGossip: Sendable {
         self.limits = limits
         let secret: SipHash = SipHash(random: &random)
         egress = TransactionEgress(limits: limits, choice: PushChoice(hash: secret, localID: localID))
-        peers = GossipPeers(shortIDs: ShortIDExchange(salt: ShortIDSalt(derivedFrom: secret), limits: limits))
+        peers = GossipPeers(shortIDs: ShortIDExchange(salt: ShortIDSalt(derivedFrom: secret)))
         fetcher = TransactionFetcher(limits: limits, random: random)
         cells = CellFetcher(limits: limits)
         refused = RecentSet(capacity: limits.maxRemembered, lifetime: limits.refusalLifetime)
@@ -84,9 +84,8 @@ public struct TransactionGossip: Sendable {
     /// Sends waiting transactions and announcements, requests what is due, and handles timeouts.
     public mutating func deadlineReached(pool: TransactionPool, now: Instant) {
         if let due = peers.retryDue, due <= now { retry(pool: pool, now: now) }
-        peers.shortIDs.deadlineReached(now: now)
-        fetcher.advance(&actions, now: now)
-        cells.advance(peers, &actions, now: now)
+        peers.shortIDs.deadlineReached(slack: fetcher.pushDelay.slack, now: now)
+        advanceFetches(now: now)
         if let due = rebroadcast?.deadline, due <= now, let leftOut = rebroadcast?.idle(pool: pool, now: now) {
             send(again: leftOut, pool: pool, now: now)
         }
@@ -114,8 +113,7 @@ public struct TransactionGossip: Sendable {
         fetcher.peerLeft(peer)
         cells.peerLeft(peer)
         deferred.peerLeft(peer.connection)
-        fetcher.advance(&actions, now: now)
-        cells.advance(peers, &actions, now: now)
+        advanceFetches(now: now)
     }
 
     /// Sends and announces transactions that have become ready in the pool. Blob transactions, large ones and unchecked
@@ -146,14 +144,9 @@ public struct TransactionGossip: Sendable {
         let check: (bytes: Int, head: Hash32?)? = validating.removeValue(forKey: hash)
         if !(error?.isTemporary ?? false) { deferred.remove(hash, now: now) }
         if let error, !error.isTemporary, !error.allowsOtherCopy { refused.insert(hash, now: now) }
-        if error?.allowsOtherCopy == true, let (transaction, others) = cells.otherAnnouncers(of: hash) {
-            peers.fetchAgain(transaction, from: others, now: now)
-        }
-        if let liar = cells.culprit(of: hash, error, sender: peer) {
-            actions.append(.fault(.falseCells, by: liar))
-        }
-        if error?.allowsOtherCopy ?? false {
-            if fetcher.retry(hash) { fetcher.advance(&actions, now: now) }
+        let copy = cells.validating.isEmpty ? nil : cells.validating.removeValue(forKey: hash)
+        if let error, error.allowsOtherCopy {
+            copyFailed(hash, error, copy, sender: peer, now: now)
         } else {
             fetcher.forget(hash)
         }

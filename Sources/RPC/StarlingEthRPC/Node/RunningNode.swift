@@ -171,6 +171,12 @@ extension RunningNode: NodeAccess {
         (try? await service.chain { ReadyTransactions(of: $0, after: count) }) ?? ReadyTransactions(count: count ?? 0)
     }
 
+    package func awaitReadyTransactions(after count: UInt64) async {
+        let reply: Void? = try? await service.ask(EthNode.name) { ChainCommand.awaitReady(after: count, $0) }
+        // The node isn't running.
+        if reply == nil { try? await Task.sleep(for: .seconds(1)) }
+    }
+
     package func pooledTransactions(_ hashes: [Hash32]) async -> [RecoveredTransaction] {
         let found = try? await service.chain { chain in
             hashes.compactMap { hash in

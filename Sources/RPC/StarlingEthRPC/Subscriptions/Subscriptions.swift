@@ -9,14 +9,14 @@ import Synchronization
 /// Notifies subscribers of changes in the chain and the transaction pool.
 ///
 /// It never blocks the node. When the node signals a change, the new blocks are read from the database on a worker
-/// thread. The pool is polled every 50 ms while it has subscribers. Each notification is encoded once per `Topic`.
+/// thread. Each notification is encoded once per `Topic`.
 package final class Subscriptions: SubscriptionSource {
     private struct State {
         var book = SubscriptionBook()
         /// The position of each feed that has subscribers.
         var places: [Subject.Feed: Place] = [:]
         var tasks: [Task<Void, Never>] = []
-        /// The task that polls the pool while it has subscribers.
+        /// The task that follows the pool while it has subscribers.
         var polling: Task<Void, Never>?
         var isStopped = false
 
@@ -29,8 +29,8 @@ package final class Subscriptions: SubscriptionSource {
         }
     }
 
-    /// The interval at which the pool is polled.
-    private static let poolInterval = Duration.milliseconds(50)
+    /// The minimum interval between reads of the pool, so that a busy node notifies in batches.
+    private static let poolInterval = Duration.milliseconds(5)
     /// The retry delay after a feed couldn't be read.
     private static let pause = Duration.seconds(1)
 
@@ -130,8 +130,9 @@ package final class Subscriptions: SubscriptionSource {
 
     private func tellOfPool() async {
         while isFollowingPool() {
-            _ = await tellAll(.transactions)
-            try? await Task.sleep(for: Self.poolInterval)
+            try? await Task.sleep(for: await tellAll(.transactions) ?? Self.poolInterval)
+            guard case .transaction(let count)? = state.withLock({ $0.places[.transactions] }) else { continue }
+            await node.awaitReadyTransactions(after: count)
         }
     }
 

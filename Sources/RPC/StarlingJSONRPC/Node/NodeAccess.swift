@@ -66,6 +66,9 @@ package protocol NodeAccess: Sendable {
     /// If `count` is nil, the result has only the current count.
     func readyTransactions(after count: UInt64?) async -> ReadyTransactions
 
+    /// Waits until more than `count` transactions may have become executable.
+    func awaitReadyTransactions(after count: UInt64) async
+
     /// The transactions with these hashes that are in the pool, in this order.
     func pooledTransactions(_ hashes: [Hash32]) async -> [RecoveredTransaction]
 
@@ -116,6 +119,7 @@ extension NodeAccess {
 
     package func followChain(_ changed: @Sendable () -> Void) async {}
     package func readyTransactions(after count: UInt64?) async -> ReadyTransactions { ReadyTransactions(count: 0) }
+    package func awaitReadyTransactions(after count: UInt64) async { try? await Task.sleep(for: .milliseconds(50)) }
     package func pooledTransactions(_ hashes: [Hash32]) async -> [RecoveredTransaction] { [] }
 
     package func pool(of sender: Address) async -> PoolContent {

@@ -77,6 +77,7 @@ extension NodeInput {
         case 64: try .kernel(.transferProgressed(fields.take()))
         case 65: try .kernel(.changeBans(.ban(required(BanTarget(fields.take(String.self))), fields.take())))
         case 66: try .kernel(.changeBans(.lift(required(BanTarget(fields.take(String.self))))))
+        case 80: try .command(fields.take(), ChainCommand.awaitReady(after: fields.take(), ReplyTo { _ in }))
         case 48: try .command(fields.take(), ChainCommand.allowSenders(fields.take()))
         default: throw MalformedField()
         }
@@ -133,6 +134,7 @@ extension ChainCommand {
         case .call(let call): out.byte(14).put(name).byte(2).put(call.method).put(call.arguments)
         case .follow(let hash, let blocks, _): out.byte(14).put(name).byte(3).put(hash).put(blocks)
         case .allowSenders(let senders): out.byte(48).put(name).put(senders)
+        case .awaitReady(let count, _): out.byte(80).put(name).put(count)
         case .historyStored: out.byte(38).put(name)
         case .development: throw UnrecordableCommand(type: DevelopmentCommand.self, recipient: name)
         }

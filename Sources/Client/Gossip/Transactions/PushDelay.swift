@@ -1,0 +1,34 @@
+import EthWire
+
+/// How long the node waits for a push after it has heard of a transaction.
+///
+/// The wait doubles when a push overtakes a request, and shrinks slowly when a request was needed. So about one request in six
+/// is wasted, and a node whose peers only announce doesn't wait at all. Peers can't make it longer than `arrivalWait`.
+struct PushDelay: Sendable {
+    private let limits: TransactionGossipLimits
+    private(set) var wait: Duration
+
+    init(limits: TransactionGossipLimits) {
+        self.limits = limits
+        wait = limits.hasFixedWait ? limits.arrivalWait : .zero
+    }
+
+    /// Whatever becomes due within this time is requested along with what is due.
+    var slack: Duration { isAtLimit ? limits.gatherSlack : limits.gatherSlack * (wait / limits.arrivalWait) }
+
+    var isAtLimit: Bool { wait >= limits.arrivalWait }
+
+    /// The wait for a transaction of this size.
+    func wait(forBytes size: UInt32) -> Duration {
+        limits.hasFixedWait || size <= EthLimits.maxBroadcastTransactionBytes ? wait : .zero
+    }
+
+    /// Records a message with a push that came after the node had stopped waiting for it.
+    mutating func pushWasLate() { wait = min(limits.arrivalWait, max(wait * 2, limits.arrivalWait / 32)) }
+
+    /// Records a response with a transaction that could have been pushed, and wasn't.
+    mutating func requestWasNeeded() {
+        guard !limits.hasFixedWait else { return }
+        wait = wait > limits.arrivalWait / 64 ? wait * 7 / 8 : .zero
+    }
+}

@@ -1,0 +1,89 @@
+import Chain
+import DevP2P
+import EthWire
+import Gossip
+import Primitives
+import SansIO
+import Testing
+
+@Suite("A blob transaction arrives if honest peers have enough of it") struct BlobDeliveryTests {
+    private struct Holder {
+        enum Conduct: CaseIterable { case honest, withoutCells, falseCells, silent }
+
+        let peer: Peer
+        var cells = CellMask.all
+        var conduct = Conduct.honest
+    }
+
+    /// Lets the holders announce the transactions and respond for a minute. Returns those that arrived intact.
+    private func arrivals(of transactions: [PooledTransaction], from holders: [Holder]) -> Set<Hash32> {
+        var rounds = GossipRounds()
+        rounds.gossip.takesBlobs = true
+        rounds.gossip.takesAnyCells = true
+        rounds.join(holders.map(\.peer))
+        var arrived: Set<Hash32> = []
+        var announcers = holders[...]
+        let end = rounds.now + .seconds(60)
+        while rounds.now < end {
+            if let holder = announcers.popFirst() {
+                let entries = transactions.map {
+                    TransactionAnnouncements.Entry($0, version: EthVersion(of: holder.peer))
+                }
+                rounds.receive(
+                    .newPooledTransactionHashes(TransactionAnnouncements(entries, cells: holder.cells)),
+                    from: holder.peer)
+            }
+            rounds.wait(.milliseconds(50))
+            let sent = rounds.actions()
+            for holder in holders {
+                let number = holder.peer.connection.rawValue
+                #expect(holder.conduct != .honest || sent.offences[number] == nil)
+                for request in sent.requests where request.peer == number {
+                    let items = transactions.filter { request.hashes.contains($0.hash) }.map(
+                        EthVersion(of: holder.peer).item)
+                    rounds.receive(
+                        .pooledTransactions(requestID: request.id, EncodedList(encoded: items)), from: holder.peer)
+                }
+                for (peer, id, request) in sent.cellRequests where peer == number && holder.conduct != .silent {
+                    #expect(request.cells.isSubset(of: holder.cells))
+                    let cell = [UInt8](repeating: holder.conduct == .honest ? 9 : 0xee, count: BlobSidecar.bytesPerCell)
+                    let hashes = holder.conduct == .withoutCells ? [] : request.hashes
+                    let groups = hashes.map { _ in Array(repeating: cell[...], count: request.cells.count) }
+                    rounds.receive(
+                        .cells(requestID: id, CellsResponse(hashes: hashes, groups: groups, cells: request.cells)),
+                        from: holder.peer)
+                }
+                for hash in sent.validate.filter({ $0.peer == number }).flatMap(\.hashes) {
+                    let blob = sent.fresh.first { $0.hash == hash }?.sidecar?.blobs.first ?? []
+                    let isIntact = !blob.isEmpty && (0..<64).allSatisfy { BlobSidecar.cell($0, of: blob).last == 9 }
+                    rounds.gossip.validated(
+                        hash, error: isIntact ? nil : .falseBlobs, from: holder.peer, now: rounds.now)
+                    guard isIntact else { continue }
+                    arrived.insert(hash)
+                    rounds.gossip.included([hash], now: rounds.now)
+                }
+            }
+        }
+        return arrived
+    }
+
+    @Test func moreThanMayWaitForCells() throws {
+        let transactions = try (0..<40).map { try Wallet($0).blobs(0) }
+        #expect(arrivals(of: transactions, from: [Holder(peer: makePeer(1, version: .eth72))]).count == 40)
+    }
+
+    @Test(arguments: 1...12 as ClosedRange<UInt64>) func besideAFaultyPeer(seed: UInt64) throws {
+        var random = NodeRandom(seed: seed)
+        let order = (0..<128).shuffled(using: &random)
+        let shares = [[], [0..<64], [0..<32, 32..<64], [0..<40, 20..<64]][Int(seed % 4)]
+        var holders = shares.enumerated().map {
+            Holder(peer: makePeer(UInt64($0) + 1, version: .eth72), cells: CellMask(order[$1]))
+        }
+        if holders.isEmpty { holders = [Holder(peer: makePeer(1, version: .eth68))] }
+        let conduct = Holder.Conduct.allCases[1 + Int(seed % 3)]
+        let cells = Bool.random(using: &random) ? CellMask.all : CellMask(order[64..<96])
+        holders.insert(Holder(peer: makePeer(9, version: .eth72), cells: cells, conduct: conduct), at: 0)
+        let transaction = try Wallet(1).blobs(0)
+        #expect(arrivals(of: [transaction], from: holders) == [transaction.hash])
+    }
+}
