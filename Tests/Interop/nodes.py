@@ -266,7 +266,7 @@ class Network:
             command += ["--engine-port", str(node.engine), "--jwt-secret", node.secret]
         return node.launch(command, self.start_seconds)
 
-    def start_geth(self, name, genesis, *options, network_id, bootnodes="", is_archive=False):
+    def start_geth(self, name, genesis, *options, network_id, bootnodes="", is_archive=False, has_websocket=False):
         """With `is_archive` it traces old blocks too."""
         node = self.new_node(name)
         scheme = ["--state.scheme", "hash"] if is_archive else []
@@ -280,6 +280,8 @@ class Network:
         command += ["--ipcdisable", "--authrpc.port", str(node.engine), "--authrpc.jwtsecret", node.secret]
         command += ["--cache", "128", "--http", "--http.port", str(node.http)]
         command += ["--http.api", "admin,eth,net,debug,txpool", *options]
+        if has_websocket:
+            command += ["--ws", "--ws.port", str(node.http)]
         if not bootnodes:
             command.append("--nodiscover")
         return node.launch(command, self.start_seconds)

@@ -21,6 +21,7 @@ import gossiping
 import heavy_blocks
 import importing
 import indexing
+import propagation
 import reading
 import serving
 import validating
@@ -32,9 +33,10 @@ from figures import ROOT, Figure, Turn, command_line, in_turns, order, table, wr
 from nodes import Node, cpu_seconds, settle, wait_for
 
 RESULTS = ROOT / "Tools/Benchmarks/Results/geth-serving.json"
+CHART = ROOT / "docs/images/propagation.svg"
 OURS, GETH, OLD = "starling", "go-ethereum", "old"
 ROWS = ["headers", "bodies", "receipts", "logs", "accounts", "state", "blocks", "calls", "rpc", "gossip", "import", "cluster"]
-ROWS += ["busy", "growth", "large", "heavy", "traces", "validator"]
+ROWS += ["busy", "growth", "large", "heavy", "traces", "validator", "propagation"]
 
 
 @dataclass(frozen=True)
@@ -47,10 +49,11 @@ class Sizes:
     imported_blocks: int
     busy_blocks: int
     heavy: heavy_blocks.HeavyChain
+    network_nodes: int
 
 
-FULL = Sizes(History(100_000, 1024), Accounts(200_000), 1, 5, 256, 4_200, heavy_blocks.HeavyChain(3_000_000, 128, 96, 2))
-QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3, 8, 40, heavy_blocks.HeavyChain(100_000, 0, 8, 1))
+FULL = Sizes(History(100_000, 1024), Accounts(200_000), 1, 5, 256, 4_200, heavy_blocks.HeavyChain(3_000_000, 128, 96, 2), 24)
+QUICK = Sizes(History(5_000, 128), Accounts(20_000), 0.2, 3, 8, 40, heavy_blocks.HeavyChain(100_000, 0, 8, 1), 8)
 
 
 class Comparison:
@@ -60,6 +63,7 @@ class Comparison:
         self.contenders = {contender.title: contender for contender in contenders}
         self.titles, self.sizes, self.rows, self.floor = list(self.contenders), sizes, rows, floor
         self.rounds = range(sizes.turns + 1)
+        self.network: propagation.Benchmark | None = None
 
     def count(self, usual: int) -> int:
         return round(usual * self.sizes.share)
@@ -68,7 +72,7 @@ class Comparison:
         groups = [(ROWS[:4], self.history), (ROWS[4:6], self.state), (ROWS[6:8], self.reads)]
         groups += [(["rpc"], self.rpc), (["gossip"], self.gossip), (["import"], self.imports), (["cluster"], self.cluster)]
         groups += [(["busy"], self.busy), (["growth"], self.growth), (["traces"], self.traces)]
-        groups += [(["large", "heavy"], self.large_state), (["validator"], self.validator)]
+        groups += [(["large", "heavy"], self.large_state), (["validator"], self.validator), (["propagation"], self.propagation)]
         for names, rows in groups:
             if set(names) & set(self.rows):
                 yield from rows()
@@ -303,6 +307,11 @@ class Comparison:
         starlings = [one for one in self.contenders.values() if not one.is_geth]
         yield from validating.figures(starlings, self.floor or built("starling-bench-floor"), self.sizes.turns, max(6, self.count(20)))
 
+    def propagation(self) -> Iterator[Figure]:
+        sizes = self.sizes
+        self.network = propagation.Benchmark(list(self.contenders.values()), sizes.network_nodes, sizes.turns, 3 * sizes.share)
+        yield from self.network.figures()
+
     def cluster(self) -> Iterator[Figure]:
         """All that the nodes do while the load lasts counts, blocks and the load's questions too."""
         titles = [title for title in self.titles if title != GETH]
@@ -340,12 +349,15 @@ def main() -> None:
         contenders = [Contender(title, path, folder, options.cache, title == GETH) for title, path in programs.items() if path]
         for contender in contenders:
             stack.enter_context(contender)
-        figures = list(Comparison(contenders, QUICK if options.quick else FULL, options.rows, options.floor).run())
-    print(table(figures, [contender.title for contender in contenders], GETH))
+        comparison = Comparison(contenders, QUICK if options.quick else FULL, options.rows, options.floor)
+        figures = list(comparison.run())
+    print(table(figures, comparison.titles + ([propagation.SHORTEST] if comparison.network else []), GETH))
     if options.json:
         write(options.json, figures, OURS, GETH)
     if options.save:
         write(RESULTS, figures, OURS, GETH, keep=True)
+        if comparison.network:
+            comparison.network.draw(CHART)
         subprocess.run([sys.executable, ROOT / "Tools/Benchmarks/page.py"], check=True)
 
 
