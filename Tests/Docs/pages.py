@@ -19,7 +19,12 @@ from pathlib import Path
 from steps import Commands, PageError, Skipped, Step, parse
 from terminal import ROOT, perform
 
-PAGES = [ROOT / "README.md", ROOT / "docs/guides/runbook.md", *sorted((ROOT / "docs/tutorials").glob("*.md"))]
+PAGES = [
+    ROOT / "README.md",
+    ROOT / "docs/how-a-node-works.md",
+    ROOT / "docs/guides/runbook.md",
+    *sorted((ROOT / "docs/tutorials").glob("*.md")),
+]
 UNSHARE = ["unshare", "--net", "--pid", "--mount-proc", "--kill-child"]
 if os.getuid() != 0:
     UNSHARE += ["--map-current-user", "--keep-caps"]

@@ -10,7 +10,8 @@ from pathlib import Path
 from steps import Commands, Interrupt, PageError, Step
 
 ROOT = Path(__file__).resolve().parents[2]
-TIMEOUT_SECONDS = 120
+# docs/how-a-node-works.md waits up to four minutes for a chain that is long enough for a snap sync.
+TIMEOUT_SECONDS = 300
 
 # Replaces Tools/build: it links the binary under test into the place where a build would put it.
 BUILD = """#!/bin/sh
