@@ -32,8 +32,9 @@ package struct ImportDeadline: Sendable {
 
     /// Returns whether the time has run out, as a closure. The first call starts the EVM's timer; without one, the result is nil.
     package mutating func check(timedBy evm: EVMExecutor?) -> (@Sendable () -> Bool)? {
-        if isOver == nil, let isLate = evm?.timer?(time) {
-            isOver = { [isCancelled] in isCancelled?() == true || isLate() }
+        if isOver == nil, let timer = evm?.timer {
+            // Every result comes from a timer, because a recording has those.
+            isOver = { [isCancelled, isLate = timer(time)] in isCancelled?() == true ? timer(.zero)() : isLate() }
         }
         return isOver
     }

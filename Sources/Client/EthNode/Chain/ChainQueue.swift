@@ -136,6 +136,7 @@ struct ChainQueue: Sendable {
     /// - Returns: the replies for their callers.
     mutating func close() -> [Reply] {
         isClosed = true
+        slowBlocks.isOtherWorkWaiting = true
         var replies: [Reply] = []
         local.removeAll { work in
             switch work {
@@ -161,7 +162,7 @@ struct ChainQueue: Sendable {
     ///
     /// - Parameter isPostponed: whether advancing the state is postponed.
     mutating func begin(isPostponed: Bool = false) -> Work? {
-        defer { if !slowBlocks.isEmpty { slowBlocks.isOtherWorkWaiting = hasWorkBesidesSlowBlocks } }
+        defer { if !slowBlocks.isEmpty { slowBlocks.isOtherWorkWaiting = isClosed || hasWorkBesidesSlowBlocks } }
         guard running == nil, !indexing.isRunning || local.first?.excludesIndexing != true else { return nil }
         let isStatesTurn =
             state.isDue && !isPostponed && !isClosed && (!lastAdvancedState || local.isEmpty && pushed.isEmpty)

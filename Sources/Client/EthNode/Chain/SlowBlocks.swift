@@ -9,7 +9,7 @@ import Synchronization
 ///
 /// A timeout pauses the author, so that a faulty signer can take only a fraction of the node's time. The downloader keeps
 /// retrying the block while a peer claims a better chain. Each retry gets four times as long, so a slow node reaches any valid
-/// block. A retry yields to all other work, so a block that never ends delays nothing.
+/// block that fits into the memory limit. A retry yields to all other work, so a block that never ends delays nothing.
 struct SlowBlocks: Sendable {
     /// Tells the running job that other work waits.
     private final class Signal: Sendable {

@@ -89,7 +89,7 @@ struct ImportTimeLimitTests {
 
     @Test(arguments: [false, true]) func onlyARetryYieldsToOtherWork(isRetry: Bool) {
         var executor = EVMExecutor()
-        executor.timer = { _ in { false } }
+        executor.timer = { time in { time == .zero } }
         var importer = ChainImporter(
             chain: node.chain, config: node.genesis.config, rules: node.rules, executor: executor)
         importer.timeLimit = ImportTimeLimit(time: .seconds(4))
