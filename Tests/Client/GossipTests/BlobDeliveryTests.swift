@@ -16,10 +16,13 @@ import Testing
     }
 
     /// Lets the holders announce the transactions and respond for a minute. Returns those that arrived intact.
-    private func arrivals(of transactions: [PooledTransaction], from holders: [Holder]) -> Set<Hash32> {
+    private func arrivals(of transactions: [PooledTransaction], from holders: [Holder], isBusyOnce: Bool = false)
+        -> Set<Hash32>
+    {
+        var isBusy = isBusyOnce
         var rounds = GossipRounds()
         rounds.gossip.takesBlobs = true
-        rounds.gossip.takesAnyCells = true
+        rounds.gossip.acceptAnyCells()
         rounds.join(holders.map(\.peer))
         var arrived: Set<Hash32> = []
         var announcers = holders[...]
@@ -54,6 +57,11 @@ import Testing
                         from: holder.peer)
                 }
                 for hash in sent.validate.filter({ $0.peer == number }).flatMap(\.hashes) {
+                    guard !isBusy else {
+                        isBusy = false
+                        rounds.gossip.validated(hash, error: .queueFull, from: holder.peer, now: rounds.now)
+                        continue
+                    }
                     let blob = sent.fresh.first { $0.hash == hash }?.sidecar?.blobs.first ?? []
                     let isIntact = !blob.isEmpty && (0..<64).allSatisfy { BlobSidecar.cell($0, of: blob).last == 9 }
                     rounds.gossip.validated(
@@ -72,6 +80,39 @@ import Testing
         #expect(arrivals(of: transactions, from: [Holder(peer: makePeer(1, version: .eth72))]).count == 40)
     }
 
+    @Test func aBusyHolderOfAllCellsIsNotCombinedWithAFaultyPeer() throws {
+        let transactions = try (0..<20).map { try Wallet($0).blobs(0) }
+        let faulty = Holder(peer: makePeer(2, version: .eth72), cells: CellMask(0..<63), conduct: .falseCells)
+        #expect(arrivals(of: transactions, from: [faulty, Holder(peer: makePeer(1, version: .eth72))]).count == 20)
+    }
+
+    @Test func aPeerAnnouncesMoreCellsLater() throws {
+        let holders = [CellMask(0..<8), .all].map { Holder(peer: makePeer(1, version: .eth72), cells: $0) }
+        var rounds = GossipRounds()
+        rounds.gossip.takesBlobs = true
+        rounds.gossip.acceptAnyCells()
+        rounds.join([holders[0].peer])
+        let entry = TransactionAnnouncements.Entry(try Wallet(1).blobs(0), version: .eth72)
+        for holder in holders {
+            rounds.receive(
+                .newPooledTransactionHashes(TransactionAnnouncements([entry], cells: holder.cells)), from: holder.peer)
+            #expect(rounds.actions().requests.isEmpty == (holder.cells != .all))
+        }
+    }
+
+    @Test func blobsThatWaitForRoomDelayNoOtherTransaction() throws {
+        var limits = TransactionGossipLimits()
+        limits.waitingForCellsPerPeer = 1
+        var rounds = GossipRounds(limits: limits)
+        let peer = makePeer(1, version: .eth72)
+        rounds.gossip.takesBlobs = true
+        rounds.join([peer])
+        let all = try (0..<3).map { try Wallet($0).blobs(0) } + [PooledTransaction(Wallet(9).transfer(0))]
+        let entries = all.map { TransactionAnnouncements.Entry($0, version: .eth72) }
+        rounds.receive(.newPooledTransactionHashes(TransactionAnnouncements(entries, cells: .all)), from: peer)
+        #expect(rounds.actions().requests.map(\.hashes) == [[all[3].hash, all[0].hash]])
+    }
+
     @Test(arguments: 1...12 as ClosedRange<UInt64>) func besideAFaultyPeer(seed: UInt64) throws {
         var random = NodeRandom(seed: seed)
         let order = (0..<128).shuffled(using: &random)
@@ -84,6 +125,6 @@ import Testing
         let cells = Bool.random(using: &random) ? CellMask.all : CellMask(order[64..<96])
         holders.insert(Holder(peer: makePeer(9, version: .eth72), cells: cells, conduct: conduct), at: 0)
         let transaction = try Wallet(1).blobs(0)
-        #expect(arrivals(of: [transaction], from: holders) == [transaction.hash])
+        #expect(arrivals(of: [transaction], from: holders, isBusyOnce: seed > 6) == [transaction.hash])
     }
 }

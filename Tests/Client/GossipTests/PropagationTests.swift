@@ -92,6 +92,14 @@ import Testing
         #expect(rounds.actions().requests.map(\.peer) == [2])
     }
 
+    @Test mutating func aLargeTransactionStaysBehindTheSmallOneBeforeIt() {
+        for nonce in 0..<4 as Range<UInt64> { _ = offer(nonce, isPushed: true) }
+        let entries = [wallet.transfer(4), wallet.large(5)].map { TransactionAnnouncements.Entry($0) }
+        rounds.receive(.newPooledTransactionHashes(TransactionAnnouncements(entries)), from: peers[2])
+        rounds.wait(.milliseconds(200))
+        #expect(rounds.actions().requests.map(\.hashes) == [entries.map(\.hash)])
+    }
+
     @Test mutating func aSlowPeerIsNotAskedEarly() throws {
         announce(wallet.large(0), by: peers[0])
         let request = try #require(rounds.actions().requests.first)

@@ -17,8 +17,8 @@ import Testing
     let theirs = ShortIDSalt(key0: 3, key1: 4)
 
     /// A node whose peers have sent their salt, and the node's own salt.
-    private func node() throws -> (GossipRounds, ShortIDSalt) {
-        var rounds = GossipRounds(limits: .fixed)
+    private func node(limits: TransactionGossipLimits = .fixed) throws -> (GossipRounds, ShortIDSalt) {
+        var rounds = GossipRounds(limits: limits)
         rounds.join(peers)
         for peer in peers { rounds.receive(.salt(theirs), from: peer) }
         let salts = rounds.gossip.takeShortIDMessages().compactMap { sent -> ShortIDSalt? in
@@ -76,6 +76,18 @@ import Testing
         // The first announcer never responds.
         rounds.receive(.newPooledTransactionHashes(TransactionAnnouncements([.init(transaction)])), from: peers[1])
         #expect(rounds.actions().requests.map(\.hashes) == [[transaction.hash]])
+    }
+
+    @Test func aSilentPeerGainsNothingByAnnouncingAnIDFirst() throws {
+        var (rounds, salt) = try node(limits: TransactionGossipLimits())
+        let transaction = wallet.large(0)
+        rounds.receive(.newIDs(first: 0, ack: 0, [salt.id(of: transaction.hash)]), from: peers[0])
+        rounds.wait(.milliseconds(1))
+        for peer in peers[0..<2] {
+            rounds.receive(.newPooledTransactionHashes(TransactionAnnouncements([.init(transaction)])), from: peer)
+        }
+        rounds.wait(.milliseconds(500))
+        #expect(rounds.actions().requests.map(\.peer) == [1, 2])
     }
 
     @Test func aFullWindowFallsBackToHashesUntilItIsAcknowledged() {

@@ -76,7 +76,8 @@ struct BlockRelay: Sendable {
         // As in `publish`, peers with `blocks/1` get no `eth` block announcements.
         let gossiping = others.filter { node.hosts.blocks.peer($0.connection) != nil }
         if !gossiping.isEmpty { node.withBlocks { $0.announce(head.id, to: gossiping, &$1) } }
-        node.send(.newBlockHashes([head.id]), to: others.filter(node.receivesPushedBlocks))
+        let old = others.filter { $0.receivesPushedBlocks(from: node) }
+        node.send(.newBlockHashes([head.id]), to: old)
     }
 
     /// Announces the head again if it has been the same for a while, to all peers that aren't known to have it: a message may have

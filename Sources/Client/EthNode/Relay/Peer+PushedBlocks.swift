@@ -6,13 +6,7 @@ import Gossip
 
 extension ChainContext {
     /// The peers that receive new blocks over `eth`, including those that may already have them.
-    var pushReceivers: [Peer] { openEthPeers.filter(receivesPushedBlocks) }
-
-    /// Whether a peer gets NewBlock and NewBlockHashes. None does on a chain with an external fork choice source, where
-    /// consensus clients deliver the blocks (EIP-3675).
-    func receivesPushedBlocks(_ peer: Peer) -> Bool {
-        configuration.trust == nil && hosts.blocks.peer(peer.connection) == nil && peer.acceptsPushedBlocks
-    }
+    var pushReceivers: [Peer] { openEthPeers.filter { $0.receivesPushedBlocks(from: self) } }
 
     /// Whether a peer shares `eth` but not `blocks/1`.
     func needsLegacyGossip(_ peer: Peer) -> Bool {
@@ -21,6 +15,12 @@ extension ChainContext {
 }
 
 extension Peer {
+    /// Whether the peer gets NewBlock and NewBlockHashes. None does on a chain with an external fork choice source, where
+    /// consensus clients deliver the blocks (EIP-3675).
+    func receivesPushedBlocks(from node: ChainContext) -> Bool {
+        node.configuration.trust == nil && node.hosts.blocks.peer(connection) == nil && acceptsPushedBlocks
+    }
+
     /// Whether the peer's client accepts NewBlock and NewBlockHashes, judging by its Hello.
     ///
     /// Since version 1.14, go-ethereum disconnects on these messages in all versions of `eth`. Besu and Starling accept

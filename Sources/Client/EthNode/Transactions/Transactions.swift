@@ -43,7 +43,7 @@ struct Transactions: Sendable {
         let secret = configuration.hasPrivateTransactions ? random.fork() : nil
         gossip = TransactionGossip(localID: localID, random: random)
         gossip.takesBlobs = configuration.blobVerifier != nil && configuration.includesBlobs
-        gossip.takesAnyCells = true
+        gossip.acceptAnyCells()
         gossip.follow(ChainPosition(head), period: configuration.period(after: head), now: now)
         if let secret { gossip.makePrivate(random: secret) }
     }

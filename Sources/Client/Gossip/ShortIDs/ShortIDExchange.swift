@@ -71,8 +71,12 @@ struct ShortIDExchange: Sendable {
         return announcers.removeValue(forKey: id) ?? []
     }
 
-    /// Whether the node has already waited for a transaction to arrive, and has then requested its announcement.
-    func wasExpanded(_ hash: Hash32) -> Bool { expanded.count > 0 && expanded.contains(salt.id(of: hash)) }
+    /// Whether the node has waited for a transaction, has then requested its announcement, and still lacks it.
+    func wasExpanded(_ hash: Hash32) -> Bool {
+        guard expanded.count > 0 else { return false }
+        let id = salt.id(of: hash)
+        return expanded.contains(id) && index.young[id] == nil
+    }
 
     /// Handles a peer's message.
     ///

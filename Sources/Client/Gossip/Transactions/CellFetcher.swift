@@ -33,7 +33,7 @@ struct CellFetcher: Sendable {
         var copy: Copy
         /// The cells of all parts, as they came.
         var received: [ArraySlice<UInt8>] = []
-        var request: (connection: ConnectionID, cells: CellMask)?
+        var request: (id: UInt64, cells: CellMask)?
     }
 
     /// Whether blobs are wanted at all.
@@ -58,18 +58,54 @@ struct CellFetcher: Sendable {
     /// Whether a transaction waits for its blobs.
     func contains(_ hash: Hash32) -> Bool { entries[hash] != nil }
 
+    /// The part of a peer's announced cells that this node can use.
+    func usable(_ announced: CellMask, of peer: Peer) -> CellMask {
+        guard isEnabled else { return .none }
+        guard EthVersion(of: peer).hasCells else { return .all }
+        return takesAnyCells ? announced : CellMask.data.isSubset(of: announced) ? .data : .none
+    }
+
+    /// Ends the validation of a transaction. Returns the peers that may have spoiled its copy, and reports one that has sent invalid
+    /// blobs or proofs. Proofs of the wrong version are no offence: the peer may not have reached the fork.
+    mutating func validated(
+        _ hash: Hash32, _ error: PoolError?, sender: Peer?, _ out: inout Outbox<TransactionGossipAction>
+    ) -> [ConnectionID] {
+        let copy = validating.isEmpty ? nil : validating.removeValue(forKey: hash)
+        guard let error else { return [] }
+        let suppliers = error == .falseBlobs ? copy?.parts.map(\.peer) : copy.map { [$0.prover] }
+        let suspects = suppliers ?? sender.map { [$0] } ?? []
+        if error == .falseBlobs || error == .falseProofs, suspects.count == 1 {
+            out.append(.fault(.falseCells, by: suspects[0]))
+        }
+        return suspects.map(\.connection)
+    }
+
     /// The number of further transactions of a peer that may wait.
     func room(for connection: ConnectionID) -> Int {
         let own = entries.values.count { $0.copy.prover.connection == connection }
         return min(limits.waitingForCells - entries.count, limits.waitingForCellsPerPeer - own)
     }
 
-    /// Adds a transaction without its blobs. Returns false beyond the limits.
-    mutating func add(_ transaction: PooledTransaction, from peer: Peer) -> Bool {
-        guard entries[transaction.hash] == nil, room(for: peer.connection) > 0 else { return false }
+    /// Adds an unknown transaction without its blobs, unless the pool would refuse it anyway.
+    ///
+    /// - Returns: its offers if there is no room for it now.
+    mutating func add(
+        _ transaction: PooledTransaction, from peer: Peer, pool: TransactionPool, _ fetcher: inout TransactionFetcher
+    ) -> [(connection: ConnectionID, offer: GossipPeer.Offer)] {
+        guard (try? pool.check(transaction.transaction)) != nil else {
+            discard(transaction.hash, &fetcher)
+            return []
+        }
+        guard room(for: peer.connection) > 0 else { return fetcher.withdraw(transaction.hash) }
         entries[transaction.hash] = Entry(transaction: transaction, copy: Copy(prover: peer))
         order.append(transaction.hash)
-        return true
+        return []
+    }
+
+    /// Gives up a transaction that won't be validated.
+    mutating func discard(_ hash: Hash32, _ fetcher: inout TransactionFetcher) {
+        validating[hash] = nil
+        fetcher.forget(hash)
     }
 
     mutating func remove(_ hash: Hash32) {
@@ -78,7 +114,7 @@ struct CellFetcher: Sendable {
 
     /// Removes a peer. Others are asked in its place.
     mutating func peerLeft(_ peer: Peer) {
-        for failed in requests.removeAll(of: peer) { endRequest(failed.pending, to: peer.connection) }
+        for failed in requests.removeAll(of: peer) { endRequest(failed.id, for: failed.pending) }
     }
 
     /// Reports the peers whose requests have timed out, and sends new requests.
@@ -91,7 +127,7 @@ struct CellFetcher: Sendable {
             if let index = peers.index(of: failed.connection) {
                 out.append(.offence(.requestTimeout, by: peers.states[index].peer))
             }
-            endRequest(failed.pending, to: failed.connection)
+            endRequest(failed.id, for: failed.pending)
             fetcher.lacksCells(of: failed.pending, failed.connection)
         }
         for hash in order where entries[hash]?.request == nil {
@@ -109,7 +145,7 @@ struct CellFetcher: Sendable {
                 else { continue }
                 let cells = CellMask(holder.cells.subtracting(have).indices.prefix(BlobSidecar.dataCells - have.count))
                 out.append(.send(.getCells(requestID: id, CellsRequest(hashes: [hash], cells: cells)), to: [peer]))
-                entries[hash]?.request = (peer.connection, cells)
+                entries[hash]?.request = (id, cells)
                 break
             }
         }
@@ -125,7 +161,7 @@ struct CellFetcher: Sendable {
         case .unsolicited: return .breach
         case .expected(let pending): hash = pending
         }
-        guard let mask = endRequest(hash, to: peer.connection), var entry = entries[hash] else { return .pending }
+        guard let mask = endRequest(requestID, for: hash), var entry = entries[hash] else { return .pending }
         let count = entry.transaction.transaction.blobHashes.count * mask.count
         // Unrequested transactions are ignored, like missing ones.
         let isMatch = response.hashes == [hash] && response.cells == mask
@@ -150,9 +186,9 @@ struct CellFetcher: Sendable {
         return .complete(complete)
     }
 
-    /// Returns the cells that a peer was asked for; nil if the transaction no longer waits for that peer.
+    /// Returns the cells that were requested; nil if the transaction no longer waits for that request.
     @discardableResult
-    private mutating func endRequest(_ hash: Hash32, to connection: ConnectionID) -> CellMask? {
-        entries[hash]?.request?.connection == connection ? entries[hash]?.request.take()?.cells : nil
+    private mutating func endRequest(_ id: UInt64, for hash: Hash32) -> CellMask? {
+        entries[hash]?.request?.id == id ? entries[hash]?.request.take()?.cells : nil
     }
 }

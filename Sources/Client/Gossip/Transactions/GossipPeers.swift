@@ -85,6 +85,13 @@ struct GossipPeers: Sendable {
         states[index].backlog.removeFirst(max(0, states[index].backlog.count - limit))
     }
 
+    /// Appends the offers of a transaction that can't be handled now to the backlogs of their peers.
+    mutating func postpone(_ offers: [(connection: ConnectionID, offer: GossipPeer.Offer)], now: Instant) {
+        for (connection, offer) in offers {
+            if let index = index(of: connection) { postpone(offer, of: index, now: now) }
+        }
+    }
+
     /// Adds a transaction to the backlogs of the peers that have it, because the copy that arrived wasn't used.
     mutating func fetchAgain(_ transaction: Transaction, from holders: [Peer], now: Instant) {
         for peer in holders {

@@ -18,10 +18,8 @@ struct PushDelay: Sendable {
 
     var isAtLimit: Bool { wait >= limits.arrivalWait }
 
-    /// The wait for a transaction of this size.
-    func wait(forBytes size: UInt32) -> Duration {
-        limits.hasFixedWait || size <= EthLimits.maxBroadcastTransactionBytes ? wait : .zero
-    }
+    /// Whether the node waits for a transaction of this size.
+    func applies(toBytes size: UInt32) -> Bool { limits.hasFixedWait || size <= EthLimits.maxBroadcastTransactionBytes }
 
     /// Records a message with a push that came after the node had stopped waiting for it.
     mutating func pushWasLate() { wait = min(limits.arrivalWait, max(wait * 2, limits.arrivalWait / 32)) }

@@ -17,7 +17,7 @@ extension TransactionFetcher {
 
         struct Announcer: Sendable {
             /// The cells that the peer has, if it `sendsCells`.
-            let cells: CellMask
+            var cells: CellMask
             let connection: ConnectionID
             let type: UInt8
             let size: UInt32
@@ -29,6 +29,9 @@ extension TransactionFetcher {
             var strikes: UInt8 = 0
             /// Whether the hash is in the announcer's line.
             var isInLine = false
+
+            /// Whether it has enough cells without the help of others.
+            var hasEnoughCells: Bool { cells.count >= BlobSidecar.dataCells }
 
             func isHonest(about transaction: PooledTransaction, _ peer: Peer) -> Bool {
                 !isStated
@@ -77,6 +80,10 @@ extension TransactionFetcher {
         /// The queued hashes that it can be asked for, in order. Some may no longer be wanted, or be requested from
         /// another peer.
         var line: HashLine
+        /// Like `line`, for the transactions that it sends without their blobs. They need room in the `CellFetcher`.
+        var cellLine: HashLine
+        /// When it last announced a transaction that waits for a push.
+        var lastWait: Instant?
         var flight: Flight?
         /// The ids of the latest requests that were given up. Responses to them are ignored.
         var givenUp: [UInt64] = []
@@ -90,6 +97,7 @@ extension TransactionFetcher {
             self.peer = peer
             announced = HashLine(capacity: 2 * capacity)
             line = HashLine(capacity: 2 * capacity)
+            cellLine = HashLine(capacity: 2 * capacity)
         }
     }
 }

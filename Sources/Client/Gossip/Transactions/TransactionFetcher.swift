@@ -92,14 +92,17 @@ struct TransactionFetcher: Sendable {
         _ offer: GossipPeer.Offer, by peer: Peer, isOverdue: Bool = false, isBeingChecked: Bool = false, now: Instant
     ) -> Bool {
         let (entry, connection) = (offer.entry, peer.connection)
-        guard hasRoom(peer), !isAnnounced(entry.hash, by: connection) else { return false }
+        guard !isAnnounced(entry.hash, by: connection) else { return announcedAgain(offer, by: connection) }
+        guard hasRoom(peer) else { return false }
         let announcer = Wanted.Announcer(
             cells: offer.cells, connection: connection, type: entry.type, size: entry.size, isStated: offer.isStated,
             sendsCells: offer.isBlob && EthVersion(of: peer).hasCells)
         if wanted[entry.hash]?.announcers.append(announcer) == nil {
             var new = Wanted(stage: isBeingChecked ? .checking : .queued, announcers: [announcer])
             // A transaction that the peer has offered before won't be pushed again.
-            if offer.isStated, !isOverdue, !offer.isBlob { wait(for: entry, &new, now: now) }
+            if offer.isStated, !offer.isBlob, !(isOverdue && pushDelay.isAtLimit) {
+                wait(for: entry.hash, isOverdue ? .zero : delay(of: entry, from: connection, now: now), &new, now: now)
+            }
             wanted[entry.hash] = new
         }
         if var source = sources.removeValue(forKey: connection) {
@@ -112,16 +115,34 @@ struct TransactionFetcher: Sendable {
         return true
     }
 
-    private mutating func wait(for entry: Entry, _ new: inout Wanted, now: Instant) {
-        let (delay, until) = (pushDelay.wait(forBytes: entry.size), now + limits.arrivalWait)
-        waiting.append((entry.hash, until))
+    /// A transaction that is never pushed waits only to stay behind an earlier one of its message, which may have the previous nonce.
+    private mutating func delay(of entry: Entry, from connection: ConnectionID, now: Instant) -> Duration {
+        guard pushDelay.applies(toBytes: entry.size) || sources[connection]?.lastWait == now else { return .zero }
+        sources[connection]?.lastWait = now
+        return pushDelay.wait
+    }
+
+    private mutating func wait(for hash: Hash32, _ delay: Duration, _ new: inout Wanted, now: Instant) {
+        let until = now + limits.arrivalWait
+        waiting.append((hash, until))
         guard delay > .zero else { return new.earlyUntil = until }
         new.stage = .waiting
-        if delay < limits.arrivalWait { early.append((entry.hash, now + delay, until)) }
+        if delay < limits.arrivalWait { early.append((hash, now + delay, until)) }
+    }
+
+    /// Learns from a message whether the node waits too briefly or too long for pushes.
+    mutating func adjustDelay(
+        to transactions: [PooledTransaction], isPushed: Bool, _ shortIDs: borrowing ShortIDExchange
+    ) {
+        if isPushed, pushDelay.isAtLimit { return }
+        for pooled in transactions where pooled.transaction.isSmall {
+            if !isPushed, contains(pooled.hash) { return pushDelay.requestWasNeeded() }
+            if isPushed, isEarly(pooled.hash) || shortIDs.wasExpanded(pooled.hash) { return pushDelay.pushWasLate() }
+        }
     }
 
     /// Whether the node has stopped waiting for a push before the end of `arrivalWait`.
-    func isEarly(_ hash: Hash32) -> Bool { wanted[hash]?.earlyUntil != nil }
+    private func isEarly(_ hash: Hash32) -> Bool { wanted[hash]?.earlyUntil != nil }
 
     /// The connections of the peers that have announced a wanted transaction.
     func announcers(of hash: Hash32) -> [ConnectionID] { wanted[hash]?.announcers.map(\.connection) ?? [] }
@@ -223,13 +244,14 @@ struct TransactionFetcher: Sendable {
         return requests
     }
 
-    /// The peer of a connection, if it has no pending request and its line isn't empty.
+    /// The peer of a connection, if it has no pending request and its lines aren't empty.
     private func idlePeer(_ connection: ConnectionID) -> (peer: Peer, isReliable: Bool)? {
-        guard let source = sources[connection], source.flight == nil, !source.line.isEmpty else { return nil }
+        guard let source = sources[connection], source.flight == nil, !(source.line.isEmpty && source.cellLine.isEmpty)
+        else { return nil }
         return (source.peer, source.lacking <= limits.maxLacking)
     }
 
-    /// Takes the first queued hashes from the peer's line, up to the limits of a request.
+    /// Takes the first queued hashes from the peer's lines, up to the limits of a request.
     ///
     /// - Parameter expected: when the peer would respond.
     private mutating func claim(_ connection: ConnectionID, cellRoom: Int, expected: Instant, now: Instant) -> [Hash32]
@@ -239,24 +261,21 @@ struct TransactionFetcher: Sendable {
         var cellRoom = cellRoom
         // Stop if another transaction of average size wouldn't fit: votes and blocks wait behind the response.
         while hashes.count < limits.hashesPerRequest, bytes + bytes / max(1, hashes.count) <= limits.bytesPerRequest,
-            let hash = sources[connection]?.line.hashes.first
+            let hash = sources[connection]?.line.popFirst()
+                ?? (cellRoom > 0 ? sources[connection]?.cellLine.popFirst() : nil)
         {
-            let index = wanted[hash]?.announcers.firstIndex { $0.connection == connection }
-            let isDue = index.flatMap { wanted[hash]?.mayBeRequested(from: $0, expected: expected) } ?? false
-            if isDue, let index, wanted[hash]?.announcers[index].sendsCells == true {
-                guard cellRoom > 0 else { break }
-                cellRoom -= 1
+            guard let index = wanted[hash]?.announcers.firstIndex(where: { $0.connection == connection }) else {
+                continue
             }
-            _ = sources[connection]?.line.popFirst()
-            guard let index else { continue }
             wanted[hash]?.announcers[index].isInLine = false
-            guard isDue else {
+            guard wanted[hash]?.mayBeRequested(from: index, expected: expected) == true else {
                 if wanted[hash]?.isIncomplete == true, wanted[hash]?.expires == false {
                     wanted[hash]?.expires = true
                     incomplete.append((hash, now + Self.cellsWait))
                 }
                 continue
             }
+            if wanted[hash]?.announcers[index].sendsCells == true { cellRoom -= 1 }
             wanted[hash]?.stage = .fetching(connection)
             hashes.append(hash)
             bytes += Int(wanted[hash]?.announcers[index].size ?? 0)
@@ -312,7 +331,11 @@ extension TransactionFetcher {
             let connection = known.announcers[index].connection
             guard var source = sources.removeValue(forKey: connection) else { continue }
             known.announcers[index].isInLine = true
-            source.line.append(hash) { isAnnounced($0, by: connection) }
+            if known.announcers[index].sendsCells {
+                source.cellLine.append(hash) { isAnnounced($0, by: connection) }
+            } else {
+                source.line.append(hash) { isAnnounced($0, by: connection) }
+            }
             sources[connection] = source
         }
         wanted[hash] = known
@@ -350,13 +373,30 @@ extension TransactionFetcher {
         return own?.isHonest(about: transaction, peer) ?? true
     }
 
-    /// Queues a transaction again, because its copy has failed. A single suspect is no longer asked, and one of several only a
-    /// few more times.
+    /// Records that an announcer has more cells than was known. Returns whether the hash is queued.
+    private mutating func announcedAgain(_ offer: GossipPeer.Offer, by connection: ConnectionID) -> Bool {
+        let hash = offer.entry.hash
+        guard offer.isBlob, offer.isStated,
+            let index = wanted[hash]?.announcers.firstIndex(where: { $0.connection == connection }),
+            let known = wanted[hash]?.announcers[index]
+        else { return false }
+        wanted[hash]?.announcers[index].cells = known.isStated ? known.cells.union(offer.cells) : offer.cells
+        guard wanted[hash]?.stage == .queued else { return false }
+        queue(hash)
+        return true
+    }
+
+    /// Queues a transaction again, because its copy has failed. A single suspect is no longer asked. One of several is asked a few
+    /// more times, or alone if it has enough cells.
     mutating func failed(_ hash: Hash32, suspects: [ConnectionID]) {
         for suspect in suspects {
-            guard let index = wanted[hash]?.announcers.firstIndex(where: { $0.connection == suspect }) else { continue }
-            wanted[hash]?.announcers[index].strikes += suspects.count == 1 ? Self.maxStrikes : 1
-            if wanted[hash]?.announcers[index].strikes ?? 0 >= Self.maxStrikes { abandon(hash, by: suspect) }
+            guard let index = wanted[hash]?.announcers.firstIndex(where: { $0.connection == suspect }),
+                let known = wanted[hash]?.announcers[index]
+            else { continue }
+            if !known.hasEnoughCells { wanted[hash]?.announcers[index].strikes += 1 }
+            if suspects.count == 1 || known.strikes + 1 >= Self.maxStrikes && !known.hasEnoughCells {
+                abandon(hash, by: suspect)
+            }
         }
         if wanted[hash]?.stage == .checking { queue(hash) }
     }
@@ -366,11 +406,12 @@ extension TransactionFetcher {
     /// Removes an announcer that has sent no cells.
     mutating func lacksCells(of hash: Hash32, _ connection: ConnectionID) { abandon(hash, by: connection) }
 
-    /// The announcers that send cells, the least suspect first, and among those the one with the most cells.
+    /// The announcers to ask for cells, the least suspect first. Cells of several peers are combined only if none has enough,
+    /// because false ones then have no known sender.
     func cellHolders(of hash: Hash32) -> [Wanted.Announcer] {
-        (wanted[hash]?.announcers ?? []).filter(\.sendsCells).sorted {
-            ($0.strikes, $1.cells.count) < ($1.strikes, $0.cells.count)
-        }
+        let holders = (wanted[hash]?.announcers ?? []).filter(\.sendsCells)
+        return holders.contains(where: \.hasEnoughCells)
+            ? holders.filter(\.hasEnoughCells) : holders.sorted { $0.strikes < $1.strikes }
     }
 
     /// Removes a transaction that can't be handled now, and returns its announcements.

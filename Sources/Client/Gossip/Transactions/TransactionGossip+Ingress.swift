@@ -26,7 +26,7 @@ extension TransactionGossip {
             peers.states[index].announced.take(Double(announcements.count), now: now)
         else { return }
         var isQueued: Bool = false
-        let usable = usableCells(announcements.cells, of: peer)
+        let usable = cells.usable(announcements.cells, of: peer)
         for entry in announcements.entries {
             let offer = GossipPeer.Offer(entry: entry, isStated: true, cells: usable)
             let isNew: Bool = isUnknown(entry.hash, pool: pool, now: now)
@@ -79,12 +79,10 @@ extension TransactionGossip {
         }
         for transaction in transactions {
             let hash = transaction.hash
-            let isBlob = transaction.transaction.type == .blob
-            // `validated` decides.
-            if isBlob, isBeingChecked(hash) { continue }
-            if isBlob, isUnknown(hash, pool: pool, now: now) {
+            // Another copy of a blob transaction may be better.
+            if transaction.transaction.type == .blob, isUnknown(hash, pool: pool, now: now) {
                 fetcher.failed(hash, suspects: [peer.connection])
-            } else {
+            } else if !isBeingChecked(hash) {
                 fetcher.forget(hash)
             }
         }
@@ -101,7 +99,7 @@ extension TransactionGossip {
             takesOffers(of: index, now: now) ? limits.validatingPerPeer - peers.states[index].validating.count : 0
         let head: Hash32? = isPushed && peers.states[index].head?.hash == egress.head?.hash ? egress.head?.hash : nil
         var fresh: [PooledTransaction] = []
-        adjustPushDelay(to: transactions, isPushed: isPushed, pool: pool, now: now)
+        fetcher.adjustDelay(to: transactions, isPushed: isPushed, peers.shortIDs)
         for transaction in transactions {
             peers.record(transaction.hash, at: index)
             recordArrival(of: transaction.hash)
@@ -118,7 +116,7 @@ extension TransactionGossip {
                 validating[transaction.hash] = (transaction.size, head)
                 fresh.append(transaction)
             } else if transaction.transaction.type == .blob {
-                postponeOffers(of: transaction.hash, now: now)
+                peers.postpone(fetcher.withdraw(transaction.hash), now: now)
             } else {
                 peers.fetchAgain(transaction.transaction, from: [peer], now: now)
             }
@@ -132,20 +130,6 @@ extension TransactionGossip {
     mutating func countValidating(_ count: Int, bytes: Int, of index: Int) {
         guard let isPaused = peers.states[index].countValidating(count, bytes: bytes, limits: limits) else { return }
         flowChanges.append((peers.states[index].peer, isPaused))
-    }
-
-    /// Learns from a message whether the node waits too briefly or too long for pushes.
-    private mutating func adjustPushDelay(
-        to transactions: [PooledTransaction], isPushed: Bool, pool: TransactionPool, now: Instant
-    ) {
-        if isPushed, fetcher.pushDelay.isAtLimit { return }
-        for pooled in transactions where pooled.transaction.isSmall {
-            let hash = pooled.hash
-            guard !isPushed || fetcher.isEarly(hash) || peers.shortIDs.wasExpanded(hash),
-                isUnknown(hash, pool: pool, now: now)
-            else { continue }
-            return isPushed ? fetcher.pushDelay.pushWasLate() : fetcher.pushDelay.requestWasNeeded()
-        }
     }
 
     mutating func recordArrival(of hash: Hash32) {

@@ -144,9 +144,13 @@ public struct TransactionGossip: Sendable {
         let check: (bytes: Int, head: Hash32?)? = validating.removeValue(forKey: hash)
         if !(error?.isTemporary ?? false) { deferred.remove(hash, now: now) }
         if let error, !error.isTemporary, !error.allowsOtherCopy { refused.insert(hash, now: now) }
-        let copy = cells.validating.isEmpty ? nil : cells.validating.removeValue(forKey: hash)
-        if let error, error.allowsOtherCopy {
-            copyFailed(hash, error, copy, sender: peer, now: now)
+        let suspects = cells.validated(hash, error, sender: peer, &actions)
+        if error == .queueFull {
+            // This node's own lack of capacity casts no doubt on any announcer.
+            peers.postpone(fetcher.withdraw(hash), now: now)
+        } else if error?.allowsOtherCopy == true, fetcher.contains(hash) {
+            fetcher.failed(hash, suspects: suspects)
+            advanceFetches(now: now)
         } else {
             fetcher.forget(hash)
         }

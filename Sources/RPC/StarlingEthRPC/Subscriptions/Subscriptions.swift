@@ -140,6 +140,7 @@ package final class Subscriptions: SubscriptionSource {
         state.withLock { state in
             guard !state.isStopped, state.book.hasTopics(of: .transactions) else {
                 state.polling = nil
+                state.places[.transactions] = nil
                 return false
             }
             return true
