@@ -41,12 +41,20 @@ class Graph:
                 return graph
 
     def shortest(self, origin: int) -> list[float]:
-        """The times of the shortest paths from a node to all nodes, ascending."""
+        """The times of the shortest paths from a node to each node."""
         times = [0 if node == origin else math.inf for node in range(self.size)]
         for _, ((a, b), delay) in itertools.product(range(self.size), self.delays.items()):
             times[a] = min(times[a], times[b] + delay)
             times[b] = min(times[b], times[a] + delay)
-        return sorted(times)
+        return times
+
+    def finality(self, proposer: int, validators: int) -> list[float]:
+        """The earliest time at which each node can have a quorum of commits, if the first nodes are the validators."""
+        paths = [self.shortest(index) for index in range(validators)]
+        times, quorum = paths[proposer], math.ceil(2 * validators / 3)
+        for _ in ("prepare", "commit") if validators > 1 else ():
+            times = [sorted(times[voter] + paths[voter][node] for voter in range(validators))[quorum - 1] for node in range(self.size)]
+        return times
 
 
 def relay(listeners: dict[socket.socket, tuple[int, float]], counter: multiprocessing.Value) -> None:

@@ -1,17 +1,14 @@
-"""How fast transactions and blocks spread in a network of real nodes, on links with 10 to 60 ms of delay.
+"""How fast transactions, blocks and topic messages spread in a network of real nodes, on links with 10 to 60 ms of delay.
 
-A time runs from the submission until a node's subscription fires. For a block, it begins when that of its signer fires.
+A time runs from the submission until a node's subscription fires. For a Clique block, it begins when that of its signer fires.
+For a QBFT block, it begins at the block's timestamp, and so includes the three rounds of messages between four validators.
 """
 
 import itertools
 import json
 import random
-import re
-import selectors
-import socket
 import statistics
 import time
-from collections import defaultdict
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
@@ -19,18 +16,14 @@ from pathlib import Path
 
 import chains
 import importing
-from coding import keccak
+from coding import encode, keccak
 from contenders import Contender, progress
 from delayed_links import Graph, relayed
 from figures import Figure, order
+from listeners import CAPABILITY, Listeners, Subscribers, TopicPlugins
 from nodes import Node, settle, wait_for
 
 SHORTEST = "shortest paths"
-HANDSHAKE = (
-    b"GET / HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-    b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n"
-)
-HASH = re.compile(rb'"(?:result|hash)":"0x([0-9a-f]{64})"')
 # The bytes of a transaction without data.
 PLAIN_BYTES = 118
 
@@ -67,38 +60,6 @@ class Spread:
 
     def to_share(self, share: float) -> list[float]:
         return [times[max(0, round(share * len(times)) - 1)] for times in self.times]
-
-
-class Subscribers:
-    """A WebSocket subscription at each node. It notes when each hash is notified."""
-
-    def __init__(self, nodes: list[Node], subject: str, stack: ExitStack) -> None:
-        self.selector = stack.enter_context(selectors.DefaultSelector())
-        self.arrivals: dict[bytes, dict[int, float]] = defaultdict(dict)
-        self.sockets = [stack.enter_context(socket.create_connection(("127.0.0.1", node.http))) for node in nodes]
-        self.rests = [b""] * len(nodes)
-        for index, connection in enumerate(self.sockets):
-            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-            connection.sendall(HANDSHAKE)
-            assert b" 101 " in connection.recv(4096), f"{nodes[index].name} refuses WebSocket"
-            self.call(index, "eth_subscribe", subject)
-            assert b'"result"' in connection.recv(4096), f"{nodes[index].name} refuses the subscription"
-            self.selector.register(connection, selectors.EVENT_READ, index)
-
-    def call(self, index: int, method: str, parameter: str) -> None:
-        text = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": [parameter]}).encode()
-        length = bytes([0x80 | len(text)]) if len(text) < 126 else b"\xfe" + len(text).to_bytes(2, "big")
-        # A masked text frame; the mask is zero.
-        self.sockets[index].sendall(b"\x81" + length + bytes(4) + text)
-
-    def listen(self, end: float, is_done: Callable[[], bool] = lambda: False) -> None:
-        while (left := end - time.monotonic()) > 0 and not is_done():
-            for key, _ in self.selector.select(left):
-                now, text = time.monotonic(), self.rests[key.data] + key.fileobj.recv(1 << 20)
-                assert b'"error"' not in text, text
-                for digest in HASH.findall(text):
-                    self.arrivals[bytes.fromhex(digest.decode())].setdefault(key.data, now)
-                self.rests[key.data] = text[-80:]
 
 
 @contextmanager
@@ -156,24 +117,28 @@ class Benchmark:
             for at in times
         ]
 
-    def turn(self, nodes: list[Node], sent: Callable[[], int], load: list[tuple[float, int, bytes]], spread: Spread) -> None:
-        with ExitStack() as stack:
-            subscribers = Subscribers(nodes, "newPendingTransactions", stack)
-            before, began, submitted = sent(), time.monotonic(), {}
-            for at, index, raw in load:
-                subscribers.listen(began + at)
-                submitted[keccak(raw)] = time.monotonic()
-                subscribers.call(index, "eth_sendRawTransaction", "0x" + raw.hex())
+    def turn(self, listeners: Listeners, sent: Callable[[], int], load: list[tuple[float, int, bytes]], spread: Spread) -> None:
+        before, submitted = sent(), self.submit(listeners, load)
 
-            def is_complete() -> bool:
-                return all(len(subscribers.arrivals[digest]) == len(nodes) for digest in submitted)
+        def is_complete() -> bool:
+            return all(len(listeners.arrivals[digest]) == self.size for digest in submitted)
 
-            subscribers.listen(time.monotonic() + 60, is_complete)
-            assert is_complete(), "a transaction hasn't reached all nodes within a minute"
-            # Late announcements count too.
-            time.sleep(1.2)
-            spread.bytes.append((sent() - before) / len(load) / len(nodes))
-            spread.times += [sorted(at - start for at in subscribers.arrivals[digest].values()) for digest, start in submitted.items()]
+        listeners.listen(time.monotonic() + 60, is_complete)
+        assert is_complete(), "not all nodes have everything after a minute"
+        # Late announcements count too.
+        time.sleep(1.2)
+        spread.bytes.append((sent() - before) / len(load) / self.size)
+        spread.times += [sorted(at - start for at in listeners.arrivals[digest].values()) for digest, start in submitted.items()]
+
+    @staticmethod
+    def submit(listeners: Listeners, load: list[tuple[float, int, bytes]]) -> dict[bytes, float]:
+        """Returns the time of each submission, by its hash."""
+        began, submitted = time.monotonic(), {}
+        for at, index, item in load:
+            listeners.listen(began + at)
+            submitted[keccak(item)] = time.monotonic()
+            listeners.submit(index, item)
+        return submitted
 
     def measure(self, case: Case, networks: dict[str, list[Node]]) -> dict[str, Spread]:
         graph, dice = Graph.random(self.size, case.degree, case.degree), random.Random(case.name)
@@ -183,8 +148,9 @@ class Benchmark:
             for number in range(self.turns + 1):
                 load = self.transactions(case, dice)
                 for title in order(list(networks), number):
-                    self.turn(networks[title], sent[title], load, spreads[title] if number else Spread())
-                spreads[SHORTEST].times += [graph.shortest(index) for _, index, _ in load if number]
+                    with ExitStack() as subscriptions:
+                        self.turn(Subscribers(networks[title], subscriptions), sent[title], load, spreads[title] if number else Spread())
+                spreads[SHORTEST].times += [sorted(graph.shortest(index)) for _, index, _ in load if number]
         return spreads
 
     def figures(self) -> Iterator[Figure]:
@@ -200,33 +166,61 @@ class Benchmark:
                     spreads = self.measure(case, networks)
                 self.spreads[case.name] = spreads
                 yield from self.rows(case, spreads)
-        yield from self.blocks()
+        yield from self.blocks(Case("a Clique block of pooled transactions", rate=20, most=2), 1)
+        yield from self.blocks(Case("a final QBFT block of pooled transactions", rate=20, most=2), 4)
+        yield from self.topic(Case("a topic message", most=2))
 
-    def blocks(self) -> Iterator[Figure]:
-        """One Clique signer seals the pooled transactions every second. Current go-ethereum has no Clique."""
-        case = Case("a Clique block of pooled transactions", rate=20, most=2)
-        key, address = chains.sender(10**6)
+    def sealed_genesis(self, validators: list[bytes]) -> dict:
+        """Clique for one validator, and QBFT for several."""
         config = {name: value for name, value in self.genesis["config"].items() if name.endswith("Block") or name == "chainId"}
-        genesis = self.genesis | {"config": config | {"clique": {"period": 1, "epoch": 30_000}}, "difficulty": "0x1"}
-        genesis |= {"extraData": "0x" + (bytes(32) + address + bytes(65)).hex(), "coinbase": "0x" + bytes(20).hex()}
-        graph, spreads = Graph.random(self.size, case.degree, case.degree), {}
+        genesis = self.genesis | {"config": config, "difficulty": "0x1", "coinbase": "0x" + bytes(20).hex()}
+        if len(validators) == 1:
+            config["clique"] = {"period": 1, "epoch": 30_000}
+            return genesis | {"extraData": "0x" + (bytes(32) + validators[0] + bytes(65)).hex()}
+        config["qbft"] = {"blockperiodseconds": 1, "requesttimeoutseconds": 4}
+        extra = encode([bytes(32), sorted(validators), [], 0, []])
+        return genesis | {"extraData": "0x" + extra.hex(), "mixHash": "0x" + b"ctical byzantine fault tolerance".hex()}
+
+    def blocks(self, case: Case, validators: int) -> Iterator[Figure]:
+        """The first nodes are the validators. Current go-ethereum has neither consensus."""
+        keys, addresses = zip(*(chains.sender(10**6 + index) for index in range(validators)), strict=True)
+        genesis, graph = self.sealed_genesis(list(addresses)), Graph.random(self.size, case.degree, case.degree)
+        spreads = {SHORTEST: Spread([sorted(graph.finality(proposer, validators)) for proposer in range(validators)])}
         for one in (one for one in self.contenders if not one.is_geth):
             self.senders, dice = itertools.count(), random.Random(case.name)
             with ExitStack() as stack:
-                signer = ["--mine", "--miner.key", one.write("signer.key", key.to_hex())]
-                nodes = [self.start(one, stack, genesis, *([] if index else signer), engine=False) for index in range(self.size)]
+                options = [["--mine", "--miner.key", one.write(f"{key.to_hex()[:8]}-{validators}.key", key.to_hex())] for key in keys]
+                nodes = [self.start(one, stack, genesis, *own, engine=False) for own in options + [[]] * (self.size - validators)]
                 stack.enter_context(connected(nodes, graph, settles=False))
-                wait_for(lambda nodes=nodes: min(node.height for node in nodes) >= nodes[0].height - 1, "all nodes follow the signer")
-                subscribers = Subscribers(nodes, "newHeads", stack)
+                height = nodes[0].height + 3
+                wait_for(lambda nodes=nodes, height=height: min(node.height for node in nodes) >= height, "all nodes follow the chain")
+                subscribers = Subscribers(nodes, stack, "newHeads")
                 for _ in range(self.turns + 1):
-                    began = time.monotonic()
-                    for at, index, raw in self.transactions(case, dice):
-                        subscribers.listen(began + at)
-                        subscribers.call(index, "eth_sendRawTransaction", "0x" + raw.hex())
-                complete = [times for times in subscribers.arrivals.values() if len(times) == self.size]
-                assert complete, "no block has reached all nodes"
-                spreads[one.title] = Spread([sorted(at - times[0] for at in times.values()) for times in complete])
-        yield from self.rows(case, spreads | {SHORTEST: Spread([graph.shortest(0)])})
+                    self.submit(subscribers, self.transactions(case, dice))
+                spreads[one.title] = Spread()
+                for digest, times in subscribers.arrivals.items():
+                    if len(times) == self.size:
+                        timestamp = int(nodes[0].call("eth_getBlockByHash", "0x" + digest.hex(), False)["timestamp"], 16)
+                        start = times[0] if validators == 1 else timestamp - time.time() + time.monotonic()
+                        spreads[one.title].times.append(sorted(at - start for at in times.values()))
+                assert spreads[one.title].times, "no block has reached all nodes"
+        yield from self.rows(case, spreads)
+
+    def topic(self, case: Case) -> Iterator[Figure]:
+        graph, spreads = Graph.random(self.size, case.degree, case.degree), {}
+        for one in (one for one in self.contenders if not one.is_geth):
+            self.senders, dice = itertools.count(), random.Random(case.name)
+            spreads |= {one.title: Spread(), SHORTEST: Spread()}
+            with ExitStack() as stack:
+                paths = [f"{one.folder}/{index}.sock" for index in range(self.size)]
+                nodes = [self.start(one, stack, self.genesis, "--capability", f"{CAPABILITY}/1@{path}") for path in paths]
+                plugins = TopicPlugins(paths, stack)
+                sent = stack.enter_context(connected(nodes, graph))
+                for number in range(self.turns + 1):
+                    load = self.transactions(case, dice)
+                    self.turn(plugins, sent, load, spreads[one.title] if number else Spread())
+                    spreads[SHORTEST].times += [sorted(graph.shortest(index)) for _, index, _ in load if number]
+        yield from self.rows(case, spreads)
 
     def rows(self, case: Case, spreads: dict[str, Spread]) -> Iterator[Figure]:
         most = case.most and case.most * statistics.median(spreads[SHORTEST].to_share(1))
