@@ -47,6 +47,6 @@ extension StorageError: CustomStringConvertible {
     }
 
     private static let damage =
-        "the database is damaged; restore DATADIR/chain from a backup or, "
+        "the database is damaged; unless 'starling db repair' fixes it, restore DATADIR/chain from a backup or, "
         + "if other nodes have the full chain, move it away and sync again"
 }

@@ -27,12 +27,12 @@ struct RocksErrorTests {
             (
                 "Corruption: Corruption: IO error: No such file or directory: While open a file for random read: "
                     + "/d/000045.ldb: No such file or directory in file /d/MANIFEST-000084",
-                "the database is damaged; restore DATADIR/chain from a backup or, if other nodes have the full "
+                "the database is damaged; unless 'starling db repair' fixes it, restore DATADIR/chain from a backup or, if other nodes have the full "
                     + "chain, move it away and sync again (/d/000045.sst is missing)"
             ),
             (
                 "Corruption: Missing WAL with log number: 4.",
-                "the database is damaged; restore DATADIR/chain from a backup or, if other nodes have the full "
+                "the database is damaged; unless 'starling db repair' fixes it, restore DATADIR/chain from a backup or, if other nodes have the full "
                     + "chain, move it away and sync again (missing WAL with log number 4.)"
             ),
         ])

@@ -10,9 +10,14 @@ import SansIO
 /// Don't keep this value: as long as a copy exists, the next change copies the whole pool.
 package struct PoolView: Sendable {
     private let transactions: Transactions
+    private let slow: SlowTransactions
     private let now: Instant
 
-    package init(of chain: EthNode) { (transactions, now) = (chain.transactions, chain.node.now) }
+    package init(of chain: EthNode) {
+        transactions = chain.transactions
+        slow = chain.chain.slowTransactions
+        now = chain.node.now
+    }
 
     package var pool: TransactionPool { transactions.pool }
     package var parked: ParkedTransactions { transactions.local.parked }
@@ -31,7 +36,7 @@ package struct PoolView: Sendable {
     package func status(of hash: Hash32) -> TransactionStatus? {
         let status = transactions.local.status(of: hash, in: pool)
         guard status == .pending(reason: nil), let entry = pool[hash] else { return status }
-        return .pending(reason: transactions.gossip.delay(of: entry, now: now))
+        return .pending(reason: slow.delay(of: hash) ?? transactions.gossip.delay(of: entry, now: now))
     }
 }
 

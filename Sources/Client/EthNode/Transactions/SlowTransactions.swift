@@ -25,6 +25,11 @@ struct SlowTransactions: Sendable {
         node.emit(.transactionTimedOut(hash, sender: slow.sender, retryAfter: delay))
     }
 
+    /// Returns why a transaction is left out of this node's blocks; nil if it hasn't timed out.
+    func delay(of hash: Hash32) -> String? {
+        entries[hash].map { _ in "it has exceeded this validator's limit of time or memory; replace it" }
+    }
+
     /// Removes the postponed transactions from a block's candidates. This is safe for an import too, which then only
     /// has to recover their senders again.
     func removePostponed(from candidates: inout [RecoveredTransaction], now: Instant) {

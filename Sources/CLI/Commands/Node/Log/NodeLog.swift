@@ -153,7 +153,7 @@ struct NodeLog {
         case .transactionTimedOut(let hash, let sender, let delay):
             line = .limited(
                 .warning, "transaction timed out",
-                "transaction \(hash) from \(sender) exceeded the time limit for building a block; it is left out for \(delay.components.seconds) s"
+                "transaction \(hash) from \(sender) exceeded the limit of time or memory for building a block; it is left out for \(delay.components.seconds) s"
             )
         case .blockTimedOut(let timeout):
             line = .limited(
