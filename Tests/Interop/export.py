@@ -97,7 +97,7 @@ def systemd(folder: Path) -> list[Node]:
         said = output("systemd-analyze", "verify", unit, host / "testnet.target")
         assert "testnet" not in said, said
         text = unit.read_text().replace("\\\n", " ")
-        text = text.replace("${CREDENTIALS_DIRECTORY}", "/run/credentials").replace("${STATE_DIRECTORY}", "/var/lib/state")
+        text = text.replace("${CREDENTIALS_DIRECTORY}", "/run/credentials")
         installed = {f"/etc/starling/testnet/{path.name}": path for path in [host / "genesis.json", *host.glob("keys/*")]}
         credentials = re.findall(r"LoadCredential=(.*):(.*)", text)
         files = {f"/run/credentials/{name}": installed[path].read_text() for name, path in credentials}

@@ -48,6 +48,19 @@ struct ExportTests {
         #expect(network.warnings.isEmpty == (quorum < signers))
     }
 
+    @Test func aValidatorKeepsItsSignedHeightOutsideItsDataDirectory() throws {
+        func text(_ engine: ExportOptions.Engine) throws -> String {
+            try Self.network(engine) { _, _ in }.files.values.joined()
+        }
+        let option = "--miner.height-dir=/var/lib/starling-signing"
+        #expect(
+            try text(.compose).contains(option) && text(.compose).contains("node1-signing:/var/lib/starling-signing"))
+        #expect(try text(.kubernetes).contains(option))
+        #expect(try text(.kubernetes).contains(/mountPath: "?\/var\/lib\/starling-signing/))
+        #expect(try text(.systemd).contains("--miner.height-dir=/var/lib/net-node1-signing"))
+        #expect(try text(.systemd).contains("StateDirectory=net-node1 net-node1-signing\n"))
+    }
+
     @Test(arguments: [Topology.discovery, .ring])
     func aNodeTakesItsCommandLine(_ topology: Topology) throws {
         let network = try Self.network(.compose) { options, _ in

@@ -1,7 +1,7 @@
 import Foundation
 import NodeRPC
 
-/// The Docker Compose export: a container and a volume per node. Only JSON-RPC is published, on the host's loopback.
+/// The Docker Compose export: a container and its volumes per node. Only JSON-RPC is published, on the host's loopback.
 struct ComposeFormat: ExportFormat {
     let network: ExportedNetwork
 
@@ -18,7 +18,7 @@ struct ComposeFormat: ExportFormat {
         let document: JSON = [
             "name": .string(network.export.name),
             "services": .object(network.nodes.map { .init($0.name, service($0)) }),
-            "volumes": .object(network.nodes.map { .init($0.name, [:]) }),
+            "volumes": .object(network.nodes.flatMap(volumes).map { .init($0.name, [:]) }),
             "configs": ["genesis": ["file": "./genesis.json"]],
             "secrets": .object(secrets),
         ]
@@ -32,6 +32,11 @@ struct ComposeFormat: ExportFormat {
             signerKey: "/run/secrets/\(node.name)-signerkey", rpcNames: ["localhost", node.name])
     }
 
+    private func volumes(_ node: ExportedNetwork.Node) -> [(name: String, path: String)] {
+        [(node.name, NodePlace.volume)]
+            + (node.signerKey == nil ? [] : [("\(node.name)-signing", NodePlace.heightVolume)])
+    }
+
     private func service(_ node: ExportedNetwork.Node) -> JSON {
         let own = place(node)
         let arguments = network.arguments(of: node, place: place) { $0.replacingOccurrences(of: "$", with: "$$") }
@@ -43,7 +48,7 @@ struct ComposeFormat: ExportFormat {
             "image": .string(network.export.image),
             "command": .texts(arguments),
             "ports": .texts(["127.0.0.1:\(network.baseRPCPort + node.index):\(own.rpcPort)"]),
-            "volumes": .texts(["\(node.name):\(own.datadir)"]),
+            "volumes": .texts(volumes(node).map { "\($0.name):\($0.path)" }),
             "configs": [["source": "genesis", "target": .string(own.genesis)]],
             "secrets": .texts(node.secrets.map { "\(node.name)-\($0.name)" }),
             "healthcheck": ["test": .texts(probe), "interval": "5s", "timeout": "5s", "start_period": "2m"],

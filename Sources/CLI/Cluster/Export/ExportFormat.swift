@@ -14,6 +14,8 @@ struct NodePlace {
     var key: String
     var signerKey: String
     var datadir = Self.volume
+    /// A validator's `--miner.height-dir`. Its key is read-only, and the data directory may be lost.
+    var heightDirectory: String = Self.heightVolume
     var port = 30_303
     var rpcPort = 8_545
     /// The port for `/health` and `/metrics`.
@@ -29,4 +31,6 @@ struct NodePlace {
 
     /// The data volume that the Dockerfile declares.
     static let volume = "/var/lib/starling"
+    /// The directory for the signed height that the Debian package, and so the image, provides.
+    static let heightVolume: String = "/var/lib/starling-signing"
 }

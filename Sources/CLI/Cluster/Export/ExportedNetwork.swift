@@ -146,7 +146,9 @@ package struct ExportedNetwork {
         let omitted: Set<String> = sentries == nil ? [] : ["--addr", "--nat", "--maxpeers", "--bootnodes"]
         let values: KeyValuePairs<String, String?> = [
             "--genesis": own.genesis, "--datadir": own.datadir, "--identity": node.name, "--nodekey": own.key,
-            "--miner.key": node.signerKey == nil ? nil : own.signerKey, "--addr": own.address, "--port": "\(own.port)",
+            "--miner.key": node.signerKey == nil ? nil : own.signerKey,
+            "--miner.height-dir": node.signerKey == nil ? nil : own.heightDirectory, "--addr": own.address,
+            "--port": "\(own.port)",
             "--nat": own.announced.map { "extip:" + $0 }, "--http.addr": own.serviceAddress,
             "--http.port": "\(own.rpcPort)",
             "--http.vhosts": list(own.rpcNames), "--metrics.addr": own.serviceAddress,

@@ -78,8 +78,17 @@ struct KubernetesFormat: ExportFormat {
             ])
     }
 
+    /// The persistent volumes. Some providers have none smaller than 1Gi.
+    private func volumes(_ node: Node) -> [(name: JSON, path: String, size: JSON)] {
+        [("data", NodePlace.volume, "10Gi")]
+            + (node.signerKey == nil ? [] : [("signing", NodePlace.heightVolume, "1Gi")])
+    }
+
     private func statefulSet(_ node: Node) -> JSON {
-        let claim: JSON = ["accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": "10Gi"]]]
+        let claims: [JSON] = volumes(node).map {
+            let spec: JSON = ["accessModes": ["ReadWriteOnce"], "resources": ["requests": ["storage": $0.size]]]
+            return ["metadata": ["name": $0.name], "spec": spec]
+        }
         let spec: JSON = [
             "serviceName": .string(name(node.name)),
             "replicas": 1,
@@ -87,7 +96,7 @@ struct KubernetesFormat: ExportFormat {
             "podManagementPolicy": "Parallel",
             "selector": ["matchLabels": labels(node: node)],
             "template": ["metadata": ["labels": labels(role: role(node), node: node)], "spec": pod(node)],
-            "volumeClaimTemplates": [["metadata": ["name": "data"], "spec": claim]],
+            "volumeClaimTemplates": .array(claims),
         ]
         return object("apps/v1", "StatefulSet", node.name, "spec", spec)
     }
@@ -126,6 +135,11 @@ struct KubernetesFormat: ExportFormat {
             ["name": name, "valueFrom": ["fieldRef": ["fieldPath": path]]]
         }
         let arguments = network.arguments(of: node, place: place) { $0.replacingOccurrences(of: "$", with: "$$") }
+        let mounts: [JSON] =
+            volumes(node).map { ["name": $0.name, "mountPath": .string($0.path)] } + [
+                ["name": "genesis", "mountPath": "/run/network", "readOnly": true],
+                ["name": "keys", "mountPath": "/run/keys", "readOnly": true],
+            ]
         return [
             "name": "node",
             "image": .string(network.export.image),
@@ -141,11 +155,7 @@ struct KubernetesFormat: ExportFormat {
             "securityContext": [
                 "allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true, "capabilities": ["drop": ["ALL"]],
             ],
-            "volumeMounts": [
-                ["name": "data", "mountPath": .string(NodePlace.volume)],
-                ["name": "genesis", "mountPath": "/run/network", "readOnly": true],
-                ["name": "keys", "mountPath": "/run/keys", "readOnly": true],
-            ],
+            "volumeMounts": .array(mounts),
         ]
     }
 }

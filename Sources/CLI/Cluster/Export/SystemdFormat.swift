@@ -48,7 +48,8 @@ struct SystemdFormat: ExportFormat {
         return NodePlace(
             host: host, genesis: credentials + "/genesis.json", key: credentials + "/nodekey",
             signerKey: credentials + "/signerkey",
-            datadir: "${STATE_DIRECTORY}", port: network.basePort + slot, rpcPort: network.baseRPCPort + slot,
+            datadir: "/var/lib/\(name)-\(node.name)", heightDirectory: "/var/lib/\(name)-\(node.name)-signing",
+            port: network.basePort + slot, rpcPort: network.baseRPCPort + slot,
             metricsPort: ExportedNetwork.baseMetricsPort + slot,
             address: ip.flatMap { $0.isLoopback ? "\($0)" : nil } ?? "::",
             serviceAddress: "127.0.0.1", announced: ip?.description)
@@ -81,7 +82,7 @@ struct SystemdFormat: ExportFormat {
             \(node.secrets.map { "LoadCredential=\($0.name):\(home)/\(node.name)-\($0.name)" }.joined(separator: "\n"))
             Environment=LIBDISPATCH_LOG=NO
             DynamicUser=true
-            StateDirectory=\(name)-\(node.name)
+            StateDirectory=\(name)-\(node.name)\(node.signerKey == nil ? "" : " \(name)-\(node.name)-signing")
             Restart=always
             RestartSec=5
             # Don't restart after a usage error.
