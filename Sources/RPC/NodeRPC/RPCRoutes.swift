@@ -1,3 +1,4 @@
+import Logging
 import NIOHTTP1
 import Primitives
 import SansIO
@@ -15,17 +16,22 @@ final class RPCRoutes: Sendable {
     private let accessSecret: EngineSecret?
     private let options: RPCOptions
     private let tokens: TokenCheck?
+    private let refusedTokens: RefusedTokens
     private let hosts: HostCheck
     private let origins: CrossOrigin
     private let monitoring: MonitoringRoutes
 
-    init(_ dispatcher: Dispatcher, _ options: RPCOptions, secret: EngineSecret?, accessSecret: EngineSecret?) {
+    init(
+        _ dispatcher: Dispatcher, _ options: RPCOptions, secret: EngineSecret?, accessSecret: EngineSecret?,
+        logger: Logger
+    ) {
         reader = dispatcher.readOnly
         self.dispatcher = options.isReadOnly ? reader : dispatcher
         self.options = options
         self.accessSecret = accessSecret
         let context = dispatcher.context
         tokens = secret.map { TokenCheck(secret: $0, clients: context.node.clients, now: context.now) }
+        refusedTokens = RefusedTokens(context.node.clients, logger: logger)
         hosts = HostCheck(options.allowedHosts)
         origins = CrossOrigin(allowedOrigins: options.allowedOrigins, allowsTokens: accessSecret != nil)
         monitoring = MonitoringRoutes(
@@ -56,6 +62,7 @@ final class RPCRoutes: Sendable {
                 request, token.scope == .full ? dispatcher : reader,
                 lifetime: Instant(unixSeconds: UInt64(token.expiry)) - now)
         } catch {
+            refusedTokens.record(error, from: request.client)
             let isBrowser =
                 request.path == "/" && request.method == .GET && request["Accept"]?.contains("text/html") == true
             let content =

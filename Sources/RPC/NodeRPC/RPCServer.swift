@@ -154,7 +154,8 @@ public actor RPCServer {
         state = .starting
         let context = makeContext()
         if let engine { context.shared.object { engine } }
-        let routes = RPCRoutes(dispatcher(context), options, secret: engine?.secret, accessSecret: secret)
+        let routes = RPCRoutes(
+            dispatcher(context), options, secret: engine?.secret, accessSecret: secret, logger: logger)
         let service = HTTPService(maxBodyBytes: options.maxBodyBytes, now: HTTPService.systemTime, plan: routes.plan)
         do {
             let listener = try await HTTPListener.open(

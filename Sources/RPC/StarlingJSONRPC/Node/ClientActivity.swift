@@ -29,6 +29,7 @@ package final class ClientActivity: Sendable {
         var calls: [String: Calls] = [:]
         var forkchoice: ContinuousClock.Instant?
         var rejection: JWTRejection?
+        var refusedTokens: UInt64 = 0
         var refusal: (first: String, count: Int)?
         var follower: AsyncStream<ClientCall>.Continuation?
     }
@@ -70,6 +71,16 @@ package final class ClientActivity: Sendable {
 
     /// Returns the reason of the last rejected JWT since the previous call.
     package func takeRejection() -> JWTRejection? { state.withLock { $0.rejection.take() } }
+
+    /// Counts a JSON-RPC request without a valid token, and returns their number.
+    package func noteRefusedToken() -> UInt64 {
+        state.withLock { state in
+            state.refusedTokens += 1
+            return state.refusedTokens
+        }
+    }
+
+    package var refusedTokens: UInt64 { state.withLock { $0.refusedTokens } }
 
     /// Records that the Engine API has refused a payload or a fork choice update.
     package func noteRefusal(_ text: String) {

@@ -20,6 +20,9 @@ extension NodeMetrics {
         text.add(
             .counter, "starling_rpc_call_errors_total", "Calls that returned an error, by method.",
             calls.map { .init($0.calls.errorCount, [("method", $0.method)]) })
+        text.add(
+            .counter, "starling_rpc_refused_tokens_total", "JSON-RPC requests with a missing, wrong or expired token.",
+            [.init(clients.refusedTokens)])
         if let age = clients.forkchoiceAge {
             text.add(
                 .gauge, "starling_forkchoice_age_seconds",

@@ -46,6 +46,7 @@ extension DatabaseCommand {
         func run() throws {
             let head = try DatabaseCommand.copyDirectory(UserPath.expandingTilde(path), to: target.network.folder)
             print("restored block \(head) to \(target.network.datadir)")
+            print("JWT secrets aren't in a backup: copy the former files, or clients need new tokens")
         }
     }
 
