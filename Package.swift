@@ -200,7 +200,7 @@ let client = layer(
             Consensus Gossip Sync NodeCore DequeModule
             """),
         system("CRocksDB", pkgConfig: "rocksdb", apt: "librocksdb-dev"),
-        module("RocksStore", "CRocksDB KeyValue StarlingLibC"),
+        module("RocksStore", "CRocksDB KeyValue Files StarlingLibC"),
         module(
             "BlockFiles", "CLibCrypto CSnappy Primitives RLP EthCrypto Chain Trie Storage Consensus Files StarlingLibC"),
         module("StarlingSnapshots", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EthWire Sync Files"),
@@ -491,6 +491,7 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         tests("FuzzReplayTests", "FuzzTargets TestVectors"),
         tests("GossipTests", "Gossip"),
         tests("NetworksTests", "Consensus Networks TestVectors"),
+        tests("SigningTests", "EthService"),
         tests("SnapshotTests", "StarlingSnapshots RocksStore"),
         tests("SyncTests", "Sync TestChains"),
     ],

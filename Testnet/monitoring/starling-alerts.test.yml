@@ -126,12 +126,12 @@ tests:
         alertname: ConflictingFinalBlocks
         exp_alerts:
           - exp_labels: {severity: critical, job: starling, node: node1}
-            exp_annotations: {summary: "node1 has seen conflicting final blocks; its /health names the validators"}
+            exp_annotations: {summary: "node1 has seen conflicting final blocks; its log names the validators"}
       - eval_time: 20m
         alertname: ValidatorNotSigning
         exp_alerts:
           - exp_labels: {severity: warning, job: starling, node: node1}
-            exp_annotations: {summary: "node1 was restored and doesn't sign yet; its /health says what it waits for"}
+            exp_annotations: {summary: "node1 is a validator that doesn't sign; its /health says what it waits for"}
       - eval_time: 20m
         alertname: ValidatorKeyUsedElsewhere
         exp_alerts:

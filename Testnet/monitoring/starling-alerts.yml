@@ -119,14 +119,14 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.node }} has seen conflicting final blocks; its /health names the validators"
+          summary: "{{ $labels.node }} has seen conflicting final blocks; its log names the validators"
       - alert: ValidatorNotSigning
         expr: consensus_signing_suspended > 0
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.node }} was restored and doesn't sign yet; its /health says what it waits for"
+          summary: "{{ $labels.node }} is a validator that doesn't sign; its /health says what it waits for"
       - alert: CredentialExpiring
         expr: starling_credential_expiry_timestamp_seconds - time() < 14 * 86400
         labels:

@@ -110,6 +110,7 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("fixture checker tests", "{python} Tools/Conformance/test_fixtures.py"),
         interop("aioquic", run + "quic.py {starling}", WAITS, no_quic),
         interop("resume", run + "resume.py {starling}", WAITS),
+        interop("signing", run + "signing.py {starling}", WAITS),
         interop("address families", run + "address_families.py {starling}", WAITS, no_routers),
         interop("engine cases", "env PYTHONPATH=Tests/Interop {python} -m engine_cases --starling {starling}", 1),
         block_trees("block trees", "--seconds 60"),

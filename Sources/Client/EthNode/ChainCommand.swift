@@ -18,6 +18,8 @@ package indirect enum ChainCommand: Sendable {
     case allowSenders([Address])
     /// Replies once more than this many transactions have become executable (`ReadyTransactions`), or the node stops.
     case awaitReady(after: UInt64, ReplyTo<Void>)
+    /// The operator's override for a validator that waits before it signs.
+    case resumeSigning(ReplyTo<SigningStatus>)
 }
 
 /// An event of the chain. The log, the simulator's scenarios and the recorder switch over it exhaustively.
@@ -40,6 +42,6 @@ package enum ChainEvent: Sendable {
     case conflictingFinality(FinalityConflict)
     /// The consensus client has chosen a branch that doesn't contain a block that it had finalized.
     case finalizedBlockAbandoned(number: UInt64)
-    /// A validator with a restored database has caught up, and may sign again (see `SigningGate`).
+    /// A suspended validator may sign again (see `SigningGate`).
     case signingResumed(head: UInt64)
 }

@@ -60,7 +60,7 @@ public struct EthConfiguration: HostConfiguration {
     package var buildsWithBlobs: Bool = false
     /// The time limit for building a block; nil for the default of `ChainUpdater.buildTime`.
     package var buildTime: Duration?
-    /// The store for the highest block that this validator may have signed. Call `SigningRecord.reconcile` before each
+    /// The store for the highest block that this validator may have signed. Apply the `SigningRule` before each
     /// start.
     package var signedHeight: (any SignedHeightStore)?
 

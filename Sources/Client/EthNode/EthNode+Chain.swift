@@ -35,7 +35,7 @@ extension EthNode {
         let job = ChainJob(
             updater: updater, genesis: configuration.genesis, networkID: configuration.networkID,
             senders: transactions.senders, unreadSenders: transactions.local.parked.unreadAddresses,
-            readsValidators: pieces != nil, signing: signing.activeRecord, signedHeight: configuration.signedHeight)
+            readsValidators: pieces != nil, signing: signing.nextWrite, signedHeight: configuration.signedHeight)
         node.run(work.name) { .chain(job.run(work)) }
     }
 
@@ -53,7 +53,7 @@ extension EthNode {
     mutating func chainJobCompleted(_ result: ChainJobResult) {
         guard let work = chain.finish() else { return }
         chain.record(work, result, transactions.pool, &node)
-        if let height = result.signedHeight { signing.recorded(height: height) }
+        signing.jobCompleted(result, chain, &node)
         if let gaps = result.gaps { sync.gaps = gaps }
         let former = chain.head.number
         chain.tip.apply(result.update, invalidatesState: work.invalidatesState)
@@ -83,6 +83,7 @@ extension EthNode {
             if let response = result.update.response { requestCompleted(response, for: requester, result) }
         case .change(_, let receiver): changeCompleted(result, for: receiver)
         case .state: stateAdvanced(result)
+        case .signingWrite: break
         case .openState:
             if let opened = result.opened { downloads.states.downloader.taskCompleted(opened, now: node.now) }
         }
@@ -164,7 +165,7 @@ extension ChainQueue.Work {
         switch self {
         case .download, .trusted: !postponesDownloads
         case .headers: false
-        case .pushed, .request, .state, .openState, .change, .closeGap: true
+        case .pushed, .request, .state, .openState, .change, .closeGap, .signingWrite: true
         }
     }
 
@@ -172,7 +173,7 @@ extension ChainQueue.Work {
     fileprivate var invalidatesState: Bool {
         switch self {
         case .state, .openState, .change, .headers: true
-        case .download, .trusted, .pushed, .request, .closeGap: false
+        case .download, .trusted, .pushed, .request, .closeGap, .signingWrite: false
         }
     }
 
@@ -192,6 +193,7 @@ extension ChainQueue.Work {
         case .state: "move the state on"
         case .openState: "begin to fetch a state"
         case .change: "change the chain"
+        case .signingWrite: "record the signed height"
         }
     }
 }

@@ -34,6 +34,7 @@ extension EthNode {
         case .development(let command): handle(command)
         case .allowSenders(let senders): transactions.allow(Set(senders), &node)
         case .awaitReady(let count, let receiver): transactions.readyLog.waiters.append((count, receiver))
+        case .resumeSigning(let receiver): signing.resume(for: receiver, chain, downloads.blocks, &node)
         case .historyStored:
             downloads.backfill.restart(now: node.now)
             recordsStored()

@@ -14,12 +14,12 @@ extension EthNode {
     ///
     /// - Returns: whether there were changes or requests.
     mutating func drainConsensus() -> Bool {
-        signing.update(head: chain.head, downloads.blocks, &node)
+        if signing.update(&chain, downloads.blocks, &node) { beginChainWork() }
         let hasChanged = node.updateConsensusView(
-            to: chain.tip, isSyncing: isSyncing, maySign: signing.isOpen, transactions.pool)
+            to: chain.tip, isSyncing: isSyncing, signing: signing, transactions.pool)
         let (requests, queries) = node.takeConsensusRequests()
         for request in requests { handle(request, from: .engine) }
-        for query in queries { query.perform(transactions.pool, chain.slowTransactions, &node) }
+        for query in queries { query.perform(transactions.pool, chain.slowTransactions, &signing, &node) }
         return hasChanged || !requests.isEmpty || !queries.isEmpty
     }
 
@@ -28,10 +28,7 @@ extension EthNode {
             if case .external(let receiver) = requester { node.reply(nil, to: receiver) }
             return node.emit(.sealingFailed(why))
         }
-        // This also stops an engine that ignores `maySign`.
-        if let why = signing.warning(head: chain.head.number), let refusal = request.refusalToSign(.refused(why)) {
-            return respond(refusal, to: requester)
-        }
+        if let refusal = signing.refusal(of: request, chain) { return respond(refusal, to: requester) }
         guard chain.enqueue(request, from: requester) else {
             if let refusal = request.refusal { respond(refusal, to: requester) }
             return

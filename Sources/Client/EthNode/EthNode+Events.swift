@@ -32,7 +32,7 @@ extension EthNode {
     private mutating func handle(_ event: SessionEvent) {
         switch event {
         case .joined(let peer, let status, let sentHead):
-            signing.peerJoined()
+            signing.peerJoined(head: chain.head.number)
             intake.join(peer.connection, now: node.now)
             downloads.peerJoined(peer, status, snap: node.hosts.snap.peer(peer.connection), now: node.now)
             let hasBlockGossip = peer.acceptsPushedBlocks || node.hosts.blocks.peer(peer.connection) != nil

@@ -57,7 +57,7 @@ public struct EthNode: CapabilityHosting {
                 random: random.fork())
             trusted.stallPatience *= timeoutScale
             sync = try SyncCoordinator(configuration, store, genesis: genesis.hash, head: head)
-            signing = try SigningGate(configuration, peering, store, head: head)
+            signing = try SigningGate(configuration, peering, store, head: head, now: now)
             let blocks = BlockDownloader(
                 genesis: genesis.hash, head: head, limits: .standard.scaled(by: timeoutScale), random: random.fork())
             downloads = Downloads(blocks: blocks, headers: trusted, states: StateSync())
@@ -67,7 +67,7 @@ public struct EthNode: CapabilityHosting {
             chain = try ChainQueue(
                 store, head: head,
                 finality: Finalities(safe: hosts.consensus.chain.safe, finalized: hosts.consensus.chain.finalized))
-            signing.hold(&hosts.consensus, at: chain.tip)
+            _ = hosts.consensus.updateView(to: chain.tip, isSyncing: false, signing: signing)
             chain.state.isUnfinished = try store.stateProgress() != nil
             transactions = Transactions(
                 configuration, head: head, localID: localID, random: random.fork(), now: now)

@@ -1,6 +1,5 @@
 public import EthNode
 public import KeyValue
-import NodeCore
 
 extension ChainNodeConfiguration {
     /// Keeps a validator from signing a height twice after its database was restored, rewound or lost (docs/guides/recovery.md).
@@ -12,8 +11,9 @@ extension ChainNodeConfiguration {
     ///   - directory: where to record the highest signed block. It must not be backed up or restored with the database.
     ///   - store: the node's database.
     ///   - resumeAfter: as `--miner.resume-after`: the operator's assurance that no node has a block above this number.
-    ///     It is ignored unless it is the number of the local head.
-    /// - Throws: if the file is damaged, can't be written, or is locked by another node with the same key.
+    ///     `NodeService.resumeSigning()` does the same for a running node.
+    /// - Throws: if the file is damaged or can't be written. With instant finality, also if another node with the same key
+    ///   has locked it.
     public mutating func keepSignedHeight(
         in directory: String, for store: any KeyValueStore, resumeAfter: UInt64? = nil
     )
@@ -21,10 +21,9 @@ extension ChainNodeConfiguration {
     {
         chain.signedHeight = nil
         do {
-            guard var files = try SignedHeightFiles(chain, store: store, database: "-") else { return }
-            let path = try files.prepare(directory)
-            guard try files.open(path) else { throw SignedHeightError(locked: path) }
-            try files.reconcile(isRestored: false, hasPeers: node.hasConfiguredPeers, newestBlock: resumeAfter)
+            let files = try SignedHeightFiles(
+                chain, store: store, at: [.directory(directory)], resumeAfter: resumeAfter)
+            if let files, files.record.isLocked { throw SignedHeightError(locked: files.locked[0]) }
             chain.signedHeight = files
         } catch {
             throw SignedHeightError(description: "\(error)")

@@ -23,7 +23,7 @@ import Synchronization
 public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReader, @unchecked Sendable {
     let database: OpaquePointer
     /// The database's directory.
-    let path: String
+    package let path: String
     let isReadOnly: Bool
     let columns: [Column: OpaquePointer]
     /// The column family `default`, which RocksDB requires. It stores the number of the last batch.

@@ -290,6 +290,20 @@ struct HeightAgreement: Sendable {
 
     // MARK: Votes
 
+    /// Returns the block that a message's author must have built or validated before signing it; nil if there is none,
+    /// or if it isn't known.
+    func subject(of verified: VerifiedMessage) -> Header? {
+        let digest: Hash32
+        switch verified {
+        case .proposal(let proposal, _): return proposal.prepares.isEmpty ? proposal.signed.content.block.header : nil
+        case .prepare(let prepare): digest = prepare.content.digest
+        case .commit(let commit): digest = commit.digest
+        case .roundChange: return nil
+        }
+        if case .proposal(let held, digest)? = heldProposal?.verified { return held.signed.content.block.header }
+        return current.candidate.flatMap { $0.digest == digest ? $0.block.header : nil }
+    }
+
     /// Handles a verified message from another validator.
     mutating func received(_ verified: VerifiedMessage, by author: Address) {
         guard author != address, phase != .decided else { return }

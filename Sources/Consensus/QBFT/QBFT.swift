@@ -121,6 +121,7 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
     public mutating func chainChanged(_ node: inout CapabilityContext<Self>) {
         // The head moves during sync. A running agreement continues until it does.
         guard agreement?.parent.hash == chain.head.hash else { return open(&node) }
+        if !chain.maySign, agreement?.isHeld == false { return open(&node) }
         guard chain.maySign, agreement?.isHeld == true else { return }
         agreement?.release()
         scheduleFirstRound(&node)
@@ -242,6 +243,9 @@ public struct QBFT: ManifestSigner, ValidatorMessaging, ConsensusPlugin {
         switch verdict {
         case .valid(let verified, let author):
             history.attendance.heard(author)
+            if author == producer, let header = agreement?.subject(of: verified) {
+                chain.reportOwnSignature(on: header)
+            }
             if entry.source.needsVerdict,
                 !queue.isRelayed(entry.message, step: entry.step, isStripped: entry.isStripped)
             {

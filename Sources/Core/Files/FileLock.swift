@@ -4,9 +4,11 @@ import StarlingLibC
 package final class FileLock: Sendable {
     private let file: OpenFile
 
-    /// Creates the file if necessary, and locks it. Returns nil if it is already locked.
-    package init?(_ path: String) throws(FileError) {
-        let descriptor: Int32 = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o644)
+    /// Locks a file. Returns nil if it is already locked.
+    ///
+    /// - Parameter isWritable: whether to create the file if necessary, and to allow `overwrite`.
+    package init?(_ path: String, isWritable: Bool = true) throws(FileError) {
+        let descriptor: Int32 = open(path, (isWritable ? O_RDWR | O_CREAT : O_RDONLY) | O_CLOEXEC, 0o644)
         guard descriptor >= 0 else { throw FileError(errno, path) }
         file = OpenFile(descriptor)
         guard flock(descriptor, LOCK_EX | LOCK_NB) != 0 else { return }

@@ -122,7 +122,7 @@ struct FieldTests {
         try Self.check(
             [false, true].map { .chain(.submit(Submission(batch: pooled, isRestored: $0, ReplyTo { _ in }))) })
         try Self.check([.chain(.submit(Submission(pooled[0], ReplyTo { _ in }))), .chain(.historyStored)])
-        try Self.check([.chain(.allowSenders([.zero]))])
+        try Self.check([.chain(.allowSenders([.zero])), .chain(.resumeSigning(ReplyTo { _ in }))])
         let account = PoolAccount(nonce: 3, balance: 5, isDelegated: true)
         let candidate = PoolCandidate(pooled[0], sender: DevAccounts.address(0), account: account)
         let check = Submission.Check(candidate, head: hash, fork: .prague)

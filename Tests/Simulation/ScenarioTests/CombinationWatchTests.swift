@@ -94,7 +94,7 @@ struct CombinationWatchTests {
         for (restoredAt, isExcused) in [([1: 10], true), ([1: 9], false), ([2: UInt64(10)], false)] {
             let violations = try violated("qbft,empty-block-period", restoredAt: restoredAt) {
                 $1.height = 10
-                if $0 == 1 { $1.healthProblems = [Standstill.resumeOption] }
+                if $0 == 1 { $1.healthProblems = [SigningStatus.command] }
             }
             #expect(violations == (isExcused ? [] : [.falseAlarm]))
         }

@@ -79,9 +79,7 @@ package struct ProcessCombination {
             for path in DataDirectory.signedHeights(in: layout.nodes[node].datadir) where kind == .backupElsewhere {
                 try FileManager.default.removeItem(atPath: path)
             }
-        case .resume(let node, let block):
-            await kill(node)
-            try await enforce(on: node, options: ["--miner.resume-after", "\(block)"])
+        case .resume(let node): try await call(node, "admin_resumeSigning", [])
         case .misbehave: throw Misstatement("only simulated nodes can misbehave")
         }
     }
@@ -101,12 +99,12 @@ package struct ProcessCombination {
     }
 
     /// Starts or kills a node as the faults require, and notifies it of the state of its links.
-    private mutating func enforce(on node: Int, options: [String] = []) async throws {
+    private mutating func enforce(on node: Int) async throws {
         guard !disruptions.fault(of: node).life.isDown else { return await kill(node) }
         try FaultReceiver.leave(layout.sheet(of: node, disruptions), in: layout.nodes[node].datadir)
         if let process = processes[node] { return process.send(FaultReceiver.signal) }
         processes[node] = try NodeProcess(
-            executable: executable, arguments: layout.arguments(of: node) + options, log: layout.nodes[node].log)
+            executable: executable, arguments: layout.arguments(of: node), log: layout.nodes[node].log)
     }
 
     private mutating func kill(_ node: Int) async {

@@ -90,7 +90,9 @@ struct ClusterMember {
         await kill()
         (state, retryAt) = (.stopped, nil)
         if wanted == .wiped { lastHeight = 0 }
-        let paths = [datadir + "/chain", datadir + "/transactions"] + DataDirectory.signedHeights(in: datadir)
+        let paths =
+            ["/chain", "/transactions", DataDirectory.databaseMarker].map { datadir + $0 }
+            + DataDirectory.signedHeights(in: datadir)
         for path in paths where wanted == .wiped && access(path, F_OK) == 0 {
             do { try FileManager.default.removeItem(atPath: path) } catch {
                 throw .folder("\(path) can't be removed: \(error.localizedDescription)")

@@ -238,7 +238,7 @@ struct SealingOptions: ParsableArguments {
     @Option(
         "miner.resume-after", value: "block",
         help:
-            "Let a restored validator sign again if its head is this block. It forks the chain if any node has a later one."
+            "Let a waiting validator sign if no node has a block after this one. Prefer 'validators resume', which acts once."
     )
     var resumeBlock: UInt64?
 

@@ -50,7 +50,9 @@ struct NodeRun {
         signerPath =
             sealing.key ?? (setup.signer?.publicKey == setup.node.node.key.publicKey ? command.peers.nodekey : nil)
         http = command.http
-        accessSecret = try http.secretFile.map { try EngineSecret.read(UserPath.expandingTilde($0)) }
+        let secretPath = http.secretFile.map(UserPath.expandingTilde)
+        let isNewSecret = secretPath.map { !FileManager.default.fileExists(atPath: $0) } ?? false
+        accessSecret = try secretPath.map { try EngineSecret.read($0) }
         webSocket = command.webSocket
         (engine, transports) = (command.engine, command.transports)
         faults = command.clusterMember.flatMap {
@@ -63,6 +65,11 @@ struct NodeRun {
         (states, sharing, network) = (command.history.states, command.sharing, command.network)
         log = command.log.makeLog()
         if let warning = command.database.warning { log.logger.warning("\(warning)") }
+        if let secretPath, isNewSecret, RocksStore.isPresent(at: setup.chainFolder) {
+            log.logger.warning(
+                "generated a new JSON-RPC secret in \(secretPath), so any earlier tokens are invalid; issue new ones, or restore the former file"
+            )
+        }
         ports = command.ports
         torrents = command.usesTorrents ? try command.torrent.settings(isServer: true) : nil
     }
@@ -171,9 +178,13 @@ struct NodeRun {
             path: setup.chainFolder, columns: NodeCore.columns + setup.chain.columns, options: database
         ) { [log] in log.logger.info("\($0)") }
         folder.warn = { [log] in log.logger.warning("\($0)") }
+        let wasPresent = try folder.isPresent()
         let store = try folder.open(isStopped: { signals.wasCaught }) { [log] error in
             log.storeChanged(error)
             if let error, !error.isTemporary { signals.requestShutdown() }
+        }
+        if let warning = NodeFiles(directory: setup.folder).checkDatabase(wasPresent: wasPresent) {
+            folder.warn(warning)
         }
         store?.readFailures.observe { [log] in log.logger.error("\(counted($1, "read")) failed: \($0.withRepairHint)") }
         store?.writeStalls.observe { [log] lost in

@@ -65,7 +65,7 @@ struct NodeSetup {
         transactionFile = folder + "/transactions"
         let peers = command.peers
         let password = try command.sealing.password.read()
-        let key = try Self.key(peers, folder: folder, password: password)
+        let (key, keyWarning) = try Self.key(peers, folder: folder, password: password)
         signer = try Self.sealingKey(command, network, nodeKey: key, password: password)
         let choice = try ConsensusChoice(
             network, key: signer, executor: try command.executor(of: network),
@@ -104,8 +104,8 @@ struct NodeSetup {
         let merge: String? = try Self.mergeWarning(network, choice, hasChain: RocksStore.isPresent(at: chainFolder))
         warnings =
             [
-                (peers.nodekey ?? peers.nodekeyhex) == nil ? NodeFiles(directory: folder).check(key) : nil,
-                merge, Self.bootnodeWarning(peers, configuration.node), command.programs.warning(for: choice.consensus),
+                keyWarning, merge, Self.bootnodeWarning(peers, configuration.node),
+                command.programs.warning(for: choice.consensus),
                 command.usesTorrents && admission?.summary != nil && admission?.rules.networks == nil
                     ? Self.openTorrentPortWarning : nil,
             ]
@@ -218,10 +218,15 @@ struct NodeSetup {
         return verifier
     }
 
-    private static func key(_ options: PeerOptions, folder: String, password: [UInt8]?) throws -> PrivateKey {
-        if let text = options.nodekeyhex { return try KeyFile.parse(text, from: "--nodekeyhex") }
-        if let path = options.nodekey { return try KeyFile.read(path, password: password) }
-        return try KeyFile.readOrMake(folder + "/nodekey", work: options.minNodeIDWork, password: password)
+    private static func key(_ options: PeerOptions, folder: String, password: [UInt8]?) throws -> (
+        key: PrivateKey, warning: String?
+    ) {
+        if let text = options.nodekeyhex { return (try KeyFile.parse(text, from: "--nodekeyhex"), nil) }
+        if let path = options.nodekey { return (try KeyFile.read(path, password: password), nil) }
+        let files = NodeFiles(directory: folder)
+        let isNew = !files.hasKey
+        let key = try KeyFile.readOrMake(folder + "/nodekey", work: options.minNodeIDWork, password: password)
+        return (key, files.check(key, isNew: isNew))
     }
 
     private static func reputationTable(_ path: String) throws -> ReputationTable {
@@ -317,7 +322,7 @@ extension NodeSetup {
         var random = SystemRandomNumberGenerator()
         let password = try command.sealing.password.read()
         let isKeyGiven = peers.nodekey != nil || peers.nodekeyhex != nil
-        let key = isKeyGiven ? try key(peers, folder: "", password: password) : PrivateKey.generate(using: &random)
+        let key = isKeyGiven ? try key(peers, folder: "", password: password).key : PrivateKey.generate(using: &random)
         if let path = command.sealing.key { _ = try KeyFile.read(path, password: password) }
         let choice = try ConsensusChoice(network, key: nil)
         _ = try command.engine.isWanted(try trust(command.following, choice, network))

@@ -220,12 +220,13 @@ struct ChainContext: Sendable {
     /// Updates the engine's view of the chain and the pool, and notifies the engine if the chain has changed.
     ///
     /// - Returns: whether the chain has changed, or the engine had requests for `ValidatorRelay`.
-    mutating func updateConsensusView(to tip: ChainTip, isSyncing: Bool, maySign: Bool, _ pool: TransactionPool) -> Bool
+    mutating func updateConsensusView(to tip: ChainTip, isSyncing: Bool, signing: SigningGate, _ pool: TransactionPool)
+        -> Bool
     {
         updateConsensusView(of: pool)
         // Messages that were postponed under the old view must be resumed under the new one.
         let hadRequests = hosts.performValidatorRequests(&kernel)
-        guard hosts.consensus.updateView(to: tip, isSyncing: isSyncing, maySign: maySign) else { return hadRequests }
+        guard hosts.consensus.updateView(to: tip, isSyncing: isSyncing, signing: signing) else { return hadRequests }
         notifyConsensus(.chainChanged, pool)
         hosts.withValidators(&kernel) {
             $0.chainChanged(head: tip.head.hash, finalized: tip.finality.finalized?.number ?? 0, &$1)

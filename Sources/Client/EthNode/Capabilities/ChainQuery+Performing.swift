@@ -2,10 +2,13 @@ import Chain
 import Consensus
 import Execution
 import Gossip
+import SansIO
 import Sync
 
 extension ChainQuery {
-    func perform(_ pool: TransactionPool, _ slow: SlowTransactions, _ node: inout ChainContext) {
+    func perform(
+        _ pool: TransactionPool, _ slow: SlowTransactions, _ signing: inout SigningGate, _ node: inout ChainContext
+    ) {
         switch self {
         case .fetch(let hash, let replies): node.withBranches { $0.fetch(hash, replies: replies, &$1) }
         case .transactions:
@@ -13,6 +16,8 @@ extension ChainQuery {
             var candidates = pool.candidates(after: node.head).filter { takesBlobs || $0.transaction.type != .blob }
             slow.removePostponed(from: &candidates, now: node.now)
             node.notifyConsensus(.listed(candidates), pool)
+        case .ownSignature(let header):
+            signing.inspect(header, now: node.now, unixTime: node.unixTime.unixSeconds) { true }
         }
     }
 }

@@ -37,16 +37,19 @@ extension ConsensusHosting {
     /// Updates the engine's view of the chain.
     ///
     /// - Returns: whether the view has changed. The caller must then send `chainChanged`.
-    package mutating func updateView(to tip: ChainTip, isSyncing: Bool, maySign: Bool = true) -> Bool {
+    package mutating func updateView(to tip: ChainTip, isSyncing: Bool, signing: SigningGate? = nil) -> Bool {
+        let maySign = signing?.isOpen ?? true
+        let isSuspended = signing?.isSuspended ?? false
         var port = chain
         guard
             port.head.hash != tip.head.hash || port.isDownloading != isSyncing || port.maySign != maySign
+                || port.isSuspended != isSuspended
                 || port.finalized?.hash != tip.finality.finalized?.hash || port.safe?.hash != tip.finality.safe?.hash
         else { return false }
         port.head = tip.head
         port.isSyncing = isSyncing || !maySign
         port.maySign = maySign
-        if maySign { port.isRecovering = false }
+        port.isSuspended = isSuspended
         port.onlyAwaitsEvidence = !isSyncing && !maySign
         (port.safe, port.finalized) = (tip.finality.safe, tip.finality.finalized)
         chain = port

@@ -21,8 +21,8 @@ struct ChainJob: Sendable {
     let unreadSenders: [Address]
     /// Whether to read the validators after a new head, for `PieceRelay`.
     var readsValidators: Bool = false
-    /// The validator's signed height, if this job must record it (`SigningGate.activeRecord`).
-    var signing: SigningRecord?
+    /// Nil unless the node records its validator's signed height.
+    var signing: SigningWrite?
     var signedHeight: (any SignedHeightStore)?
 
     var importer: ChainImporter { updater.importer }
@@ -53,6 +53,7 @@ struct ChainJob: Sendable {
         case .request(let request, _): result.update = updater.perform(request)
         case .openState(let task): result.opened = task.run(on: store)
         case .change(let change, _): apply(change, &result)
+        case .signingWrite: break
         case .state:
             let advance = importer.advanceState(now: now)
             (result.update, result.stateEnd) = (ChainUpdate(advance.outcome, in: store), advance.end)
@@ -79,17 +80,11 @@ struct ChainJob: Sendable {
 
     /// Records the height of a built block, a validated proposal or a new head, before the engine sees it and can sign.
     private func recordSignedHeight(after work: ChainQueue.Work, _ result: inout ChainJobResult) {
-        let height: UInt64? =
-            switch result.update.response {
-            case .built(let built, _): built.block.number
-            case .judged(let block, let error): error?.exceedsVotingLimits == false ? nil : block.number
-            default: result.outcome.newHead?.number
-            }
-        guard let signing, let height, height > signing.height else { return }
+        let height = result.update.response?.signable?.number ?? result.outcome.newHead?.number
         do throws(StorageError) {
-            try SigningRecord(height: height).write(to: store.store, and: signedHeight)
-            result.signedHeight = height
+            result.signingRecord = try signing?.perform(height: height, in: store.store, and: signedHeight)
         } catch {
+            if case .signingWrite = work { result.signingFailure = error }
             // A new head isn't undone. The next request to build or validate retries the write, and reports the error.
             guard case .request(let request, _) = work, let refusal = request.refusalToSign(.storage(error)) else {
                 return
@@ -160,8 +155,10 @@ struct ChainJobResult: Sendable {
     var accounts: [Address: PoolAccount] = [:]
     /// The validators after the new head, if they were read.
     var validators: [Address]?
-    /// The height that the job has added to the `SigningRecord`.
-    var signedHeight: UInt64?
+    /// The record that the job has written, if any.
+    var signingRecord: SigningRecord?
+    /// Why `ChainQueue.Work.signingWrite` has failed.
+    var signingFailure: StorageError?
     /// The block that the state has reached; nil if there is no state.
     var state: Result<BlockID?, StorageError> = .success(nil)
     /// The result of `ChainQueue.Work.change`.

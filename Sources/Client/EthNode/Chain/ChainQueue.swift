@@ -33,6 +33,8 @@ struct ChainQueue: Sendable {
         case openState(StateTask)
         /// A change that the user of a development chain has requested.
         case change(DevelopmentChange, ChangeReceiver)
+        /// Only performs the `SigningWrite`, as every job does.
+        case signingWrite
 
         /// Whether the work must not overlap with indexing: it may replace the indexes, or change a block's data
         /// without changing its hash.
@@ -41,7 +43,7 @@ struct ChainQueue: Sendable {
         fileprivate var executesPeersBlocks: Bool {
             switch self {
             case .download, .pushed, .state: true
-            case .trusted, .headers, .request, .openState, .change, .closeGap: false
+            case .trusted, .headers, .request, .openState, .change, .closeGap, .signingWrite: false
             }
         }
 
@@ -49,7 +51,7 @@ struct ChainQueue: Sendable {
         fileprivate var completesOldBlocks: Bool {
             switch self {
             case .closeGap, .state: true
-            case .download, .headers, .trusted, .pushed, .request, .openState, .change: false
+            case .download, .headers, .trusted, .pushed, .request, .openState, .change, .signingWrite: false
             }
         }
     }
@@ -80,6 +82,8 @@ struct ChainQueue: Sendable {
     private var slowBlocks: SlowBlocks = .init()
     /// The first pair of conflicting final blocks that the node has seen since it started.
     private(set) var conflict: FinalityConflict?
+    /// The Unix time at which the node has last seen a block of a conflicting branch.
+    private(set) var conflictSeen: Instant?
     /// Whether the node is stopping, and therefore rejects external requests.
     private(set) var isClosed = false
     private(set) var running: Work?
@@ -120,6 +124,8 @@ struct ChainQueue: Sendable {
 
     mutating func enqueue(closeGap numbers: Range<UInt64>) { local.append(.closeGap(numbers)) }
 
+    mutating func enqueueSigningWrite() { local.append(.signingWrite) }
+
     mutating func enqueue(_ change: DevelopmentChange, for receiver: ChangeReceiver) {
         local.append(.change(change, receiver))
     }
@@ -142,7 +148,8 @@ struct ChainQueue: Sendable {
             switch work {
             case .request(_, .external(let receiver)): replies.append(receiver.reply(nil))
             case .change(_, let receiver): replies.append(receiver.reply(nil))
-            case .request, .download, .headers, .trusted, .pushed, .state, .openState, .closeGap: return false
+            case .request, .download, .headers, .trusted, .pushed, .state, .openState, .closeGap, .signingWrite:
+                return false
             }
             return true
         }
@@ -200,7 +207,9 @@ struct ChainQueue: Sendable {
             }
         }
         if let number = result.outcome.abandonedFinalized { node.emit(.finalizedBlockAbandoned(number: number)) }
-        guard node.configuration.trust == nil, conflict == nil, let found = result.outcome.conflict else { return }
+        guard node.configuration.trust == nil, let found = result.outcome.conflict else { return }
+        conflictSeen = node.unixTime
+        guard conflict == nil else { return }
         conflict = found
         node.emit(.conflictingFinality(found))
     }

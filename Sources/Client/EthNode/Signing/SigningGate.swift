@@ -1,118 +1,172 @@
-import Chain
-import Consensus
-import DevP2P
-import EthCrypto
-import KeyValue
+package import Chain
 package import NodeCore
-import NodeRecord
 import Primitives
-import SansIO
-import Storage
-import Sync
+package import SansIO
 
-/// Keeps a consensus engine from signing until its node has caught up. Once open, it stays open.
-///
-/// After every start, the validator briefly waits for its peers, and for the blocks that they claim to have. Only valid blocks
-/// extend that wait. After a rollback of its database, it also waits without a time limit for `SigningRecord.Evidence`.
-struct SigningGate: Sendable {
-    /// How long to wait for peers to connect.
-    private static let connectTime: Duration = .seconds(3)
-    /// How long a peer that claims a better chain may take to deliver a block of it.
-    private static let proofTime: Duration = .seconds(8)
+/// Keeps a consensus engine from signing until the `StartupWait` is over, and the chain has the evidence that `SigningRule`
+/// has asked for. It also keeps the record that chain jobs write.
+package struct SigningGate: Sendable {
+    /// What the node knows of its chain and its peers.
+    package struct View: Sendable {
+        let head: SigningRule.Head
+        let peers: [SigningStatus.Peer]
+        let now: Instant
+        let unixTime: UInt64
 
+        package init(head: SigningRule.Head, peers: [SigningStatus.Peer], now: Instant, unixTime: UInt64) {
+            self.head = head
+            self.peers = peers
+            self.now = now
+            self.unixTime = unixTime
+        }
+    }
+
+    /// Nil unless the node is a validator that records its signed height.
     private var record: SigningRecord?
-    private var staticPeers: [PublicKey] = []
-    private var timeoutScale: Int = 1
-    private var isOnlyValidator: Bool = false
-    private var hasHadPeer: Bool = false
-    private let firstHead: UInt64
-    /// The Unix time of the node's start, in seconds.
-    private var startedAt: UInt64?
-    /// The number of the head, and when it became the head.
-    private var progress: (head: UInt64, since: Instant)?
-    private var isCatchingUp: Bool = false
-    private(set) var deadline: Instant?
+    /// The record on disk.
+    private var written: SigningRecord?
+    private var requested: SigningRecord?
+    private var startup: StartupWait
+    private var hasHadPeer: Bool
+    /// Without instant finality a competing block is only a reorg, so an empty database may start a new chain.
+    private let mayStartOver: Bool
+    /// The highest block that the engine has been given to sign since the start.
+    private var highest: UInt64 = 0
+    /// Nil without instant finality.
+    private var ownBlocks: OwnBlocks?
+    /// The block on which another node has put this key's signature.
+    private var foreignBlock: UInt64?
 
-    init(_ configuration: EthConfiguration, _ node: NodeConfiguration?, _ store: ChainStore, head: ChainHead)
-        throws(StorageError)
+    /// - Parameter node: nil for a node that doesn't sign.
+    package init(_ record: SigningRecord?, _ node: NodeConfiguration?, isFinalAtOnce: Bool, head: UInt64, now: Instant)
     {
-        firstHead = head.number
-        guard let producer = configuration.producer, let node else { return }
-        record = try SigningRecord.read(from: store.store)
-        hasHadPeer = record?.height ?? 0 > 0
-        staticPeers = node.staticPeers.map(\.publicKey)
-        timeoutScale = node.timeoutScale
-        isCatchingUp = hasHadPeer || node.hasConfiguredPeers
-        isOnlyValidator =
-            isRecovering && (try? configuration.rules.producers(after: head, chain: store))?.all == [producer]
+        self.record = record
+        written = record
+        hasHadPeer = record.map { $0.height > 0 || $0.awaited != .unneeded } ?? false
+        startup = StartupWait(node, head: head, hasHadPeer: hasHadPeer)
+        mayStartOver = !isFinalAtOnce && head == 0
+        if let record, isFinalAtOnce { ownBlocks = OwnBlocks(above: max(record.height, head), since: now) }
     }
 
-    /// Whether the validator awaits evidence after a rollback of its database.
-    var isRecovering: Bool { record?.awaited ?? .unneeded != .unneeded }
-    var isOpen: Bool { !isCatchingUp && !isRecovering }
+    /// Whether the validator waits without a time limit.
+    package var isSuspended: Bool { record.map { $0.isLocked || $0.awaited != .unneeded } ?? false }
+    package var isOpen: Bool { startup.isOver && !isSuspended }
+    var deadline: Instant? { startup.deadline }
 
-    /// The record that chain jobs advance; nil if there is nothing to record.
-    var activeRecord: SigningRecord? { hasHadPeer && !isRecovering ? record : nil }
+    // MARK: The record
 
-    var metric: NamedMetric {
-        .gauge(
-            "consensus_signing_suspended", "1 while a restored validator waits before it signs.", isRecovering ? 1 : 0)
+    /// The write of the next chain job; nil if there is no record to keep.
+    package var nextWrite: SigningWrite? {
+        guard let record, !record.isLocked else { return nil }
+        return SigningWrite(record: record, written: written, advances: hasHadPeer && !isSuspended)
     }
 
-    /// Initializes the engine's view of the chain, so that it starts without permission to sign if the gate is closed.
-    func hold(_ engine: inout any ConsensusHosting, at tip: ChainTip) {
-        _ = engine.updateView(to: tip, isSyncing: false, maySign: isOpen)
-        engine.chain.isRecovering = isRecovering
+    /// Returns true once for each change of the record that no job has written. If that write fails, later jobs repeat it.
+    package mutating func takeWriteRequest() -> Bool {
+        guard record != written, record != requested else { return false }
+        requested = record
+        return true
     }
 
-    mutating func peerJoined() { hasHadPeer = true }
-
-    mutating func recorded(height: UInt64) { record?.height = height }
-
-    mutating func update(head: ChainHead, _ downloader: BlockDownloader, _ node: inout ChainContext) {
-        guard !isOpen else { return }
-        let start = startedAt ?? node.unixTime.unixSeconds
-        let since = progress.flatMap { $0.head == head.number ? $0.since : nil } ?? node.now
-        startedAt = start
-        progress = (head.number, since)
-        let peers = node.members
-        let ahead = peers.filter(downloader.claimsBetterChain).map(\.publicKey)
-        let isConnected = !peers.isEmpty && staticPeers.allSatisfy(peers.map(\.publicKey).contains)
-        // The extra second allows for blocks that are accepted a second before their timestamp.
-        let hasNewBlock = head.number > firstHead && head.timestamp > start + 1
-
-        let end = since + (ahead.isEmpty ? Self.connectTime : Self.proofTime) * timeoutScale
-        // The first peer to connect could be anybody, so without static peers only a node at genesis skips the wait.
-        let hasHeardAll = isConnected && (!staticPeers.isEmpty || firstHead == 0)
-        if hasNewBlock || hasHeardAll && ahead.isEmpty || end <= node.now { isCatchingUp = false }
-        deadline = isCatchingUp ? end : nil
-
-        guard let record, isRecovering else { return }
-        // If this node is the only validator, nobody else can seal a new block. It then relies on its static peers: it
-        // must have caught up with them, and have received later blocks.
-        let isLevel = !staticPeers.isEmpty && isConnected && !ahead.contains(where: staticPeers.contains)
-        let isProven =
-            record.awaited != .newBlock || head.timestamp > record.restoredAt &+ 1
-            || isOnlyValidator && isLevel && head.number > firstHead
-        guard isProven, head.number >= record.height else { return }
-        self.record?.awaited = .unneeded
-        node.emit(.signingResumed(head: head.number))
+    package mutating func peerJoined(head: UInt64) {
+        hasHadPeer = true
+        cover(head)
     }
 
-    /// Returns a warning that names the evidence that the validator awaits; nil if it isn't recovering.
-    func warning(head: UInt64) -> String? {
-        guard let record, isRecovering else { return nil }
+    /// Called after a chain job.
+    ///
+    /// - Parameters:
+    ///   - written: the record that the job has written, if any.
+    ///   - signable: the block that the job has built or validated, if any.
+    package mutating func jobCompleted(written: SigningRecord?, signable: Header?, head: UInt64) {
+        // The record may have changed while the job ran. That must not undo what the job has added.
+        if let written, let height = record?.height, written.height > self.written?.height ?? 0 {
+            record?.height = max(height, written.height)
+        }
+        self.written = written ?? self.written
+        if let signable {
+            highest = max(highest, signable.number)
+            ownBlocks?.add(signable)
+        }
+        ownBlocks?.exempt(upTo: head)
+        cover(head)
+    }
+
+    /// Raises the record to all that a peer can get from this node.
+    private mutating func cover(_ head: UInt64) {
+        guard hasHadPeer, !isSuspended, let height = record?.height else { return }
+        record?.height = max(height, head, highest)
+    }
+
+    // MARK: Waiting
+
+    /// - Returns: whether the validator has stopped being suspended.
+    package mutating func update(_ view: View) -> Bool {
+        startup.update(view)
+        guard let record, isSuspended, !record.isLocked, foreignBlock == nil else { return false }
+        let hasNewBlock = view.head.isNewer(than: record.since)
+        let hasCaughtUp = view.head.number >= record.height && (record.awaited != .newBlock || hasNewBlock)
+        // A running chain has passed the operator's block by now. Its new blocks show that this node is current.
+        let isAssured = record.resumeAfter.map { $0 == view.head.number || $0 < view.head.number && hasNewBlock }
+        guard hasCaughtUp || startup.isOver && (isAssured == true || mayStartOver) else { return false }
+        reopen(at: view)
+        return true
+    }
+
+    /// The operator's override: lowers the record to the head, unless the node knows of later blocks.
+    package mutating func resume(_ view: View) -> SigningStatus {
+        let outcome: SigningStatus.Outcome =
+            switch record {
+            case nil: .noRecord
+            case let record? where record.isLocked: .locked
+            case _ where !isSuspended: .notWaiting
+            case _ where view.peers.contains(where: \.isAhead): .behind
+            case _: startup.isOver ? .resumed : .starting
+            }
+        let status = SigningStatus(outcome: outcome, signed: record?.signed, head: view.head.number, peers: view.peers)
+        if outcome == .resumed { reopen(at: view) }
+        return status
+    }
+
+    private mutating func reopen(at view: View) {
+        let height = max(view.head.number, highest)
+        record = record.map { SigningRecord(owner: $0.owner, height: height) }
+        foreignBlock = nil
+        // Votes for the next block that were made before now may still be under way.
+        ownBlocks = ownBlocks.map { _ in OwnBlocks(above: max(view.head.number &+ 1, height), since: view.now) }
+    }
+
+    /// Suspends the validator if a block has a signature of its key that this node hasn't made.
+    ///
+    /// - Parameter isSigned: whether the key has signed the block. It is called only for new blocks of other nodes.
+    package mutating func inspect(_ header: Header, now: Instant, unixTime: UInt64, isSigned: () -> Bool) {
+        guard let record, !record.isLocked, let ownBlocks else { return }
+        let isForeign = ownBlocks.isForeign(header, now: now, unixTime: unixTime)
+        // Only a block without this key's signature may end the wait for the other validators.
+        let wouldEndWait = record.awaited == .newBlock && SigningRule.Head(header).isNewer(than: record.since)
+        guard isForeign || wouldEndWait, isSigned() else { return }
+        // The record lacks what the other node signs, so a restart doesn't end the wait.
+        self.record?.awaited = .newBlock
+        self.record?.since = max(record.since, header.timestamp)
+        guard isForeign else { return }
+        foreignBlock = foreignBlock ?? header.number
+        self.record?.resumeAfter = nil
+    }
+
+    /// Returns what the validator waits for, and the remedy; nil unless it is suspended.
+    package func warning(head: UInt64) -> String? {
+        guard let record, isSuspended else { return nil }
+        if record.isLocked { return SigningStatus.lockWarning }
+        let command = "run 'starling \(SigningStatus.command) --datadir DIR'"
+        if let foreignBlock {
+            return "another node has signed block \(foreignBlock) with this validator's key, so this one has stopped "
+                + "signing; stop one of the two, and if the remaining one doesn't sign, \(command) for it"
+        }
         let evidence =
             head < record.height
             ? "peers supply block \(record.height), which its key may have signed"
-            : "a new block from its peers shows that it is current"
-        return "this validator's database was restored, rewound or lost, so it doesn't sign until \(evidence); "
-            + "if no node has a block after \(head), restart with \(Standstill.resumeOption) \(head)"
-    }
-}
-
-extension NodeConfiguration {
-    package var hasConfiguredPeers: Bool {
-        !staticPeers.isEmpty || discoveryEnabled && !bootnodes.isEmpty || peerSources != PeerSourceOptions()
+            : "the other validators seal a new block"
+        return "this validator's database may lack blocks that its key has signed, so it doesn't sign until "
+            + "\(evidence); if no node has a block after \(head), \(command), or restart with --miner.resume-after \(head)"
     }
 }

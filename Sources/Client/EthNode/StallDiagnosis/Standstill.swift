@@ -54,7 +54,7 @@ public struct Standstill: Sendable {
         package var stalledTransactions: String?
         /// The warning about a stage of the sync without progress; nil if there is none.
         package var stalledSync: String?
-        /// The warning of a restored validator that may not sign yet (see `SigningGate`); nil if there is none.
+        /// The warning of a validator that may not sign (see `SigningGate`); nil if there is none.
         package var awaitedEvidence: String?
         /// The only enabled discovery version, such as `discv5`; nil if all or none are enabled.
         public var onlyDiscovery: String?
@@ -97,8 +97,6 @@ public struct Standstill: Sendable {
 
     /// Part of the warning of a node whose key isn't in the validator set. Simulations match it during a key rotation.
     package static let awaitsVote: String = "so this node seals nothing until they vote it in"
-    /// The option that the warning of a restored validator names.
-    package static let resumeOption: String = "--miner.resume-after"
     private static let gracePeriod = Duration.seconds(60)
     private static let repeatInterval = Duration.seconds(300)
     /// The maximum difference between a valid timestamp and the clock, in seconds.

@@ -138,7 +138,7 @@ extension ProgramConsensus {
     private var ownKey: PrivateKey {
         get throws(ProgramFault) {
             guard let key else { throw ProgramFault("this node has no validator key (--mine, --miner.key)") }
-            guard !chain.isRecovering else {
+            guard !chain.isSuspended else {
                 throw ProgramFault("this validator was restored, and signs nothing until it is current")
             }
             return key

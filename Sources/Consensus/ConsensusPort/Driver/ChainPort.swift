@@ -6,7 +6,7 @@ public import Storage
 /// A consensus engine's interface to the node's chain: the chain's current state, and requests to change it.
 ///
 /// The methods only queue requests. The node executes them in order after the engine's handler returns, and calls
-/// `chainResponded` for each except `reportFailure`, `fetch` and `listTransactions`.
+/// `chainResponded` for each except the reports, `fetch` and `listTransactions`.
 public struct ChainPort: Sendable {
     /// The head of the canonical chain.
     public package(set) var head = ChainHead(hash: Hash32(), header: Header(), totalDifficulty: .zero)
@@ -16,15 +16,15 @@ public struct ChainPort: Sendable {
     public package(set) var finalized: ChainHead?
     /// Whether the node is downloading missing blocks, or `maySign` is false. Don't produce blocks while it is true.
     public package(set) var isSyncing = false
-    /// False after startup, until a validator has confirmed that it is up to date. After a restore that can take
-    /// indefinitely long, and `build` and `judge` fail. Sign nothing meanwhile, but keep relaying. Once true, it stays
-    /// true.
+    /// False after startup, until a validator has confirmed that it is up to date, and again if another node signs with
+    /// its key. After a restore that can take indefinitely long, and `build` and `judge` fail. Sign nothing meanwhile,
+    /// but keep relaying.
     public package(set) var maySign: Bool = true
     /// Whether the node is downloading missing blocks.
     public var isDownloading: Bool { isSyncing && !onlyAwaitsEvidence }
     package var onlyAwaitsEvidence: Bool = false
-    /// Whether `maySign` is false because of a restore.
-    package var isRecovering: Bool = false
+    /// Whether `maySign` is false without a time limit.
+    package var isSuspended: Bool = false
     /// Whether the pool has executable transactions.
     public package(set) var hasTransactions = false
     /// The block and state store. Read it in jobs.
@@ -90,6 +90,10 @@ public struct ChainPort: Sendable {
 
     /// Reports to the operator why this node can't produce a block.
     public mutating func reportFailure(_ why: String) { requests.append(.reportFailure(why)) }
+
+    /// Reports a verified proposal or vote from a peer that this validator's own key has signed. If the block is new, and
+    /// wasn't built or judged through this port, another node uses the key: with instant finality, `maySign` becomes false.
+    public mutating func reportOwnSignature(on header: Header) { queries.append(.ownSignature(header)) }
 
     /// Reports a missing handler, once per handler.
     mutating func reportMissing(_ hook: String, after event: String) {

@@ -50,6 +50,8 @@ public indirect enum ChainResponse: Sendable {
 package enum ChainQuery: Sendable {
     case fetch(Hash32, replies: Bool)
     case transactions
+    /// A peer has sent a proposal or a vote for this block, signed with this validator's key. There is no callback.
+    case ownSignature(Header)
 }
 
 extension ChainResponse {

@@ -219,6 +219,10 @@ extension RunningNode: NodeAccess {
         do throws(NodeServiceError) { try await service.send(command) } catch { throw .failed("\(error)") }
     }
 
+    package func resumeSigning() async throws(RPCError) -> SigningStatus {
+        do throws(NodeServiceError) { return try await service.requestSigning() } catch { throw .failed("\(error)") }
+    }
+
     package func addPeer(_ node: NodeReference) async throws(RPCError) {
         do throws(NodeServiceError) { try await service.addPeer(node) } catch { throw .failed("\(error)") }
     }

@@ -97,6 +97,9 @@ package protocol NodeAccess: Sendable {
     func readKernel<Value: Sendable>(_ body: @Sendable (NodeCore) -> Value) async throws(RPCError) -> Value
 
     func send(_ command: KernelCommand) async throws(RPCError)
+
+    /// Asks a waiting validator to sign again (admin_resumeSigning).
+    func resumeSigning() async throws(RPCError) -> SigningStatus
 }
 
 // Default implementations for test nodes, which have a small pool, no peers and no bad blocks.
@@ -116,6 +119,8 @@ extension NodeAccess {
     }
 
     package func send(_ command: KernelCommand) async throws(RPCError) { throw .failed("this node has no peers") }
+
+    package func resumeSigning() async throws(RPCError) -> SigningStatus { throw .failed("this node doesn't sign") }
 
     package func followChain(_ changed: @Sendable () -> Void) async {}
     package func readyTransactions(after count: UInt64?) async -> ReadyTransactions { ReadyTransactions(count: 0) }

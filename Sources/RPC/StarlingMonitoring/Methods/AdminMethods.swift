@@ -69,6 +69,11 @@ extension RPCMethod {
             try await context.node.apply(.lift(try await context.node.target(try arguments.text(0))))
             return true
         },
+        RPCMethod(
+            "admin_resumeSigning", [],
+            "Lets a waiting validator sign, unless a peer has later blocks. Returns the `outcome` and the known heights.",
+            changesNode: true
+        ) { (context, _) async throws(RPCError) in try await context.node.resumeSigning().json },
         RPCMethod("admin_datadir", [], "Returns the data directory, or null if the chain is in memory.") {
             (context, _) async throws(RPCError) in
             .optional(context.node.profile.databaseFolder) { folder in

@@ -21,8 +21,8 @@ package struct CombinationRun {
         case backUp(node: Int)
         /// Replaces the database of a stopped node.
         case restore(node: Int, Restoration)
-        /// Restarts a validator with `--miner.resume-after`.
-        case resume(node: Int, after: UInt64)
+        /// `admin_resumeSigning`. The node may refuse.
+        case resume(node: Int)
         /// Turns a node into a faulty validator, or into a keyless relay if it has no validator key.
         case misbehave(node: Int)
     }
@@ -168,8 +168,7 @@ package struct CombinationRun {
         else { return }
         for node in state.honest {
             guard let reading = sample.readings[node], reading.height == newest, reading.isSuspended else { continue }
-            actions.append(.resume(node: node, after: newest))
-            voted.remove(node)
+            actions.append(.resume(node: node))
         }
     }
 

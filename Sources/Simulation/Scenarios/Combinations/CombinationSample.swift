@@ -35,8 +35,8 @@ package struct CombinationSample: Sendable {
             padding = header.extraData.count - extra.rlp.count
         }
 
-        /// Whether the validator has suspended signing until its operator restarts it with `--miner.resume-after`.
-        var isSuspended: Bool { healthProblems.contains { $0.contains(Standstill.resumeOption) } }
+        /// Whether the validator has suspended signing until its operator runs `validators resume`.
+        var isSuspended: Bool { healthProblems.contains { $0.contains(SigningStatus.command) } }
 
         /// Whether the node's chain has reached these nonces, one for each of `CombinationLoad.senders`.
         func hasMined(_ wanted: [UInt64]) -> Bool { nonces.elementsEqual(wanted, by: >=) }

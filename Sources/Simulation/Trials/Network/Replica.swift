@@ -184,6 +184,8 @@ package final class Replica {
             switch query {
             case .fetch(let hash, let replies): if replies { at(network.now) { self.chain.fetch(hash) } }
             case .transactions: at(network.now + Self.workTime) { self.notify(.listed([])) }
+            // Twins must keep signing: they stand for a Byzantine validator.
+            case .ownSignature: break
             }
         }
         host = consume driver

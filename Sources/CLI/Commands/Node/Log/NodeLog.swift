@@ -168,7 +168,7 @@ struct NodeLog {
                 "the consensus client has chosen a branch without block \(number), which it had finalized; "
                     + "the node follows it, so check the client's checkpoint")
         case .signingResumed(let head):
-            line = .limited(.info, "signing resumed", "this validator has caught up to block \(head), and signs again")
+            line = .limited(.info, "signing resumed", "this validator signs again, after block \(head)")
         case .indexing(blocksLeft: 0): line = .limited(.info, "indexed", "logs and state history are indexed")
         case .indexing(let count):
             line = .limited(

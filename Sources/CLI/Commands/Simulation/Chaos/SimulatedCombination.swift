@@ -28,11 +28,11 @@ final class SimulatedCombination {
         let texts: Mutex<[String]> = Mutex([])
     }
 
-    private final class SignedHeight: SignedHeightStore {
-        private let height: Mutex<UInt64> = Mutex(0)
+    /// Stands for a validator's file; nil while it doesn't exist.
+    private final class Record: SignedHeightStore {
+        let signed: Mutex<SignedHeight?> = Mutex(nil)
 
-        func read() -> UInt64 { height.withLock { $0 } }
-        func write(_ new: UInt64) { height.withLock { $0 = new } }
+        func write(_ new: SignedHeight) { signed.withLock { $0 = new } }
     }
 
     private static let port: UInt16 = 30303
@@ -45,7 +45,7 @@ final class SimulatedCombination {
     private let refusals: Refusals = .init()
     private var monitors: [Int: SimulatedMonitor] = [:]
     private var backups: [Int: any KeyValueReader] = [:]
-    private let signedHeights: [SignedHeight]
+    private let signedHeights: [Record]
 
     init(_ combination: Combination, printsLogs: Bool) throws {
         let slow = LinkModel(
@@ -56,7 +56,7 @@ final class SimulatedCombination {
             seed: combination.seed, crypto: .plain, links: combination.features.contains(.slowLinks) ? slow : fast)
         network = try CombinationNetwork(combination, start: simulation.now.unixSeconds)
         self.printsLogs = printsLogs
-        signedHeights = network.nodes.map { _ in SignedHeight() }
+        signedHeights = network.nodes.map { _ in Record() }
         simulation.tracesBytes = false
         simulation.eventObserver = { [unowned self] node, event in monitor(of: node).report(event, now: simulation.now)
         }
@@ -145,12 +145,10 @@ final class SimulatedCombination {
             let backup = kind == .emptyDirectory ? nil : backups[node]
             try simulation.nodes[node].store.restore(
                 NodeCore.columns + EthConfiguration.columns, from: backup ?? MemoryStore().snapshot())
-            if kind == .backupElsewhere { signedHeights[node].write(0) }
+            if kind == .backupElsewhere { signedHeights[node].signed.withLock { $0 = nil } }
             try prepare(simulation.nodes[node].store, of: node, isRestored: backup != nil)
-        case .resume(let node, let block):
-            simulation.crash(simulation.nodes[node])
-            try prepare(simulation.nodes[node].store, of: node, newestBlock: block)
-            try simulation.restart(simulation.nodes[node])
+        case .resume(let node):
+            simulation.handle(.chain(.resumeSigning(ReplyTo { _ in })), at: simulation.nodes[node])
         case .misbehave(let node):
             let seed = network.combination.seed
             let validator: (any Behaviour)? = network.nodes[node].validatorKey.map {
@@ -160,15 +158,17 @@ final class SimulatedCombination {
         }
     }
 
-    /// Reconciles a validator's signed height with its database before it starts, as `SignedHeightFiles` does.
-    private func prepare(_ store: any KeyValueStore, of node: Int, isRestored: Bool = false, newestBlock: UInt64? = nil)
-        throws
-    {
-        guard network.nodes[node].validatorKey != nil else { return }
-        _ = try GenesisState.commit(network.genesis, into: ChainStore(store), networkID: network.genesis.config.chainID)
-        try SigningRecord.reconcile(
-            store, with: signedHeights[node], isRestored: isRestored, isAlone: false, newestBlock: newestBlock,
-            unixTime: simulation.now.unixSeconds)
+    /// Applies the `SigningRule` before a validator starts, as `SignedHeightFiles` does.
+    private func prepare(_ store: any KeyValueStore, of node: Int, isRestored: Bool = false) throws {
+        guard let key = network.nodes[node].validatorKey else { return }
+        let chain = ChainStore(store)
+        let genesis = try GenesisState.commit(network.genesis, into: chain, networkID: network.genesis.config.chainID)
+        let head = SigningRule.Head(try chain.head()?.header ?? genesis.header)
+        var rule = SigningRule(key: key.publicKey.address, isFinalAtOnce: network.has(.qbft), head: head)
+        rule.isRestored = isRestored
+        let copies = signedHeights[node].signed.withLock { $0.map { [SignedHeight.Copy($0, .writable)] } ?? [] }
+        try rule.record(from: SigningRecord.read(from: store), copies, unixTime: simulation.now.unixSeconds)
+            .write(to: store, and: signedHeights[node])
     }
 
     /// As `NodeService.removeStaticPeer`, which serves `admin_removePeer`.

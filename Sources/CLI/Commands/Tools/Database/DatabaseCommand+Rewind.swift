@@ -13,7 +13,7 @@ extension DatabaseCommand {
             discussion: """
                 Finalized blocks are deleted too. The node then downloads the blocks from its peers, and executes \
                 them again. The new head's state must still be stored (--state-history). A validator then signs nothing \
-                until it has caught up, or is started with --miner.resume-after.
+                until it has caught up, or until 'validators resume'.
                 """)
 
         @Argument(help: ArgumentHelp("Number of the last block to keep.", valueName: "block"))

@@ -18,7 +18,7 @@ struct ValidatorsCommand: AsyncParsableCommand {
 
             Voting needs the namespace of the consensus in the node's --http.api, for example --http.api eth,net,admin,qbft.
             """,
-        subcommands: [List.self, Add.self, Remove.self, Discard.self], defaultSubcommand: List.self)
+        subcommands: [List.self, Add.self, Remove.self, Discard.self, Resume.self], defaultSubcommand: List.self)
 
     struct List: AsyncParsableCommand {
         static let configuration: CommandConfiguration = CommandConfiguration(

@@ -1,0 +1,38 @@
+package import KeyValue
+
+/// A record of what a validator's key has signed. It is kept outside the database, so that a restore doesn't roll it back.
+package struct SignedHeight: Hashable, Sendable {
+    /// A record as a node finds it at its start.
+    package struct Copy: Hashable, Sendable {
+        package enum Access: Hashable, Sendable {
+            case writable, readOnly
+            /// Another process holds the record's lock.
+            case locked
+        }
+
+        package let signed: SignedHeight
+        package let access: Access
+
+        package init(_ signed: SignedHeight, _ access: Access) {
+            self.signed = signed
+            self.access = access
+        }
+    }
+
+    /// The highest block that the key may have signed. It stays 0 until the validator has had a peer, because before
+    /// that no other node can have its blocks.
+    package var height: UInt64
+    /// The Unix time until which the key may have signed blocks above `height`; nil if the record is complete.
+    package var incompleteUntil: UInt64?
+
+    package init(height: UInt64, incompleteUntil: UInt64? = nil) {
+        self.height = height
+        self.incompleteUntil = incompleteUntil
+    }
+}
+
+/// The destination of a running validator's `SignedHeight`.
+package protocol SignedHeightStore: Sendable {
+    /// Returns once the record is durable.
+    func write(_ signed: SignedHeight) throws(StorageError)
+}

@@ -1,0 +1,147 @@
+import EthNode
+import EthService
+import Foundation
+import Testing
+
+@Suite("The signing rule for one validator")
+struct RuleTests {
+    private let scratch: Scratch = .init()
+    private let machine: Machine
+
+    init() { machine = Machine(key: 0, dataDirectory: scratch.newDirectory(), keyDirectory: scratch.newDirectory()) }
+
+    private var isOpen: Bool { machine.gate?.isOpen == true }
+
+    /// Signs blocks 1 to 5 at the times 101 to 105, and stops.
+    private func signBlocks(peers: [Int] = [0]) throws {
+        try machine.start(at: 100)
+        try machine.observe(peers: peers, at: 100)
+        for time in UInt64(101)...105 {
+            try machine.sign(at: time)
+            try add(at: time, signers: [0])
+        }
+        machine.stop()
+    }
+
+    private func add(at time: UInt64, signers: Set<Int>) throws {
+        try machine.importBlock(.init(id: Int(time), timestamp: time, signers: signers), at: time)
+    }
+
+    private func restart(at time: UInt64 = 200, peers: [Int] = [], resumeAfter: UInt64? = nil) throws {
+        try machine.start(at: time, resumeAfter: resumeAfter)
+        for time in [time, time + 10] { try machine.observe(peers: peers, at: time) }
+    }
+
+    private func rewind(to head: Int) {
+        machine.blocks.removeLast(machine.blocks.count - head)
+        machine.markRolledBack()
+    }
+
+    @Test(arguments: [false, true]) func aLoneValidatorWaitsOnlyIfAPeerHasHadItsBlocks(hasVisitor: Bool) throws {
+        try signBlocks(peers: [])
+        try restart(peers: hasVisitor ? [0] : [])
+        rewind(to: 2)
+        try restart(at: 300)
+        #expect(isOpen == !hasVisitor)
+    }
+
+    @Test func aSecondRestoreDoesNotTrustTheFilesThatTheFirstCreated() throws {
+        try signBlocks()
+        let backup = Database(blocks: Array(machine.blocks.prefix(2)))
+        for path in machine.recordPaths { unlink(path) }
+        for database in [backup, backup, nil] {
+            try machine.install(database)
+            try restart()
+            #expect(machine.warning?.contains("the other validators seal a new block") == true)
+        }
+    }
+
+    @Test func anotherKeysRecordSaysNothing() throws {
+        try signBlocks()
+        let peer = Machine(key: 1, dataDirectory: scratch.newDirectory(), keyDirectory: scratch.newDirectory())
+        peer.blocks = machine.blocks
+        try peer.start(at: 110)
+        try peer.sign(at: 110)
+        try machine.install(peer.database)
+        try restart()
+        #expect(isOpen)
+    }
+
+    @Test func theOverrideIsRefusedWhileAPeerIsAheadAndCountsOnce() throws {
+        try signBlocks()
+        rewind(to: 2)
+        try machine.start(at: 200)
+        #expect(try machine.resume(peers: [], at: 200) == .starting)
+        #expect(try machine.resume(peers: [2, 3], at: 201) == .behind)
+        try machine.observe(peers: [2], at: 210)
+        #expect(try machine.resume(peers: [2], at: 210) == .resumed)
+        try restart(at: 300)
+        #expect(try isOpen && machine.resume(peers: [], at: 310) == .notWaiting)
+        rewind(to: 1)
+        try restart(at: 400)
+        #expect(!isOpen)
+    }
+
+    @Test func theOptionNeedsItsHeadOrARunningChain() throws {
+        try signBlocks()
+        rewind(to: 2)
+        try restart(resumeAfter: 1)
+        #expect(!isOpen)
+        try add(at: 220, signers: [1])
+        try restart(at: 230, resumeAfter: 4)
+        #expect(!isOpen)
+        try restart(at: 250, resumeAfter: 2)
+        #expect(isOpen)
+    }
+
+    @Test func aNewSignatureOfAnotherNodeStopsTheValidatorAcrossRestarts() throws {
+        try signBlocks()
+        try restart()
+        // Its own earlier signatures, and other keys' new ones, say nothing.
+        try machine.importBlock(.init(id: 6, timestamp: 199, signers: [0]), at: 210)
+        try add(at: 211, signers: [1])
+        #expect(isOpen)
+        try add(at: 212, signers: [0, 1])
+        try add(at: 220, signers: [1])
+        try machine.observe(peers: [9], at: 220)
+        #expect(machine.warning?.hasPrefix("another node has signed block 8") == true)
+        machine.blocks.removeLast()
+        try restart(at: 300)
+        #expect(!isOpen)
+    }
+
+    @Test func aBlockOfItsOwnKeyDoesNotEndTheWaitForOtherValidators() throws {
+        try machine.install(Database())
+        try restart()
+        try restart(at: 300)
+        try machine.importBlock(.init(id: 1, timestamp: 250, signers: [0]), at: 310)
+        try machine.observe(peers: [1], at: 310)
+        #expect(!isOpen)
+        try add(at: 311, signers: [1])
+        try machine.observe(peers: [2], at: 311)
+        #expect(isOpen)
+    }
+
+    @Test(arguments: [true, false]) func onlyInstantFinalityForbidsANewChainOrASecondNode(isFinalAtOnce: Bool) throws {
+        machine.isFinalAtOnce = isFinalAtOnce
+        try signBlocks()
+        try restart()
+        let second = Machine(key: 0, dataDirectory: scratch.newDirectory(), keyDirectory: machine.keyDirectory)
+        second.isFinalAtOnce = isFinalAtOnce
+        try second.start(at: 200)
+        #expect(second.warning == (isFinalAtOnce ? SigningStatus.lockWarning : nil))
+        try machine.install(nil)
+        try machine.start(at: 300)
+        try machine.observe(peers: [0], at: 300)
+        #expect(!isOpen)
+        try machine.observe(peers: [0], at: 304)
+        #expect(isOpen == !isFinalAtOnce)
+    }
+
+    @Test(arguments: ["", "=00000000000000000007\n"]) func filesOfEarlierReleasesCount(thirdLine: String) throws {
+        let content = "00000000000000000007\n/some/other/chain\n" + thirdLine
+        try content.write(toFile: machine.recordPaths[1], atomically: true, encoding: .utf8)
+        try restart()
+        #expect(machine.warning?.contains("peers supply block 7") == true)
+    }
+}

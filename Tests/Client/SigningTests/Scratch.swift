@@ -1,0 +1,40 @@
+import Foundation
+
+/// Temporary directories, in memory if possible, because the tests sync files about a million times.
+final class Scratch {
+    private let root: String
+    private var directories: [String] = []
+
+    /// Runs `body` with the file permissions of an ordinary user. Root could write to a read-only file.
+    static func asOrdinaryUser<Value>(_ body: () throws -> Value) rethrows -> Value {
+        guard geteuid() == 0 else { return try body() }
+        // It affects only the calling thread. Glibc's Swift module omits the declaration.
+        let setfsuid = unsafeBitCast(dlsym(nil, "setfsuid"), to: (@convention(c) (uid_t) -> Int32).self)
+        _ = setfsuid(65_534)
+        defer { _ = setfsuid(0) }
+        return try body()
+    }
+
+    init() {
+        root = (access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp") + "/signing-\(UInt64.random(in: 0 ... .max))"
+        mkdir(root, 0o755)
+    }
+
+    deinit {
+        for directory in directories {
+            chmod(directory, 0o755)
+            for name in ["signed-height-test", "key.signed-height-test", "validator.signed-height-test", "ROLLED-BACK"]
+            {
+                unlink("\(directory)/\(name)")
+            }
+            rmdir(directory)
+        }
+        rmdir(root)
+    }
+
+    func newDirectory() -> String {
+        directories.append("\(root)/\(directories.count)")
+        mkdir(directories[directories.count - 1], 0o755)
+        return directories[directories.count - 1]
+    }
+}
