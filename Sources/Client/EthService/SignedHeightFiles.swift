@@ -46,6 +46,8 @@ package struct SignedHeightFiles: SignedHeightStore {
     package let record: SigningRecord
     /// The paths of the files that another process has locked.
     package let locked: [String]
+    /// The paths of the read-only files that are ahead of the database. No override lowers them.
+    package let ahead: [String]
     /// Why the file beside the key can't be kept up to date; nil if it can, or if there is no such place.
     package private(set) var keyProblem: String?
     private let database: String
@@ -91,6 +93,9 @@ package struct SignedHeightFiles: SignedHeightStore {
         record = rule.record(
             from: try SigningRecord.read(from: store), found.compactMap { $0?.copy }, unixTime: unixTime)
         locked = found.compactMap { $0?.copy.access == .locked ? $0?.path : nil }
+        ahead = found.compactMap { $0 }.filter { [rule] in
+            $0.copy.access == .readOnly && $0.copy.signed.height > rule.head.number + 1
+        }.map(\.path)
         self.database = database ?? "-"
         // A node that doesn't sign holds no lock, and leaves the marker for its next start.
         for (place, file) in zip(places, found) where !record.isLocked {

@@ -9,6 +9,7 @@ package struct FinalityConflict: Hashable, Sendable, CustomStringConvertible {
     package let number: UInt64
     package let local: Hash32
     package let other: Hash32
+    package let otherTimestamp: UInt64
     /// The validators whose seals are in both headers, in ascending order.
     package let signers: [Address]
 
@@ -27,6 +28,7 @@ package struct FinalityConflict: Hashable, Sendable, CustomStringConvertible {
         number = theirs.number
         local = ours.hash
         other = theirs.hash
+        otherTimestamp = theirs.timestamp
         signers = ours.bftSealers.intersection(theirs.bftSealers).sorted()
     }
 

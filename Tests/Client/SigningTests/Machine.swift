@@ -115,6 +115,10 @@ final class Machine {
         try runJob(height: head.number, signable: nil)
     }
 
+    func seeConflict(_ block: SigningRule.Head, at time: UInt64) {
+        gate?.inspect(conflicting: block, now: Instant(unixSeconds: time), unixTime: time)
+    }
+
     private func runJob(height: UInt64?, signable: Header?) throws {
         let written = try gate?.nextWrite?.perform(height: height, in: store, and: files)
         gate?.jobCompleted(written: written, signable: signable, head: head.number)

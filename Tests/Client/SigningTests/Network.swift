@@ -61,8 +61,11 @@ final class Network {
     /// The highest block that each key has signed.
     private var signed: [Int: UInt64] = [:]
     private(set) var hasForked: Bool = false
-    /// Whether a validator has started in a situation that recovery.md lists as undetectable.
+    /// Whether the first fork came right after a start in a situation that recovery.md lists as undetectable.
     private(set) var wasUndetectable: Bool = false
+    /// Whether a validator with a peer has signed a block that one of its writable records lacks. So only the operations, and no
+    /// missed write, can make a record outdated.
+    private(set) var hasMissedWrite: Bool = false
     private(set) var hasNeededOperator: Bool = false
     private(set) var hasHalted: Bool = false
 
@@ -170,11 +173,10 @@ final class Network {
     private func startChosen() throws {
         let stopped = chosen.filter { $0.gate == nil }
         guard !stopped.isEmpty else { return }
-        for machine in stopped {
-            if try isUndetectable(machine) { wasUndetectable = true }
-            try machine.start(at: time)
-        }
+        let isExcused = try !hasForked && stopped.contains(where: isUndetectable)
+        for machine in stopped { try machine.start(at: time) }
         try runDivided()
+        if isExcused, hasForked { wasUndetectable = true }
     }
 
     /// Starts the validators, and does what `/health` says if the chain doesn't continue by itself.
@@ -188,6 +190,16 @@ final class Network {
             _ = try machine.resume(peers: validators.map(\.blocks.count) + [follower.count], at: time)
         }
         if try !advances() { hasHalted = true }
+    }
+
+    func checkRecords() throws {
+        for machine in validators where machine.gate?.isOpen == true {
+            try sign(machine)
+            for (index, path) in machine.recordPaths.enumerated()
+            where index != 1 || !readOnly.contains(machine.keyDirectory) {
+                if try SignedHeightFile.read(path).height <= machine.head.number { hasMissedWrite = true }
+            }
+        }
     }
 
     // MARK: The chain

@@ -56,6 +56,31 @@ struct RuleTests {
         }
     }
 
+    @Test func aRecordOfZeroSaysNothingAboutAnotherDatabase() throws {
+        try restart()
+        try machine.install(Database(blocks: [.init(id: 1, timestamp: 50, signers: [0])]))
+        try restart(at: 300)
+        #expect(machine.warning?.contains("the other validators seal a new block") == true)
+    }
+
+    @Test func theOptionWaitsForAPeerThatIsAhead() throws {
+        try signBlocks()
+        rewind(to: 2)
+        try restart(peers: [5], resumeAfter: 2)
+        #expect(!isOpen)
+        try machine.observe(peers: [2], at: 220)
+        #expect(isOpen)
+    }
+
+    @Test func onlyANewConflictingBlockOfItsKeyStopsTheValidator() throws {
+        try signBlocks()
+        try restart()
+        for (timestamp, staysOpen) in [(150, true), (205, false)] as [(UInt64, Bool)] {
+            machine.seeConflict(.init(number: 1, timestamp: timestamp), at: 210)
+            #expect(isOpen == staysOpen)
+        }
+    }
+
     @Test func anotherKeysRecordSaysNothing() throws {
         try signBlocks()
         let peer = Machine(key: 1, dataDirectory: scratch.newDirectory(), keyDirectory: scratch.newDirectory())

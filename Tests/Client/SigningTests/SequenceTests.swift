@@ -26,6 +26,7 @@ struct SequenceTests {
                     guard seen.insert(try network.state).inserted else { return }
                     prefixes.append(sequence)
                     try network.recover()
+                    try network.checkRecords()
                     if let problem = Self.problem(of: network, shape, after: sequence) {
                         failures.append("\(problem): \(sequence.map { "\($0)" })")
                     }
@@ -48,6 +49,7 @@ struct SequenceTests {
         -> String?
     {
         if network.hasForked { return network.wasUndetectable ? nil : "fork" }
+        if network.hasMissedWrite { return "missed write" }
         if network.hasHalted { return "halt" }
         let keepsData = sequence.allSatisfy {
             [.kill, .backUp, .moveKeyWithRecord, .moveKeyWithoutRecord].contains($0)

@@ -16,6 +16,9 @@ extension SignedHeightFiles {
         let pending = try PendingOverride(directory: setup.folder).take()
         try self.init(setup.chain, store: store, at: places, resumeAfter: pending ?? options.resumeBlock)
         for path in locked { warn("\(SignedHeightError(locked: path))") }
+        for path in ahead {
+            warn("\(path) is read-only, so an override lasts only until the next start; after one, delete that file")
+        }
         if let keyProblem, options.heightDirectory == nil {
             warn(
                 "\(keyProblem), so this validator wouldn't notice the loss of its data directory; "

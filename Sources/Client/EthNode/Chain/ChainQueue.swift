@@ -83,7 +83,7 @@ struct ChainQueue: Sendable {
     /// The first pair of conflicting final blocks that the node has seen since it started.
     private(set) var conflict: FinalityConflict?
     /// The Unix time at which the node has last seen a block of a conflicting branch.
-    private(set) var conflictSeen: Instant?
+    private var conflictSeen: Instant?
     /// Whether the node is stopping, and therefore rejects external requests.
     private(set) var isClosed = false
     private(set) var running: Work?
@@ -212,6 +212,13 @@ struct ChainQueue: Sendable {
         guard conflict == nil else { return }
         conflict = found
         node.emit(.conflictingFinality(found))
+    }
+
+    /// The conflict, for as long as the other branch is around. The downloader retries a better branch every five minutes.
+    func currentConflict(_ downloader: BlockDownloader, _ node: ChainContext) -> FinalityConflict? {
+        guard let conflictSeen else { return nil }
+        let isClaimed = node.members.contains(where: downloader.claimsBetterChain)
+        return node.unixTime - conflictSeen < .seconds(isClaimed ? 360 : 30) ? conflict : nil
     }
 
     var conflictMetric: NamedMetric {

@@ -46,10 +46,14 @@ struct OwnBlocks: Sendable {
 
     /// Whether a block was made after the start, and without this node.
     func isForeign(_ header: Header, now: Instant, unixTime: UInt64) -> Bool {
-        // Derived from the monotonic clock, so that it follows corrections of the wall clock.
-        let startedAt = unixTime - min(unixTime, UInt64(clamping: (now - start).components.seconds))
-        return header.number > floor && SigningRule.Head(header).isNewer(than: startedAt)
+        header.number > floor && isNew(SigningRule.Head(header), now: now, unixTime: unixTime)
             && !blocks.contains(Content(header))
+    }
+
+    /// Whether a block was made after the start.
+    func isNew(_ block: SigningRule.Head, now: Instant, unixTime: UInt64) -> Bool {
+        // Derived from the monotonic clock, so that it follows corrections of the wall clock.
+        block.isNewer(than: unixTime - min(unixTime, UInt64(clamping: (now - start).components.seconds)))
     }
 }
 

@@ -60,6 +60,10 @@ extension SigningGate {
                 node.configuration.producer.map(block.header.bftSealers.contains) ?? false
             }
         }
+        if let conflict = result.outcome.conflict, node.configuration.producer.map(conflict.signers.contains) == true {
+            let block = SigningRule.Head(number: conflict.number, timestamp: conflict.otherTimestamp)
+            inspect(conflicting: block, now: node.now, unixTime: node.unixTime.unixSeconds)
+        }
         if let failure = result.signingFailure { node.emit(.failed("the signed height can't be stored: \(failure)")) }
         jobCompleted(
             written: result.signingRecord, signable: result.update.response?.signable,

@@ -107,8 +107,10 @@ package struct SigningGate: Sendable {
         let hasNewBlock = view.head.isNewer(than: record.since)
         let hasCaughtUp = view.head.number >= record.height && (record.awaited != .newBlock || hasNewBlock)
         // A running chain has passed the operator's block by now. Its new blocks show that this node is current.
-        let isAssured = record.resumeAfter.map { $0 == view.head.number || $0 < view.head.number && hasNewBlock }
-        guard hasCaughtUp || startup.isOver && (isAssured == true || mayStartOver) else { return false }
+        let isPassed = record.resumeAfter.map { $0 < view.head.number && hasNewBlock } ?? false
+        let mayLower =
+            (record.resumeAfter == view.head.number || mayStartOver) && !view.peers.contains(where: \.isAhead)
+        guard hasCaughtUp || startup.isOver && (isPassed || mayLower) else { return false }
         reopen(at: view)
         return true
     }
@@ -145,12 +147,23 @@ package struct SigningGate: Sendable {
         // Only a block without this key's signature may end the wait for the other validators.
         let wouldEndWait = record.awaited == .newBlock && SigningRule.Head(header).isNewer(than: record.since)
         guard isForeign || wouldEndWait, isSigned() else { return }
+        suspend(after: SigningRule.Head(header), isForeign: isForeign)
+    }
+
+    /// Suspends the validator if a final block of another branch, which has its key's signature, was made since the start.
+    package mutating func inspect(conflicting block: SigningRule.Head, now: Instant, unixTime: UInt64) {
+        guard record?.isLocked == false, ownBlocks?.isNew(block, now: now, unixTime: unixTime) == true else { return }
+        suspend(after: block, isForeign: true)
+    }
+
+    private mutating func suspend(after block: SigningRule.Head, isForeign: Bool) {
+        guard let since = record?.since else { return }
         // The record lacks what the other node signs, so a restart doesn't end the wait.
-        self.record?.awaited = .newBlock
-        self.record?.since = max(record.since, header.timestamp)
+        record?.awaited = .newBlock
+        record?.since = max(since, block.timestamp)
         guard isForeign else { return }
-        foreignBlock = foreignBlock ?? header.number
-        self.record?.resumeAfter = nil
+        foreignBlock = foreignBlock ?? block.number
+        record?.resumeAfter = nil
     }
 
     /// Returns what the validator waits for, and the remedy; nil unless it is suspended.

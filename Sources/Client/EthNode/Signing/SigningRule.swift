@@ -56,7 +56,11 @@ package struct SigningRule: Sendable {
         record.height = max(record.height, outside)
         // A record that can't be written, or that another one exceeds, has missed signatures.
         let current = copies.filter { $0.access == .writable && $0.signed.height == record.height }
-        if isRolledBack, current.isEmpty { return waiting(record, for: .newBlock, since: unixTime) }
+        // A record of 0 says that no peer has had the blocks of its own database, and nothing about those of another.
+        let isOwnDatabase = stored.map { $0.owner ?? key == key && $0.height == 0 } ?? false
+        if isRolledBack, current.isEmpty || outside == 0 && !isOwnDatabase {
+            return waiting(record, for: .newBlock, since: unixTime)
+        }
         if let until = current.compactMap(\.signed.incompleteUntil).max() {
             return waiting(record, for: .newBlock, since: until)
         }

@@ -55,13 +55,10 @@ package struct HealthCheck: Sendable {
         return block + 1 < head ? "the state is at block \(block), \(head - block) blocks behind the head" : nil
     }
 
-    /// A conflict counts while the other branch is around. Its metric and its alert last until a restart.
-    private var recentConflict: String? { chain.conflict.flatMap { now - $0.seen < .seconds(30) ? $0.text : nil } }
-
     /// The problems, a sentence each; empty if the node is healthy.
     package var reasons: [String] {
         var reasons = chain.stallFacts.storeFailure.map { ["\($0)"] } ?? []
-        reasons += [damage, recentConflict, chain.stallFacts.awaitedEvidence].compactMap(\.self)
+        reasons += [damage, chain.conflict, chain.stallFacts.awaitedEvidence].compactMap(\.self)
         if let forkchoiceAge, forkchoiceAge >= Self.maxForkchoiceAge {
             reasons.append(
                 "no consensus client has set the head for \(forkchoiceAge.components.seconds) s: "

@@ -139,7 +139,7 @@ extension ProgramConsensus {
         get throws(ProgramFault) {
             guard let key else { throw ProgramFault("this node has no validator key (--mine, --miner.key)") }
             guard !chain.isSuspended else {
-                throw ProgramFault("this validator was restored, and signs nothing until it is current")
+                throw ProgramFault("this validator may not sign now; /health says why")
             }
             return key
         }

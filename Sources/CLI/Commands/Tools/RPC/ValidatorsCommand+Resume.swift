@@ -72,11 +72,15 @@ extension ValidatorsCommand {
             let files = DataDirectory.signedHeights(in: directory).filter { !$0.hasSuffix(".tmp") }
             let stored = try store.flatMap { try SigningRecord.read(from: $0) }
             let records = try files.map { try SignedHeightFile.read($0) } + (stored.map { [$0.signed] } ?? [])
+            guard store != nil || !files.isEmpty else {
+                throw SetupError("\(directory) has neither a chain nor a signed height; pass the validator's --datadir")
+            }
             try PendingOverride(directory: directory).leave(head: head)
             return [
                 "outcome": "pending", "refusal": .null,
                 "signedHeight": records.map(\.height).max().map { .number("\($0)") } ?? .null,
-                "isComplete": .bool(records.allSatisfy { $0.incompleteUntil == nil }), "head": .number("\(head)"),
+                // Only the node knows the other places, such as that beside its key.
+                "isComplete": .bool(false), "head": .number("\(head)"),
                 "peers": .null,
             ]
         }
