@@ -155,7 +155,8 @@ struct UploadLimitTests {
                 asked += 1
                 try Self.ask(asked, for: body, &wire)
             }
-            if step % 50 == 25 { try wire.handle(Self.transaction(UInt64(1 + step / 50)), at: 0) }
+            // The limit is paid off after a message is sent. This phase leaves no debt at the end of the minute.
+            if step % 50 == 30 { try wire.handle(Self.transaction(UInt64(1 + step / 50)), at: 0) }
             try wire.run(for: .milliseconds(100))
         }
         #expect(Double(meter.bytes) < 1.05 * 60 * 13_000, "\(meter.bytes)")
