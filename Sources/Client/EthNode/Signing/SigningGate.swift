@@ -176,10 +176,14 @@ package struct SigningGate: Sendable {
                 + "signing; stop one of the two, and if the remaining one doesn't sign, \(command) for it"
         }
         let evidence =
-            head < record.height
-            ? "peers supply block \(record.height), which its key may have signed"
-            : "the other validators seal a new block"
+            if mayStartOver || record.resumeAfter == head {
+                "the start-up wait has ended, and no peer is ahead"
+            } else if head < record.height {
+                "peers supply block \(record.height), which its key may have signed"
+            } else {
+                "the other validators seal a new block"
+            }
         return "this validator's database may lack blocks that its key has signed, so it doesn't sign until "
-            + "\(evidence); if no node has a block after \(head), \(command), or restart with --miner.resume-after \(head)"
+            + "\(evidence); if no other node uses the key or has a block after \(head), \(command), or restart with --miner.resume-after \(head)"
     }
 }

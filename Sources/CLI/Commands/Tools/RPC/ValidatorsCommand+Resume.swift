@@ -96,12 +96,14 @@ extension ValidatorsCommand {
         private func show(_ result: JSON) {
             if target.json { return printJSON(String(decoding: result.encoded, as: UTF8.self)) }
             func number(_ value: JSON?) -> String { if case .number(let text)? = value { text } else { "unknown" } }
-            let isIncomplete = result["isComplete"] == .bool(false)
+            let isIncomplete = result["isComplete"] == .bool(false) && result["signedHeight"] != .null
             print("signed height  \(number(result["signedHeight"]))\(isIncomplete ? " or higher" : "")")
             print("head           \(number(result["head"]))")
             let peers = result["peers"]?.array
             if peers?.isEmpty != false {
-                print("peers          \(peers == nil ? "unknown: the node is stopped" : "none")")
+                print(
+                    "peers          \(peers == nil ? "unknown: the node is stopped" : "none, so no other node's head was compared")"
+                )
             }
             for peer in peers ?? [] {
                 let note = peer["isAhead"] == .bool(true) ? ", ahead" : ""
@@ -110,7 +112,10 @@ extension ValidatorsCommand {
             switch result["outcome"]?.string.map(SigningStatus.Outcome.init) {
             case .some(.resumed): print("The validator signs again.")
             case .some(.notWaiting): print("The validator isn't waiting, so nothing has changed.")
-            case .some(nil): print("The validator signs after its next start, unless its peers have later blocks.")
+            case .some(nil):
+                print(
+                    "The validator signs after its next start. If its peers have later blocks, it may need this command again."
+                )
             default: break
             }
         }
