@@ -54,8 +54,8 @@ public struct ChainSnapshot: Sendable {
     public package(set) var unknownFork: UnknownFork?
     /// The warning that the consensus client expects a different hard fork. The RPC server sets it.
     package var forkMismatch: String?
-    /// The error about conflicting final blocks, while the other branch is around. Their metric lasts until a restart.
-    var conflict: String?
+    /// The error about conflicting final blocks, and the Unix time at which it ends. Their metric lasts until a restart.
+    var conflict: (text: String, until: Instant)?
     /// The peers with an open session of one of the chain's capabilities.
     public package(set) var peers: [ConnectionID: ChainPeerStatus] = [:]
     /// The progress of history backfill; nil once all blocks that peers offer have been downloaded.
@@ -113,7 +113,7 @@ extension EthNode {
     public var snapshot: ChainSnapshot {
         var snapshot = ChainSnapshot(status: status)
         snapshot.finalized = chain.tip.finality.finalized
-        snapshot.conflict = chain.currentConflict(downloads.blocks, node).map { "\($0)" }
+        snapshot.conflict = chain.conflictReport(downloads.blocks, node)
         snapshot.isExecuting = configuration.executor != nil
         snapshot.stateBlock = chain.state.block?.number
         snapshot.activity = chain.activity

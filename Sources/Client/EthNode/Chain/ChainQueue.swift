@@ -214,11 +214,12 @@ struct ChainQueue: Sendable {
         node.emit(.conflictingFinality(found))
     }
 
-    /// The conflict, for as long as the other branch is around. The downloader retries a better branch every five minutes.
-    func currentConflict(_ downloader: BlockDownloader, _ node: ChainContext) -> FinalityConflict? {
-        guard let conflictSeen else { return nil }
+    /// The conflict's error, and the Unix time until which the other branch counts as present. The downloader retries a better
+    /// branch every five minutes.
+    func conflictReport(_ downloader: BlockDownloader, _ node: ChainContext) -> (text: String, until: Instant)? {
+        guard let conflict, let conflictSeen else { return nil }
         let isClaimed = node.members.contains(where: downloader.claimsBetterChain)
-        return node.unixTime - conflictSeen < .seconds(isClaimed ? 360 : 30) ? conflict : nil
+        return ("\(conflict)", conflictSeen + .seconds(isClaimed ? 360 : 30))
     }
 
     var conflictMetric: NamedMetric {

@@ -58,7 +58,8 @@ package struct HealthCheck: Sendable {
     /// The problems, a sentence each; empty if the node is healthy.
     package var reasons: [String] {
         var reasons = chain.stallFacts.storeFailure.map { ["\($0)"] } ?? []
-        reasons += [damage, chain.conflict, chain.stallFacts.awaitedEvidence].compactMap(\.self)
+        let conflict = chain.conflict.flatMap { now < $0.until ? $0.text : nil }
+        reasons += [damage, conflict, chain.stallFacts.awaitedEvidence].compactMap(\.self)
         if let forkchoiceAge, forkchoiceAge >= Self.maxForkchoiceAge {
             reasons.append(
                 "no consensus client has set the head for \(forkchoiceAge.components.seconds) s: "
