@@ -23,7 +23,7 @@ from figures import Figure, order
 from listeners import CAPABILITY, Listeners, Subscribers, TopicPlugins
 from nodes import Node, settle, wait_for
 
-SHORTEST = "shortest paths"
+SHORTEST = "shortest"
 # The bytes of a transaction without data.
 PLAIN_BYTES = 118
 
@@ -259,6 +259,6 @@ class Benchmark:
             colour = "#888" if title == SHORTEST else "#c2571a" if title == self.geth else "#1b6ac9"
             points = " ".join("{},{}".format(*point(at, (index + 1) / self.size)) for index, at in enumerate(curve))
             parts.append(f'<polyline points="{points}" fill="none" stroke="{colour}" stroke-width="2"/>')
-            parts.append(text((476, 126 + 17 * row), title.replace("starling", "Starling"), "end", colour))
+            parts.append(text((476, 126 + 17 * row), {"starling": "Starling", SHORTEST: "shortest paths"}.get(title, title), "end", colour))
         head = '<svg xmlns="http://www.w3.org/2000/svg" width="520" height="200" font-family="sans-serif" font-size="12">'
         path.write_text("\n".join([head, *parts, "</svg>\n"]))
