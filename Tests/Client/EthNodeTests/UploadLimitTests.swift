@@ -155,7 +155,7 @@ struct UploadLimitTests {
                 asked += 1
                 try Self.ask(asked, for: body, &wire)
             }
-            // The limit is paid off after a message is sent. This phase leaves no debt at the end of the minute.
+            // A message is charged after it is sent, so the total depends on when the last one falls within the minute.
             if step % 50 == 30 { try wire.handle(Self.transaction(UInt64(1 + step / 50)), at: 0) }
             try wire.run(for: .milliseconds(100))
         }

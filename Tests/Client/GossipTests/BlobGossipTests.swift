@@ -173,7 +173,7 @@ import Testing
             rounds.receive(.cells(requestID: next.id, response(transaction)), from: peers[3])
             #expect(rounds.actions().validate.map(\.peer) == [4])
             rounds.gossip.validated(transaction.hash, error: error, from: peers[3], now: rounds.now)
-            // The true ones may still come, from whoever wasn't at fault.
+            // The true ones may still come, from a peer that wasn't at fault.
             rounds.receive(announcement(transaction, by: peers[4]), from: peers[4])
             let sent = rounds.actions()
             #expect(sent.offences == [culprit: [.protocolBreach]])

@@ -5,7 +5,7 @@ import Foundation
 
 /// Validators and a follower, on a chain with instant finality: any quorum that may sign finalizes a block on its head.
 final class Network {
-    /// What an operator does to the chosen validators. Most operations leave them stopped, so that several can be combined
+    /// An operator's action on the chosen validators. Most operations leave them stopped, so that several can be combined
     /// before a start.
     enum Operation: CaseIterable {
         /// Starts them, kills them after they have signed a block that isn't final yet, and starts them again.
@@ -32,7 +32,7 @@ final class Network {
         }
     }
 
-    /// What a stopped validator has on disk.
+    /// A stopped validator's files.
     struct Disk: Hashable {
         let database: Database
         let isMarked: Bool

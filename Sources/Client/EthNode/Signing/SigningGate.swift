@@ -6,7 +6,7 @@ package import SansIO
 /// Keeps a consensus engine from signing until the `StartupWait` is over, and the chain has the evidence that `SigningRule`
 /// has asked for. It also keeps the record that chain jobs write.
 package struct SigningGate: Sendable {
-    /// What the node knows of its chain and its peers.
+    /// The node's view of its chain and its peers.
     package struct View: Sendable {
         let head: SigningRule.Head
         let peers: [SigningStatus.Peer]

@@ -13,7 +13,7 @@ struct PushDelay: Sendable {
         wait = limits.hasFixedWait ? limits.arrivalWait : .zero
     }
 
-    /// Whatever becomes due within this time is requested along with what is due.
+    /// Hashes that become due within this time join the current request.
     var slack: Duration { isAtLimit ? limits.gatherSlack : limits.gatherSlack * (wait / limits.arrivalWait) }
 
     var isAtLimit: Bool { wait >= limits.arrivalWait }
