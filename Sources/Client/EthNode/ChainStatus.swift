@@ -31,8 +31,10 @@ public struct ChainStatus: Sendable {
 public struct ChainPeerStatus: Sendable {
     /// The newest block that the peer has announced.
     public let head: PeerHead?
-    /// Statistics of the peer's responses to header and body requests; nil before its first response.
+    /// Statistics of the peer's responses to the requests of downloads; nil before the first request.
     public let responses: ResponseRecord?
+    /// What the peer is asked for.
+    package var downloads: [PeerDownload] = []
 
     package init(head: PeerHead?, responses: ResponseRecord?) {
         self.head = head
@@ -113,7 +115,7 @@ extension EthNode {
     public var snapshot: ChainSnapshot {
         var snapshot = ChainSnapshot(status: status)
         snapshot.finalized = chain.tip.finality.finalized
-        snapshot.conflict = chain.conflictReport(downloads.blocks, node)
+        snapshot.conflict = chain.conflictReport(sync.downloads.blocks, node)
         snapshot.isExecuting = configuration.executor != nil
         snapshot.stateBlock = chain.state.block?.number
         snapshot.activity = chain.activity
@@ -121,7 +123,7 @@ extension EthNode {
         for peer in node.members { snapshot.peers[peer.connection] = status(of: peer) }
         snapshot.bodies = sync.plan.status.history
         snapshot.sync = sync.plan.status
-        snapshot.behind = sync.estimatedProgress(downloads, head: chain.head, node)
+        snapshot.behind = sync.plan.status.estimatedProgress(sync.downloads, head: chain.head, node)
         snapshot.phases = sync.report.phases(now: node.now)
         snapshot.unknownFork = node.unknownFork
         snapshot.transactions = TransactionActivity(transactions)
@@ -133,7 +135,9 @@ extension EthNode {
 
     /// Returns the status of a peer's chain, which is empty if the peer has no open session.
     public func status(of peer: Peer) -> ChainPeerStatus {
-        ChainPeerStatus(head: downloads.blocks.head(of: peer), responses: downloads.blocks.responses(of: peer))
+        var status = ChainPeerStatus(head: sync.downloads.blocks.head(of: peer), responses: sync.downloads.responses(of: peer))
+        status.downloads = sync.downloads.downloads(of: peer, now: node.now)
+        return status
     }
 
     /// The chain on disk. Don't read it on the node's home loop.

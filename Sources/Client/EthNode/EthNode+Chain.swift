@@ -14,12 +14,13 @@ extension EthNode {
     ///
     /// It isn't read from `SyncPlan`, which is updated only after the current input has been handled.
     var isSyncing: Bool {
-        downloads.target(above: chain.head.number) != nil
+        sync.downloads.target(above: chain.head.number) != nil
             || configuration.executor != nil && chain.state.isBehind(chain.head)
     }
 
+    /// Starts the next queued work, unless a job is running. `drainEffects` calls it after everything that may queue work.
     mutating func beginChainWork() {
-        let postponed = postponedExecution()
+        let postponed = sync.postponedExecution(chain, node)
         guard let work = chain.begin(isPostponed: postponed.execution) else { return }
         let isExecuted = work.isExecuted(postponesDownloads: postponed.downloads)
         let executor: (any BlockExecutor)? = chain.state.isFetched || !isExecuted ? nil : configuration.executor
@@ -39,17 +40,6 @@ extension EthNode {
         node.run(work.name) { .chain(job.run(work)) }
     }
 
-    /// Decides whether to skip the execution of downloaded blocks (`downloads`) and to pause that of stored ones
-    /// (`execution`), because downloading a recent state from peers may be faster.
-    mutating func postponedExecution() -> (downloads: Bool, execution: Bool) {
-        let head = chain.head.number
-        let mayPostpone =
-            configuration.sync == .snap && configuration.executor != nil && !chain.state.isArchive(in: node.store)
-        return downloads.states.postpones(
-            after: mayPostpone ? chain.state.block : nil, head: head,
-            target: downloads.blocks.progress?.target ?? downloads.trustedTarget(above: head), now: node.now)
-    }
-
     mutating func chainJobCompleted(_ result: ChainJobResult) {
         guard let work = chain.finish() else { return }
         chain.record(work, result, transactions.pool, &node)
@@ -64,18 +54,11 @@ extension EthNode {
             isReorganized: result.outcome.droppedBlocks > 0)
         chain.scheduleIndexing(after: work, result)
         if let newHead { headMoved(from: former, to: newHead, by: work, result) }
+        sync.chainJobCompleted(work, result, &chain, &node)
         switch work {
-        case .download(let id, let blocks):
-            if newHead != nil, chain.state.isBehind(chain.head) { downloads.states.postponed(now: node.now) }
-            downloads.blocks.importCompleted(id, result.outcome, now: node.now)
-            relayDownloaded(blocks, head: result.outcome.newHead)
-        case .headers(let id, _): downloads.blocks.importCompleted(id, result.outcome, now: node.now)
-        case .closeGap: sync.indexed(result, &downloads, chain, &node)
-        case .trusted(let stretch, _):
-            if newHead != nil, chain.state.isBehind(chain.head) { downloads.states.postponed(now: node.now) }
-            sync.importCompleted(stretch, result, &node)
+        case .download(_, let blocks): relayDownloaded(blocks, head: result.outcome.newHead)
         case .pushed(let checked):
-            if let head = intake.imported(checked, result, &chain, &downloads.blocks, &node) {
+            if let head = intake.imported(checked, result, &chain, &sync.downloads.blocks, &node) {
                 publish(checked.block, head, from: checked.source.peer)
             }
         case .request(let request, let requester):
@@ -83,9 +66,7 @@ extension EthNode {
             if let response = result.update.response { requestCompleted(response, for: requester, result) }
         case .change(_, let receiver): changeCompleted(result, for: receiver)
         case .state: stateAdvanced(result)
-        case .signingWrite: break
-        case .openState:
-            if let opened = result.opened { downloads.states.downloader.taskCompleted(opened, now: node.now) }
+        case .headers, .closeGap, .trusted, .signingWrite, .openState, .resetState: break
         }
         if case .storage(let error)? = result.outcome.failure?.error.reason {
             node.emit(.failed("blocks can't be stored: \(error)"))
@@ -93,12 +74,10 @@ extension EthNode {
         for child in intake.orphans.takeChildren(of: result.outcome.imported, head: chain.head.number) {
             enqueue(child)
         }
-        beginChainWork()
     }
 
     private mutating func stateAdvanced(_ result: ChainJobResult) {
         if result.hasRestartedState { node.emit(.stateStopped(StateCatchUp.restartNotice)) }
-        if !result.missingBodies.isEmpty { downloads.bodies.fetch(result.missingBodies, now: node.now) }
         if let error = result.outcome.failure?.error, result.outcome.timeout == nil {
             node.emit(.blockRejected(number: error.number, hash: error.hash, why: "\(error)"))
         } else if result.stateEnd == .atHead {
@@ -116,14 +95,14 @@ extension EthNode {
         for block in result.outcome.imported { blockClock.note(gasUsed: block.header.gasUsed, unixTime: node.unixTime) }
         node.emit(.newHead(head, dropped: result.outcome.droppedBlocks))
         let undone = min(former, UInt64(result.outcome.droppedBlocks))
-        if undone > 0 { downloads.states.chainReturned(to: former - undone) }
+        if undone > 0 { sync.downloads.chainReturned(to: former - undone) }
         // For a trusted chain, the replaced blocks were already reported when its headers were downloaded.
         let isTrusted = if case .trusted = work { true } else { false }
-        recordsChanged(from: undone > 0 && !isTrusted ? min(head.number, former - undone) : nil)
+        sync.recordsChanged(from: undone > 0 && !isTrusted ? min(head.number, former - undone) : nil, chain, &node)
         relay.headMoved(&node)
         // `importCompleted` notifies the downloader of its own imports.
         if case .download = work { return }
-        downloads.blocks.localHeadChanged(head, now: node.now)
+        sync.downloads.blocks.localHeadChanged(head, now: node.now)
     }
 
     // MARK: Blocks of peers
@@ -140,7 +119,6 @@ extension EthNode {
 
     private mutating func enqueue(_ checked: CheckedBlock) {
         for dropped in chain.enqueue(checked) { dropped.report(.dropped, &node) }
-        beginChainWork()
     }
 
     /// Propagates an imported block to peers.
@@ -149,7 +127,7 @@ extension EthNode {
         let block = block.header == head.header ? block : Block(header: head.header, body: block.body)
         if isOwn { pieces?.publish(block, totalDifficulty: head.totalDifficulty, &node) }
         relay.publish(
-            block, totalDifficulty: head.totalDifficulty, from: peer, isOwn: isOwn, downloads.blocks, &node)
+            block, totalDifficulty: head.totalDifficulty, from: peer, isOwn: isOwn, sync.downloads.blocks, &node)
     }
 
     /// Relays a new head that the downloader has fetched, except during a sync. If an `eth` peer without `blocks/1` has
@@ -165,14 +143,14 @@ extension ChainQueue.Work {
         switch self {
         case .download, .trusted: !postponesDownloads
         case .headers: false
-        case .pushed, .request, .state, .openState, .change, .closeGap, .signingWrite: true
+        case .pushed, .request, .state, .openState, .resetState, .change, .closeGap, .signingWrite: true
         }
     }
 
     /// Whether the work makes the cached state after the last imported block unusable.
     fileprivate var invalidatesState: Bool {
         switch self {
-        case .state, .openState, .change, .headers: true
+        case .state, .openState, .resetState, .change, .headers: true
         case .download, .trusted, .pushed, .request, .closeGap, .signingWrite: false
         }
     }
@@ -192,6 +170,7 @@ extension ChainQueue.Work {
         case .request: "set the head"
         case .state: "move the state on"
         case .openState: "begin to fetch a state"
+        case .resetState: "reset the state"
         case .change: "change the chain"
         case .signingWrite: "record the signed height"
         }

@@ -29,15 +29,13 @@ extension EthNode {
         case .request(let request, let receiver): handle(request, from: .external(receiver))
         case .call(let call): node.notifyConsensus(.called(call), transactions.pool)
         case .follow(let hash, let blocks, let receiver):
-            follow(hash, blocks)
+            sync.follow(hash, blocks, &node)
             node.reply((), to: receiver)
         case .development(let command): handle(command)
         case .allowSenders(let senders): transactions.allow(Set(senders), &node)
         case .awaitReady(let count, let receiver): transactions.readyLog.waiters.append((count, receiver))
-        case .resumeSigning(let receiver): signing.resume(for: receiver, chain, downloads.blocks, &node)
-        case .historyStored:
-            downloads.backfill.restart(now: node.now)
-            recordsStored()
+        case .resumeSigning(let receiver): signing.resume(for: receiver, chain, sync.downloads.blocks, &node)
+        case .historyStored: sync.historyStored(&chain, now: node.now)
         }
     }
 }

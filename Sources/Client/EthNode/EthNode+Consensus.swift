@@ -14,7 +14,7 @@ extension EthNode {
     ///
     /// - Returns: whether there were changes or requests.
     mutating func drainConsensus() -> Bool {
-        if signing.update(&chain, downloads.blocks, &node) { beginChainWork() }
+        signing.update(&chain, sync.downloads.blocks, &node)
         let hasChanged = node.updateConsensusView(
             to: chain.tip, isSyncing: isSyncing, signing: signing, transactions.pool)
         let (requests, queries) = node.takeConsensusRequests()
@@ -33,7 +33,6 @@ extension EthNode {
             if let refusal = request.refusal { respond(refusal, to: requester) }
             return
         }
-        beginChainWork()
     }
 
     /// Completes a request. If it has changed the head, `headMoved` has already been called.
@@ -60,7 +59,7 @@ extension EthNode {
     private mutating func headSet(by requester: ChainQueue.Requester) {
         guard configuration.trust != nil, case .external = requester else { return }
         transactions.headConfirmed(&node)
-        downloads.headers.stop()
+        sync.downloads.stopTrusting()
         sync.trustedImport.stop(hasCancelled: chain.cancelTrusted())
     }
 

@@ -18,12 +18,12 @@ extension EthNode {
         switch event {
         case .eth(let event): handle(event)
         case .blocks(let event): handle(event)
-        case .snap(let event): downloads.handle(event, now: node.now)
+        case .snap(let event): sync.downloads.handle(event, now: node.now)
         case .legacyGossip(let event): handle(event)
         case .txids(let event):
             transactions.gossip.received(event.message, from: event.peer, pool: transactions.pool, now: node.now)
         case .validators(let event): node.handle(event, transactions.pool)
-        case .branches(let event): event.perform(&downloads.blocks, transactions.pool, &node)
+        case .branches(let event): event.perform(&sync.downloads.blocks, transactions.pool, &node)
         // Engine events go to the application.
         case .consensus(let event): node.emit(ChainEvent(payload: event))
         }
@@ -34,15 +34,15 @@ extension EthNode {
         case .joined(let peer, let status, let sentHead):
             signing.peerJoined(head: chain.head.number)
             intake.join(peer.connection, now: node.now)
-            downloads.peerJoined(peer, status, snap: node.hosts.snap.peer(peer.connection), now: node.now)
+            sync.downloads.peerJoined(peer, status, now: node.now)
             let hasBlockGossip = peer.acceptsPushedBlocks || node.hosts.blocks.peer(peer.connection) != nil
-            if node.configuration.trust == nil, !hasBlockGossip { downloads.blocks.poll(peer) }
-            let head = downloads.blocks.head(of: peer).map(ChainPosition.init)
+            if node.configuration.trust == nil, !hasBlockGossip { sync.downloads.blocks.poll(peer) }
+            let head = sync.downloads.blocks.head(of: peer).map(ChainPosition.init)
             transactions.gossip.peerJoined(peer, head: head, pool: transactions.pool, now: node.now)
             // The head has changed since our Status was sent, and the peer has missed the announcement.
             if sentHead != chain.head.hash { relay.announceHead(to: [peer], &node) }
         case .left(let peer):
-            downloads.peerLeft(peer, now: node.now)
+            sync.downloads.peerLeft(peer, now: node.now)
             transactions.peerLeft(peer, &node)
             intake.leave(peer.connection)
         case .message(let peer, let message): handle(message, from: peer)
@@ -62,11 +62,11 @@ extension EthNode {
             let head = PeerHead(hash: newest.hash, number: newest.number)
             headChanged(of: peer, to: head, isOnlyHash: true)
         case .blockRangeUpdate(let range):
-            downloads.rangeChanged(of: peer, to: range, now: node.now)
+            sync.downloads.rangeChanged(of: peer, to: range, now: node.now)
             transactions.gossip.headChanged(
-                of: peer, to: downloads.blocks.head(of: peer).map(ChainPosition.init), now: node.now)
+                of: peer, to: sync.downloads.blocks.head(of: peer).map(ChainPosition.init), now: node.now)
         case .blockHeaders, .blockBodies, .receipts, .blockAccessLists:
-            downloads.received(message, from: peer, now: node.now)
+            sync.downloads.received(message, from: peer, now: node.now)
         // The session responds to these itself, or refuses them.
         case .status, .getBlockHeaders, .getBlockBodies, .getReceipts, .getBlockAccessLists: break
         }
@@ -91,7 +91,7 @@ extension EthNode {
     }
 
     private mutating func headChanged(of peer: Peer, to head: PeerHead, isOnlyHash: Bool = false) {
-        downloads.blocks.headChanged(of: peer, to: head, isOnlyHash: isOnlyHash, now: node.now)
+        sync.downloads.blocks.headChanged(of: peer, to: head, isOnlyHash: isOnlyHash, now: node.now)
         transactions.gossip.headChanged(of: peer, to: ChainPosition(head), now: node.now)
     }
 
@@ -119,7 +119,7 @@ extension EthNode {
         let isPrompt = !isVotedOn && node.rules.isInTurn(header)
         guard let difference = blockClock.sample(header, isPrompt: isPrompt, unixTime: node.unixTime) else { return }
         // During a download, a new block may have waited behind large responses.
-        guard difference >= .zero || !downloads.blocks.isFetching else { return }
+        guard difference >= .zero || !sync.downloads.blocks.isFetching else { return }
         node.emit(.clockDifference(peer.connection, difference))
     }
 
@@ -135,17 +135,6 @@ extension EthNode {
             node.withLegacyGossip { $0.request(block.hash, from: peer, &$1) }
         case .block(let whole, let peer):
             handle(.newBlock(whole.block, totalDifficulty: whole.totalDifficulty), from: peer)
-        }
-    }
-}
-
-extension Downloads {
-    fileprivate mutating func handle(_ event: SnapSessions.Event, now: Instant) {
-        switch event {
-        case .joined(let peer): snapJoined(peer, now: now)
-        case .left(let peer): snapLeft(peer, now: now)
-        case .response(let kind, let id, let items, let peer):
-            received(kind, requestID: id, items, from: peer, now: now)
         }
     }
 }

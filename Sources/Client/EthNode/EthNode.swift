@@ -15,7 +15,7 @@ import Sync
 ///
 ///     peers -> ChainHosts -> transactions   validates, pools and gossips transactions
 ///                         -> intake         checks blocks that peers push
-///                         -> downloads      fetches missing blocks and state
+///                         -> sync           fetches missing blocks and state
 ///              all blocks -> chain          imports, one job at a time -> new head -> relay, which announces it
 ///
 /// Each component has its own type and rules, and this type routes inputs between them. The kernel (`NodeCore`) calls
@@ -31,8 +31,7 @@ public struct EthNode: CapabilityHosting {
     /// Nil if the consensus doesn't use `st.piece/1`.
     var pieces: PieceRelay?
     var transactions: Transactions
-    var downloads: Downloads
-    /// Plans the downloads, and prunes history.
+    /// Downloads what is missing, and prunes history.
     var sync: SyncCoordinator
     var signing: SigningGate
 
@@ -52,15 +51,9 @@ public struct EthNode: CapabilityHosting {
         do throws(StorageError) {
             let requested = max(configuration.stateHistory, StateHead.rowsKept)
             store.statesKept = max(requested, try StateRetention(store).required(requested: requested))
-            var trusted = TrustedHeaders(
-                try store.trustedChain(), localHead: head.number, followsPeers: configuration.trust == .peers,
-                random: random.fork())
-            trusted.stallPatience *= timeoutScale
-            sync = try SyncCoordinator(configuration, store, genesis: genesis.hash, head: head)
+            sync = try SyncCoordinator(
+                configuration, store, genesis: genesis.hash, head: head, timeoutScale: timeoutScale, random: &random)
             signing = try SigningGate(configuration, peering, store, head: head, now: now)
-            let blocks = BlockDownloader(
-                genesis: genesis.hash, head: head, limits: .standard.scaled(by: timeoutScale), random: random.fork())
-            downloads = Downloads(blocks: blocks, headers: trusted, states: StateSync())
             var hosts = try ChainHosts(
                 configuration, store, genesis: genesis, head: head, unixTime: now.unixSeconds,
                 timeoutScale: timeoutScale)
@@ -125,8 +118,9 @@ public struct EthNode: CapabilityHosting {
             (node.kernel.now, node.kernel.wall) = (kernel.now, kernel.wall)
         }
         if case .nodeFound(let contact) = call { return nodeFound(contact) }
-        let isClockSet = downloads.blocks.wall != node.wall
-        if isClockSet { downloads.blocks.clockSet(node.wall, now: node.now) }
+        let isClockSet = sync.downloads.blocks.wall != node.wall
+        if isClockSet { sync.downloads.blocks.clockSet(node.wall, now: node.now) }
+        if let transfers = node.kernel.transfers { sync.downloads.transfersProgressed(transfers) }
         node.polling.record(call, now: node.now, isClockSet: isClockSet)
         // Gossip only announces data that exceeds the upload capacity.
         node.updateUploadCapacity()
@@ -138,7 +132,7 @@ public struct EthNode: CapabilityHosting {
             reportProgress()
             transactions.setSyncing(isSyncing, node)
             if chain.mayIndex, !isSyncing { chain.indexing.resume(&node) }
-            sync.measure(downloads, chain, &node)
+            sync.measure(chain, &node)
             node.polling.finish(deadline: nextBlocksDeadline, isDrained: isDrained)
         }
         deadline =
@@ -184,28 +178,29 @@ public struct EthNode: CapabilityHosting {
         node.emit(.recordEntry("eth", rlp: node.advertised.recordEntry))
         for host in node.hosts.roster.hosts { node.call(host, .started) }
         pieces?.subscribe(&node)
-        announceState()
-        startSync()
-        beginChainWork()
+        // A node that doesn't execute has no state to serve at genesis.
+        if !chain.state.isBehind(chain.head), configuration.executor != nil || chain.head.number > 0 {
+            node.withSnap { $0.announce(&$1) }
+        }
+        sync.start(chain, &node)
     }
 
     private mutating func deadlineReached() {
         let areBlocksDue = node.polling.isDue(now: node.now)
-        if areBlocksDue { downloads.deadlineReached(now: node.now, transfers: node.kernel.transfers) }
+        if areBlocksDue { sync.downloads.deadlineReached(now: node.now) }
         transactions.gossip.deadlineReached(pool: transactions.pool, now: node.now)
         for host in node.hosts.roster.hosts where node.hosts.roster.isDue(host, now: node.now) {
             node.call(host, .deadlineReached)
         }
         guard areBlocksDue else { return }
         retryDelayedBlocks()
-        relay.reannounceHead(isSilent: isSyncing || chain.isClosed, downloads.blocks, &node)
-        beginChainWork()
+        relay.reannounceHead(isSilent: isSyncing || chain.isClosed, sync.downloads.blocks, &node)
     }
 
     private var nextBlocksDeadline: Instant? {
-        let postponed = chain.state.isDue ? downloads.states.postponedUntil : nil
+        let postponed = chain.state.isDue ? sync.postponedUntil : nil
         return .earliest(
-            .earliest(downloads.deadline, postponed, sync.deadline), chain.deadline.map(node.wall.moment),
+            .earliest(postponed, sync.deadline), chain.deadline.map(node.wall.moment),
             .earliest(relay.deadline, signing.deadline))
     }
 
@@ -217,14 +212,12 @@ public struct EthNode: CapabilityHosting {
         case .lateSenders(let senders): senders.apply(to: &transactions, &node)
         case .cells(let response, let peer): node.send(response, to: [peer])
         case .blockCheck(let result): blockChecked(result)
-        case .headerCheck(let result): intake.headerChecked(result, &downloads.blocks, &node)
-        case .download(let result): downloadJobCompleted(result)
-        case .pivot(let pivot): downloads.states.pivotChosen(pivot, now: node.now)
-        case .history(let result): sync.historyPruned(result, downloads, chain, &node)
-        case .indexed(let result):
-            chain.indexing.stepCompleted(result, &node)
-            beginChainWork()
-        case .payloadsStored: recordsStored()
+        case .headerCheck(let result): intake.headerChecked(result, &sync.downloads.blocks, &node)
+        case .download(let result): sync.jobCompleted(result, &chain, now: node.now)
+        case .pivot(let pivot): sync.pivotChosen(pivot, now: node.now)
+        case .history(let result): sync.historyPruned(result, chain, &node)
+        case .indexed(let result): chain.indexing.stepCompleted(result, &node)
+        case .payloadsStored: chain.state.recordsStored()
         }
     }
 
@@ -243,9 +236,10 @@ public struct EthNode: CapabilityHosting {
             let previousBudget = budget
             while let event = node.nextEvent(budget: &budget) { handle(event) }
             var hadWork = budget < previousBudget
-            if node.polling.isNeeded, drainDownloads() { hadWork = true }
+            if node.polling.isNeeded, sync.drain(headAge: relay.age(now: node.now), &chain, &node) { hadWork = true }
             if transactions.drainEffects(&node) { hadWork = true }
             if node.polling.isNeeded, drainConsensus() { hadWork = true }
+            if node.polling.isNeeded { beginChainWork() }
             guard hadWork else { return node.hosts.roster.effects.isEmpty }
         }
         return false
@@ -254,9 +248,10 @@ public struct EthNode: CapabilityHosting {
     /// Reports the sync status to the kernel if it has changed.
     private mutating func reportProgress() {
         var progress = HostProgress(
-            isSyncing: isSyncing, isHeldUp: relay.isStale(now: node.now) && downloads.blocks.isInDoubt)
+            isSyncing: isSyncing, isHeldUp: relay.isStale(now: node.now) && sync.downloads.blocks.isInDoubt)
         progress.expectsDeliveries = configuration.trust == nil
-        progress.unhelpfulPeers = sync.unhelpfulPeers(downloads, node)
+        progress.unhelpfulPeers = sync.unhelpfulPeers(node)
+        progress.withheld = sync.downloads.withheldCapability
         if progress != sync.report.reported { node.emit(.progress(progress)) }
         sync.report.reported = progress
     }

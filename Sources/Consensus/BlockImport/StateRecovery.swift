@@ -3,7 +3,7 @@ import ConsensusPort
 import Execution
 import KeyValue
 import Primitives
-import Storage
+package import Storage
 
 /// How a node gets a state after a reorg whose fork point is below the state history.
 package enum StateRecovery: Sendable {
@@ -17,6 +17,11 @@ package enum StateRecovery: Sendable {
 struct Reexecution {
     private let chain: ChainStore
     private let genesis: Genesis
+
+    init(_ chain: ChainStore, genesis: Genesis) {
+        self.chain = chain
+        self.genesis = genesis
+    }
 
     /// Returns nil if the importer doesn't recover states by execution.
     init?(_ importer: ChainImporter) {
@@ -80,6 +85,15 @@ struct Reexecution {
         batch.finishState(after: block, root: header.stateRoot)
         try chain.store.write(batch, durable: true)
         return block
+    }
+}
+
+extension StateRecovery {
+    /// Replaces the stored state, or an unfinished download of one, by the genesis state.
+    ///
+    /// - Returns: the genesis block; nil if blocks are missing, in which case nothing changes.
+    package static func resetState(of chain: ChainStore, to genesis: Genesis) throws(StorageError) -> BlockID? {
+        try Reexecution(chain, genesis: genesis).resetStateToGenesis()
     }
 }
 

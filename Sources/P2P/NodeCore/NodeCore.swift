@@ -102,7 +102,8 @@ public struct NodeCore: Sendable {
     /// The Hello of this node. It is complete once all capabilities are registered.
     public var localHello: LocalHello {
         LocalHello(
-            clientID: configuration.clientID, capabilities: hosts.roster.descriptors, listenPort: configuration.tcpPort)
+            clientID: configuration.clientID, capabilities: hosts.roster.descriptors, listenPort: configuration.tcpPort
+        ).withholding(peers.withheldCapability)
     }
 
     var now: Instant { time.now }

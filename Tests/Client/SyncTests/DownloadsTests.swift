@@ -24,19 +24,18 @@ struct DownloadsTests {
         downloads = Downloads(
             blocks: BlockDownloader(genesis: local.blocks[0].hash, head: local.head(3), random: NodeRandom(seed: 1)),
             headers: TrustedHeaders(
-                try store.trustedChain(), localHead: 3, followsPeers: false, random: NodeRandom(seed: 2)),
-            states: StateSync())
+                try store.trustedChain(), localHead: 3, followsPeers: false, random: NodeRandom(seed: 2)))
     }
 
     private func join(_ downloads: inout Downloads) {
         let status = EthStatus(
             version: .eth69, networkID: 1, genesisHash: local.blocks[0].hash, forkID: ForkID(hash: 0, next: 0),
             range: BlockRange(earliest: 0, latest: 40, latestHash: peer.chain.tip.hash))
-        downloads.peerJoined(peer.peer, status, snap: nil, now: now)
+        downloads.peerJoined(peer.peer, status, now: now)
     }
 
     private func takeActions(_ downloads: inout Downloads) -> [DownloadsAction] {
-        Downloads.Source.allCases.flatMap { downloads.takeActions(of: $0, now: now) }
+        downloads.takeActions(now: now)
     }
 
     @Test("routes each response to its downloader when several use the same peer")
@@ -82,7 +81,7 @@ struct DownloadsTests {
                 range: BlockRange(
                     earliest: UInt64(range.lowerBound), latest: UInt64(range.upperBound),
                     latestHash: peer.chain.blocks[range.upperBound].hash))
-            downloads.peerJoined(peer.peer, status, snap: nil, now: now)
+            downloads.peerJoined(peer.peer, status, now: now)
         }
         var skipped: [UInt64] = []
         func exchange() {
@@ -104,16 +103,6 @@ struct DownloadsTests {
         _ = downloads.blocks.skipPrunedBodies(now: now)
         exchange()
         #expect(skipped == Array(4..<20))
-    }
-
-    @Test("a response to an evicted request isn't unsolicited")
-    func forgotten() {
-        var log = RequestLog()
-        let first = log.add(1, of: .blocks, to: peer.peer)
-        #expect(log.isUnsolicited(first + 1))
-        for id in 2...5_000 { _ = log.add(UInt64(id), of: .headers, to: peer.peer) }
-        #expect(log[first, peer.peer] == nil)
-        #expect(!log.isUnsolicited(first) && log.isUnsolicited(0) && log.isUnsolicited(5_001))
     }
 
     @Test("penalizes unsolicited responses and those of the wrong kind, which leave the request pending")

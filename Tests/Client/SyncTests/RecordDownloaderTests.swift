@@ -105,18 +105,18 @@ struct RecordDownloaderTests {
         return peer
     }
 
-    @Test func aPeerThatTimedOutGetsMoreTime() throws {
+    @Test func aResponseAfterItsTimeoutIsUsed() throws {
         let records = try Records([[receipt(1)]])
         var downloader = RecordDownloader(.receipts)
         downloader.peerJoined(peer(1), now: now)
         downloader.wantedChanged(to: WantedBlocks(last: 1), now: now)
         #expect(runUntilIdle(&downloader, records, gone: peer(1)).isEmpty)
-        let timeouts = (1...200).filter { second in
-            downloader.deadlineReached(now: now + .seconds(second))
-            return runUntilIdle(&downloader, records, gone: peer(1)) == [.requestTimeout]
-        }
-        // Each is followed by a pause of 30 s.
-        #expect(timeouts == [10, 60, 130, 200])
+        downloader.deadlineReached(now: now + .seconds(10))
+        #expect(runUntilIdle(&downloader, records, gone: peer(1)) == [.requestTimeout])
+        let late = EncodedReceipts(records.receipts, form: .withoutBloom)
+        downloader.received(.receipts(late), requestID: 1, from: peer(1), now: now + .seconds(12))
+        #expect(runUntilIdle(&downloader, records, gone: peer(1)).isEmpty)
+        #expect(downloader.firstMissing == 2)
     }
 
     @Test(arguments: [EthVersion.eth69, .eth71])
@@ -330,11 +330,16 @@ struct RecordDownloaderTests {
 
     @Test func accessListsAreBackfilledInTheWindowAndAgainAfterAStateDownload() throws {
         let records = try Records((1...400).map { _ in [] })
-        var backfill = AccessListBackfill()
+        let chain = TestChain(length: 0)
+        var backfill = Backfill()
+        var downloads = Downloads(
+            blocks: BlockDownloader(genesis: .zero, head: chain.head(0), random: NodeRandom(seed: 1)),
+            headers: TrustedHeaders(TrustedChain(), followsPeers: false, random: NodeRandom(seed: 1)))
         func stored(head: UInt64, floor: UInt64) throws -> [UInt64] {
-            _ = backfill.update(head: head, floor: floor, now: now)
-            #expect(runUntilIdle(&backfill.downloader, records).isEmpty)
-            _ = backfill.finish()?.run(records.bare)
+            _ = backfill.updateLists(head: head, floor: floor, &downloads, now: now)
+            #expect(runUntilIdle(&downloads[.oldAccessLists], records).isEmpty)
+            _ = backfill.updateLists(head: head, floor: floor, &downloads, now: now)
+            for case .run(let job) in downloads.takeActions(now: now) { _ = job.run(records.bare) }
             return try (1...400).filter { number in
                 try records.bare.canonicalHash(number).flatMap { try records.bare.encodedAccessList($0) } != nil
             }
@@ -343,12 +348,12 @@ struct RecordDownloaderTests {
         #expect(try records.bare.firstMissing(in: .accessLists) == 1)
         // The window moves on before the first peer joins.
         #expect(try stored(head: 360, floor: 300) == [])
-        backfill.downloader.peerJoined(peer(1), now: now)
+        downloads[.oldAccessLists].peerJoined(peer(1), now: now)
         #expect(try stored(head: 360, floor: 300) == Array(300...350))
         #expect(try records.bare.firstMissing(in: .accessLists) == 351)
         #expect(try stored(head: 400, floor: 0) == Array(300...350))
         // The next search ends 256 blocks below the recorded block.
-        backfill.restart()
+        backfill.restartLists()
         #expect(try stored(head: 400, floor: 0) == Array(95...400))
     }
 

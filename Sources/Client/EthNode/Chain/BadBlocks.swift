@@ -33,7 +33,7 @@ extension ChainQueue.Work {
         case .download(_, let blocks): blocks.first { $0.hash == hash }
         case .pushed(let checked): checked.block.hash == hash ? checked.block : nil
         case .request(.insert(let handed), _): handed.block.hash == hash ? handed.block : nil
-        case .request, .headers, .trusted, .state, .openState, .change, .closeGap, .signingWrite: nil
+        case .request, .headers, .trusted, .state, .openState, .resetState, .change, .closeGap, .signingWrite: nil
         }
     }
 }

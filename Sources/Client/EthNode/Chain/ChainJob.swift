@@ -52,6 +52,11 @@ struct ChainJob: Sendable {
             result.update = updater.importBlocks([checked.block], known: known)
         case .request(let request, _): result.update = updater.perform(request)
         case .openState(let task): result.opened = task.run(on: store)
+        case .resetState:
+            do throws(StorageError) { result.resetState = try StateRecovery.resetState(of: store, to: genesis) } catch {
+                result.update.outcome.failure = ImportFailure(
+                    index: 0, error: ImportError(number: 0, hash: .zero, reason: .storage(error)))
+            }
         case .change(let change, _): apply(change, &result)
         case .signingWrite: break
         case .state:
@@ -165,6 +170,8 @@ struct ChainJobResult: Sendable {
     var change: Result<DevelopmentResult, ExecutionError>?
     /// The result of `ChainQueue.Work.openState`.
     var opened: StateTask.Result?
+    /// The result of `ChainQueue.Work.resetState`: the genesis block, unless nothing has changed.
+    var resetState: BlockID?
     /// Why the state stopped advancing; nil for other work.
     var stateEnd: StateAdvance.End?
     /// Whether a reorganization lost the state, so that execution has restarted at genesis.

@@ -31,6 +31,8 @@ struct ChainQueue: Sendable {
         case state
         /// Starts a state download, which replaces the current state.
         case openState(StateTask)
+        /// Replaces an unfinished state download by the genesis state.
+        case resetState
         /// A change that the user of a development chain has requested.
         case change(DevelopmentChange, ChangeReceiver)
         /// Only performs the `SigningWrite`, as every job does.
@@ -43,7 +45,7 @@ struct ChainQueue: Sendable {
         fileprivate var executesPeersBlocks: Bool {
             switch self {
             case .download, .pushed, .state: true
-            case .trusted, .headers, .request, .openState, .change, .closeGap, .signingWrite: false
+            case .trusted, .headers, .request, .openState, .resetState, .change, .closeGap, .signingWrite: false
             }
         }
 
@@ -51,7 +53,7 @@ struct ChainQueue: Sendable {
         fileprivate var completesOldBlocks: Bool {
             switch self {
             case .closeGap, .state: true
-            case .download, .headers, .trusted, .pushed, .request, .openState, .change, .signingWrite: false
+            case .download, .headers, .trusted, .pushed, .request, .openState, .resetState, .change, .signingWrite: false
             }
         }
     }
@@ -113,6 +115,8 @@ struct ChainQueue: Sendable {
     /// Queues the start of a state download, which must not overlap with an import.
     mutating func enqueue(openState task: StateTask) { local.append(.openState(task)) }
 
+    mutating func enqueueStateReset() { local.append(.resetState) }
+
     mutating func enqueue(trusted stretch: TrustedStretch, top: BlockID?) { local.append(.trusted(stretch, top: top)) }
 
     /// Drops the queued blocks of a trusted chain that a newer fork choice has replaced. Returns whether there were any.
@@ -148,7 +152,7 @@ struct ChainQueue: Sendable {
             switch work {
             case .request(_, .external(let receiver)): replies.append(receiver.reply(nil))
             case .change(_, let receiver): replies.append(receiver.reply(nil))
-            case .request, .download, .headers, .trusted, .pushed, .state, .openState, .closeGap, .signingWrite:
+            case .request, .download, .headers, .trusted, .pushed, .state, .openState, .resetState, .closeGap, .signingWrite:
                 return false
             }
             return true

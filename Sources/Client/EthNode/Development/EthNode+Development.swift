@@ -20,7 +20,6 @@ extension EthNode {
         case .change(let change, let receiver):
             guard isOpen else { return node.reply(nil, to: receiver) }
             chain.enqueue(change, for: receiver)
-            beginChainWork()
         }
     }
 

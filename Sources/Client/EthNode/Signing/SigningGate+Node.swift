@@ -30,12 +30,9 @@ extension SigningGate {
             "consensus_signing_suspended", "1 while a validator may not sign; /health says why.", isSuspended ? 1 : 0)
     }
 
-    /// - Returns: whether it has queued a job.
-    mutating func update(_ chain: inout ChainQueue, _ downloader: BlockDownloader, _ node: inout ChainContext) -> Bool {
+    mutating func update(_ chain: inout ChainQueue, _ downloader: BlockDownloader, _ node: inout ChainContext) {
         if !isOpen, update(View(chain.head, downloader, node)) { node.emit(.signingResumed(head: chain.head.number)) }
-        guard takeWriteRequest() else { return false }
-        chain.enqueueSigningWrite()
-        return true
+        if takeWriteRequest() { chain.enqueueSigningWrite() }
     }
 
     mutating func resume(

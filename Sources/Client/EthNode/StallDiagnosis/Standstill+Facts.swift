@@ -29,7 +29,7 @@ extension Standstill.Facts {
         unknownFork = host.node.unknownFork
         likelyFork = unknownFork?.likelyFork(host.configuration.genesis.config, unixTime: unixTime)
         unexplainedForkID = host.node.forkWatch.unexplainedForkID
-        unknownBlock = host.downloads.headers.unknownBlock(now: host.node.now)
+        unknownBlock = host.sync.downloads.unknownBlock(now: host.node.now)
         period = host.node.rules.blockInterval(after: host.chain.head, hasTransactions: true)
         let idle = host.node.rules.blockInterval(after: host.chain.head, hasTransactions: false)
         if idle != period {

@@ -139,7 +139,7 @@ package struct BranchExchange: Capability {
         updateDeadline(&node)
     }
 
-    private func nextIndex(_ peers: [DownloadPeer], head: ChainHead, now: Instant) -> Int? {
+    private func nextIndex(_ peers: [PeerClaim], head: ChainHead, now: Instant) -> Int? {
         let due = wanted.indices.filter { wanted[$0].due <= now }.sorted { wanted[$0].attempts < wanted[$1].attempts }
         let fetch = due.first { wanted[$0].source == nil }
         let announced = peers.compactMap { peer -> (turn: Instant, index: Int)? in

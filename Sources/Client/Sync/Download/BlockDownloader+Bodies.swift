@@ -8,85 +8,41 @@ import Storage
 
 // Downloads bodies from all peers, and imports complete blocks.
 extension BlockDownloader {
-    /// Requests the lowest missing bodies from every idle peer, within the memory limit.
-    mutating func requestBodies(_ now: Instant) {
-        guard let current = session, case .fetching = current.phase else { return }
-        if current.busyUntil > now, !peers.values.contains(where: \.isFetchingBodies) { session?.busyUntil = now }
-        for peer in peers.values.idle(syncPeer: current.syncPeer) {
-            guard let entry = peers[peer.connection],
-                peers.values.count(where: \.isFetchingBodies) < limits.maxBodyRequests
-            else { return }
-            let room = limits.maxQueuedBytes - held.bytes - queue.inFlightCount * queue.bodyEstimate
-            // The first block's body is requested even at the memory limit, because all other blocks wait for it.
-            let least = queue.isFirstMissing && entry.earliest <= queue.firstNumber ?? 0 ? 1 : 0
-            let limit = max(least, min(entry.bodiesPerRequest, room / max(1, queue.bodyEstimate)))
-            let numbers = queue.missing(
-                limit: limit, from: entry.earliest, upTo: peer == current.syncPeer ? nil : entry.head.number)
-            guard !numbers.isEmpty else { continue }
-            let headers = queue.headers(numbers)
-            let request = Request.bodies(session: current.id, headers)
-            let transfer = DownloadLimits.transferTime(gas: headers.map(\.header.gasUsed), limit: local.header.gasLimit)
-            let start = max(session?.busyUntil ?? now, now + transfer)
-            let timeout: Duration = (start - now) + limits.bodiesTimeout + peer.latencyAllowance
-            guard let id = requests.ask(request, of: peer, timeout: timeout, now: now) else { continue }
-            session?.busyUntil = start
-            peers[peer.connection]?.fetching = numbers
-            peers[peer.connection]?.bodiesDue = start + limits.bodiesPatience + peer.latencyAllowance
-            queue.markInFlight(numbers)
-            outbox.append(.send(.getBlockBodies(requestID: id, headers.map(\.hash)), to: peer))
-        }
-    }
-
-    /// If the first block's body is late, requeues all bodies in flight from the slow peer. That peer isn't penalized,
-    /// but is asked last from now on. Otherwise a few peers that respond at the last moment could hold up the download
-    /// (Gethlighting, Heo et al., NDSS 2023).
-    mutating func reassignLateBodies(_ now: Instant) {
-        guard let front = session?.front, front.since + limits.bodiesPatience <= now else { return }
-        session?.front = nil
-        for id in order where peers[id]?.fetching.contains(front.number) == true {
-            queue.markMissing(peers[id]?.fetching ?? [])
-            peers[id]?.bodiesPerRequest = 1
-        }
-        // The response is arriving, so the local link may be the bottleneck. Large duplicates would only divide it.
-        for id in order where session?.slowSince != nil { peers[id]?.bodiesPerRequest = 1 }
-    }
-
     /// Handles a response. Its request may belong to an earlier session, so blocks are identified by their hashes.
-    mutating func handleBodies(
-        _ bodies: EncodedList<BlockBody>, _ headers: [(header: Header, hash: Hash32)], from peer: Peer, _ now: Instant
-    ) {
-        let requested = headers.map { BlockID(number: $0.header.number, hash: $0.hash) }
-        queue.markMissing(queue.lacking(requested))
-        guard bodies.count <= requested.count else { return exclude(peer, .protocolBreach) }
-        guard bodies.count > 0 else { return bodiesChecked([], areAllValid: true, requested, from: peer) }
-        peers[peer.connection]?.received(bodies: bodies.count, of: requested.count, limits, now: now)
+    mutating func handleBodies(_ bodies: EncodedList<BlockBody>, _ request: DownloadRequest, _ now: Instant) {
+        guard case .bodies(let headers) = request.content else { return }
+        guard bodies.count <= headers.count else { return reject(request, as: .protocolBreach, now) }
+        let requested = request.blocks
+        guard bodies.count > 0 else { return bodiesChecked([], requested, request, outcome: .surplus) }
+        scheduler.resize(after: request, count: bodies.count)
+        release(request, now)
         // Another peer may have been faster.
         let answered = requested.prefix(bodies.count).filter {
             queue.contains($0) ? queue.lacksBody($0.number) : $0.number > max(local.number, importing?.lastNumber ?? 0)
         }
-        guard !answered.isEmpty else { return }
-        queue.markInFlight(queue.lacking(answered))
-        run(.bodies(bodies, headers.map(\.header)), context: .bodies(answered, from: peer))
+        guard !answered.isEmpty else { return scheduler.finish(request, .surplus) }
+        queue.markInFlight(queue.lacking(answered), by: request.id)
+        run(
+            .bodies(bodies, headers.map(\.header)),
+            context: .bodies(answered, request, count: bodies.count, bytes: bodies.payload.count))
     }
 
+    /// - Parameter outcome: nil if a body matches no requested header.
     mutating func bodiesChecked(
-        _ blocks: [(Block, bytes: Int)], areAllValid: Bool, _ answered: [BlockID], from peer: Peer
+        _ blocks: [(Block, bytes: Int)], _ answered: [BlockID], _ request: DownloadRequest, outcome: DownloadOutcome?
     ) {
         for (block, size) in blocks {
             queue.fill(block, bytes: size)
             if !queue.contains(block.id), block.number > local.number { queue.retained.insert(block, bytes: size) }
         }
-        queue.markMissing(queue.lacking(answered))
-        // The peer doesn't have the blocks, which isn't penalized.
-        if blocks.isEmpty, answered.contains(where: queue.contains) { peers[peer.connection]?.lacksBodies = true }
-        if !areAllValid { exclude(peer, .invalidResponse) }
-    }
-
-    /// Reports a peer, and requests no more bodies from it in this session.
-    mutating func exclude(_ peer: Peer, _ offence: Offence) {
-        peers[peer.connection]?.lacksBodies = true
-        outbox.append(
-            .report(offence, by: peer.violating("the response doesn't match the requested headers", in: "BlockBodies")))
+        queue.markMissing(queue.lacking(answered), of: request.id)
+        guard let outcome else {
+            report(.invalidResponse, by: request.peer)
+            return scheduler.finish(request, .failed(.invalid))
+        }
+        // A peer may well lack the blocks of an earlier session, whose headers may have been forged.
+        let lacksBlocks = blocks.isEmpty && answered.contains(where: queue.contains)
+        scheduler.finish(request, lacksBlocks ? .failed(.empty) : outcome)
     }
 
     /// Imports the complete blocks at the front of the queue, unless an import is running.
@@ -105,7 +61,6 @@ extension BlockDownloader {
     mutating func recordValidBlocks(_ count: Int) {
         guard count > 0, let id = session?.syncPeer.connection else { return }
         session?.validBlocks += count
-        session?.slowSince = nil
         guard let failures = peers[id]?.failures else { return }
         peers[id]?.validBlocks += count
         peers[id]?.failures = min(failures, 1)
@@ -142,28 +97,44 @@ extension BlockDownloader {
             end(now, backOff: false)
         }
     }
+}
 
-    /// Releases the work of a failed request, so that other peers can take it.
-    mutating func requeue(_ request: Request, _ now: Instant) {
-        switch request {
-        case .headers(let owner, _):
-            if owner == session?.id { stopHeaders(now) }
-        case .bodies(let owner, let headers):
-            if owner == session?.id { queue.markMissing(headers.map(\.header.number)) }
-        }
+extension BlockDownloader: Downloader {
+    /// Requests the lowest missing bodies, within the memory limit.
+    mutating func request(_ offer: DownloadOffer, _ now: Instant) -> Bool {
+        guard let claim = peers[offer.peer.connection] else { return false }
+        let room = limits.maxQueuedBytes - held.bytes - queue.inFlightCount * queue.bodyEstimate
+        // The first block's body is requested even at the memory limit, because all other blocks wait for it.
+        let least = queue.isFirstMissing && claim.earliest <= queue.firstNumber ?? 0 ? 1 : 0
+        let numbers = queue.missing(
+            limit: max(least, min(offer.size, room / max(1, queue.bodyEstimate))), from: claim.earliest,
+            upTo: offer.peer == session?.syncPeer ? nil : claim.head.number)
+        guard !numbers.isEmpty else { return false }
+        let headers = queue.headers(numbers)
+        let id = scheduler.ask(offer, for: .bodies(headers), size: headers.count, now: now)
+        queue.markInFlight(numbers, by: id)
+        outbox.append(.send(.getBlockBodies(requestID: id, headers.map(\.hash)), to: offer.peer))
+        return true
     }
 
-    mutating func timedOut(_ failed: RequestTracker<Request>.Failed, _ now: Instant) {
-        if let entry = peers[failed.connection] {
-            outbox.append(.report(.requestTimeout, by: entry.peer))
-            if case .bodies = failed.pending.pending {
-                peers[failed.connection]?.fetching = []
-                peers[failed.connection]?.bodiesPerRequest = max(1, entry.bodiesPerRequest / 2)
-                peers[failed.connection]?.timeouts += 1
-                // A single timeout may be bad luck.
-                peers[failed.connection]?.lacksBodies = entry.lacksBodies || entry.timeouts > 0
-            }
+    mutating func release(_ request: DownloadRequest, _ now: Instant) {
+        guard case .headers(_, let owner) = request.content else {
+            return queue.markMissing(queue.lacking(request.blocks), of: request.id)
         }
-        requeue(failed.pending.pending, now)
+        if owner == session?.id { stopHeaders(now) }
+    }
+
+    mutating func report(_ offence: Offence, by peer: Peer) {
+        let isAboutBodies = offence == .invalidResponse || offence == .malformedMessage
+        let rule = "the response doesn't match the requested headers"
+        outbox.append(.report(offence, by: isAboutBodies ? peer.violating(rule, in: "BlockBodies") : peer))
+    }
+}
+
+extension DownloadRequest {
+    /// The blocks of a request of `BlockDownloader` for bodies; empty for other requests.
+    var blocks: [BlockID] {
+        guard case .bodies(let headers) = content else { return [] }
+        return headers.map { BlockID(number: $0.header.number, hash: $0.hash) }
     }
 }

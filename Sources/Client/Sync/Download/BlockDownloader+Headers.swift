@@ -9,22 +9,16 @@ import Storage
 extension BlockDownloader {
     mutating func sendHeadersRequest(_ request: HeadersRequest, _ now: Instant) {
         guard let current = session else { return }
-        let start = max(now, current.busyUntil)
-        let id = requests.ask(
-            .headers(session: current.id, request), of: current.syncPeer,
-            timeout: (start - now) + limits.headersTimeout + current.syncPeer.latencyAllowance, now: now)
-        guard let id else {
-            // The peer still has pending requests of earlier sessions.
-            stopHeaders(now)
-            return
-        }
-        session?.awaitHeaders(from: start, limits, now: now)
+        // The peer may still have pending requests of earlier sessions.
+        guard let offer = scheduler.offer(.headers, of: current.syncPeer.connection) else { return stopHeaders(now) }
+        let id = scheduler.ask(offer, for: .headers(request, session: current.id), now: now)
+        session?.awaitHeaders(limits, now: now)
         outbox.append(.send(.getBlockHeaders(requestID: id, request), to: current.syncPeer))
     }
 
     /// The peers from which `fetchBranch` can download now. There are none during a session or an import, because the
     /// best chain has priority.
-    var branchSources: [DownloadPeer] {
+    var branchSources: [PeerClaim] {
         session == nil && importing == nil && local.number < limits.lastBlock ? order.compactMap { peers[$0] } : []
     }
 
@@ -94,10 +88,12 @@ extension BlockDownloader {
                 }
                 return
             }
+            let isStarved = queue.isEmpty && importing == nil
             enqueue(headers, hashes[...])
             session?.count(headers, known: known, limits, now: now)
             let isLast = session?.isLast(headers, of: request, head: head(of: current.syncPeer), limits) ?? true
-            session?.isExhausted = isLast
+            if isStarved, !isLast { successor = fasterPeer(than: current, now) }
+            session?.isExhausted = isLast || successor != nil
         }
     }
 
@@ -106,6 +102,10 @@ extension BlockDownloader {
         let hashes = receivedHashes.prefix(headers.count)
         guard let last = headers.last, let lastHash = hashes.last else { return }
         for (header, hash) in zip(headers, hashes) { queue.append(header, hash: hash) }
+        // Requests of earlier sessions still count.
+        for request in scheduler.pending where !request.isReleased {
+            queue.markInFlight(queue.lacking(request.blocks), by: request.id)
+        }
         let syncPeer = (session?.syncPeer).flatMap { peers[$0.connection] }
         if let announced = syncPeer?.head.hash, hashes.contains(announced) { session?.deliveredHead = announced }
         session?.frontier = BlockID(number: last.number, hash: lastHash)

@@ -11,7 +11,7 @@ extension BlockDownloader {
         /// Headers to import, with the id for `importCompleted`.
         var ready: (headers: [Header], id: UInt64)?
 
-        func block(among peers: some Collection<DownloadPeer>) -> UInt64? {
+        func block(among peers: some Collection<PeerClaim>) -> UInt64? {
             block.flatMap { $0 < peers.oldestOffered(for: $0) && peers.contains { !$0.isHeadKnown } ? $0 : nil }
         }
     }
@@ -41,7 +41,7 @@ extension BlockDownloader {
     }
 }
 
-extension Collection<DownloadPeer> {
+extension Collection<PeerClaim> {
     /// Returns the oldest body offered by a peer whose chain reaches `block`. Ignores other peers, such as new nodes,
     /// and peers that claim to have an old body but keep failing to deliver their chain.
     fileprivate func oldestOffered(for block: UInt64) -> UInt64 {

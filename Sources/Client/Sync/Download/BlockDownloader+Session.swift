@@ -8,10 +8,16 @@ import Storage
 extension BlockDownloader {
     /// Starts everything that can be done now.
     mutating func proceed(_ now: Instant) {
+        releaseEnded(.headers, now)
+        releaseEnded(.blocks, now)
         if session != nil {
             switchPeerIfHeadersAreLate(now)
             requestHeaders(now)
-            requestBodies(now)
+            if queue.isEmpty {
+                scheduler.setIdle(.blocks)
+            } else {
+                assign(.blocks, preferring: session?.syncPeer.connection, now)
+            }
             importReady()
             session?.trackFirstBlock(of: queue, patience: limits.stallPatience, now: now)
             switchPeerIfStalled(now)
@@ -45,7 +51,7 @@ extension BlockDownloader {
 
     /// The peers that claim no better chain, but may have one by now: those that don't announce blocks, unless they are
     /// far behind, and, while `isInDoubt`, all that are past genesis.
-    private var probeCandidates: [DownloadPeer] {
+    private var probeCandidates: [PeerClaim] {
         let isInDoubt: Bool = isInDoubt
         return (isInDoubt ? order : polled).compactMap { peers[$0] }.filter { entry in
             if entry.claimedLead(over: local, slack: limits.behindSlack).map({ $0 > .zero }) ?? false { return false }
@@ -90,7 +96,8 @@ extension BlockDownloader {
         }
         let candidates = peers.values.candidates(over: local, limits, now: now)
         guard !candidates.isEmpty else { return }
-        let syncPeer = candidates[Int(random.next() % UInt64(candidates.count))]
+        let chosen = successor.take().flatMap { next in candidates.first { $0.connection == next } }
+        let syncPeer = chosen ?? candidates[Int(random.next() % UInt64(candidates.count))]
         guard let head = peers[syncPeer.connection]?.head else { return }
         session = DownloadSession(id: nextID(), syncPeer: syncPeer, head: head, local: local, now: now)
         run(.find(head.hash), context: .head)
@@ -99,7 +106,7 @@ extension BlockDownloader {
     /// Returns a random peer that claims no better chain, if a probe is due.
     private mutating func probe(_ now: Instant) -> Peer? {
         guard let nextProbe, nextProbe <= now else { return nil }
-        let others: [DownloadPeer] = probeCandidates.filter { $0.notBefore <= now }
+        let others: [PeerClaim] = probeCandidates.filter { $0.notBefore <= now }
         guard !others.isEmpty else { return nil }
         return others[Int(random.next() % UInt64(others.count))].peer
     }
@@ -110,6 +117,10 @@ extension BlockDownloader {
         guard let current = session, current.isAwaitingHeaders else { return }
         let waited = now - current.requestedAt
         guard waited >= limits.headersPatience else { return }
+        if let end = transferEnd(since: current.requestedAt, now) {
+            session?.headersCheckAt = end
+            return
+        }
         let patience = limits.patience(limits.headersPatience, upTo: limits.headersTimeout, failures: syncPeerFailures)
         session?.headersCheckAt = waited < patience ? current.requestedAt + patience : nil
         if maySwitchPeer(after: waited, patience: patience, now) { stopHeaders(now) }
@@ -123,16 +134,34 @@ extension BlockDownloader {
         guard let current = session, let stall = current.stall else { return }
         let waited = now - stall.since
         guard waited >= limits.stallPatience else { return }
+        if let end = transferEnd(since: stall.since, now) {
+            session?.stall?.checkAt = end
+            return
+        }
         let patience = limits.patience(limits.stallPatience, upTo: limits.bodiesTimeout, failures: syncPeerFailures)
         session?.stall?.checkAt = waited < patience ? stall.since + patience : nil
-        let syncPeer = peers[current.syncPeer.connection]
-        guard
-            syncPeer.map({ $0.lacksBodies || $0.earliest > stall.number || $0.fetching.contains(stall.number) }) ?? true
-        else { return }
         if maySwitchPeer(after: waited, patience: patience, now) { end(now, backOff: true) }
     }
 
     private var syncPeerFailures: Int { (session?.syncPeer).flatMap { peers[$0.connection]?.failures } ?? 0 }
+
+    /// Until when the sync peer keeps the session because a response is arriving; nil if it doesn't.
+    private func transferEnd(since: Instant, _ now: Instant) -> Instant? {
+        guard let id = session?.syncPeer.connection,
+            let end = scheduler.transferEnd(of: id, since: since, copies: abandonedTransfers, now: now)
+        else { return nil }
+        return end > now ? end : nil
+    }
+
+    /// Returns a candidate that is untried, or has sent headers twice as fast as the sync peer, once that has had its turn.
+    func fasterPeer(than current: DownloadSession, _ now: Instant) -> ConnectionID? {
+        guard now - current.startedAt >= limits.headersTimeout * 2 else { return nil }
+        func rate(_ peer: Peer) -> Double {
+            scheduler.peers[peer.connection].map { $0[.headers].isUntried ? .infinity : $0[.headers].rate(now: now) } ?? 0
+        }
+        let best = peers.values.candidates(over: local, limits, now: now).max { rate($0) < rate($1) }
+        return best.flatMap { rate($0) > 2 * rate(current.syncPeer) ? $0.connection : nil }
+    }
 
     /// Whether another peer can become the sync peer: any candidate once `patience` has elapsed; before that, only one
     /// with fewer failures.
@@ -184,13 +213,12 @@ extension BlockDownloader {
     mutating func end(_ now: Instant, backOff: Bool) {
         guard let ended = session else { return }
         session = nil
-        if ended.slowSince != nil { transferAllowance = min(max(transferAllowance * 4, .seconds(16)), .seconds(256)) }
+        if scheduler.peers[ended.syncPeer.connection]?.isArriving(now: now) == true { abandonedTransfers += 1 }
         queue.clear(limits)
         tasks = tasks.filter { if case .bodies = $0.value { true } else { false } }
-        for id in order {
-            peers[id]?.lacksBodies = false
-            peers[id]?.timeouts = 0
-        }
+        // The headers may have been forged, so the peers that lacked their bodies aren't at fault.
+        scheduler.resume(.blocks)
+        scheduler.setIdle(.blocks)
         if backOff { peers[ended.syncPeer.connection]?.fail(limits, now: now) }
         if ended.isAnnounced { outbox.append(.finished(number: local.number)) }
     }
@@ -199,11 +227,9 @@ extension BlockDownloader {
         guard let current = session, case .fetching = current.phase, importing == nil else { return }
         if queue.isEmpty, current.isExhausted, !current.isAwaitingHeaders {
             current.hasQueuedBlocks && !current.isBranch ? succeed(now) : endEmptySession(now)
-        } else if queue.isFirstMissing, !peers.values.contains(where: \.isFetchingBodies) {
+        } else if queue.isFirstMissing, queue.inFlightCount == 0, !scheduler.pending.contains(where: { $0.kind == .blocks }) {
             // No peer has the body, not even the one that sent the header. It may have pruned old ones.
-            if let syncPeer = peers[current.syncPeer.connection],
-                queue.firstNumber.map({ syncPeer.earliest <= $0 }) ?? true
-            {
+            if scheduler.peers[current.syncPeer.connection]?[.blocks].pause?.reason == .empty {
                 outbox.append(.report(.uselessResponse, by: current.syncPeer))
             }
             pruning.block = queue.firstNumber
@@ -221,7 +247,7 @@ extension BlockDownloader {
             peers[id]?.emptySessions = 0
             if entry.head.hash == current.deliveredHead {
                 markHeadKnown(id)
-                transferAllowance = .zero
+                abandonedTransfers = 0
                 queue = BlockQueue(limits)
             } else {
                 // It has announced more than it has delivered. Other peers come first now, so that a peer can't hold up

@@ -25,17 +25,11 @@ public import Storage
 /// they are imported, a few at a time, so a dishonest peer can make this node fetch at most one queue of useless
 /// blocks.
 public struct BlockDownloader: Sendable {
-    /// A pending request, with the session that it belongs to.
-    enum Request: Sendable {
-        case headers(session: UInt64, HeadersRequest)
-        case bodies(session: UInt64, [(header: Header, hash: Hash32)])
-    }
-
     /// What a running task is for.
     enum TaskContext: Sendable {
         case head
         case headers(HeadersRequest)
-        case bodies([BlockID], from: Peer)
+        case bodies([BlockID], DownloadRequest, count: Int, bytes: Int)
     }
 
     /// A running import.
@@ -56,12 +50,13 @@ public struct BlockDownloader: Sendable {
     var random: NodeRandom
     /// The offset from the node's clock to Unix time, for checking block timestamps.
     package internal(set) var wall = WallClock()
-    var peers: [ConnectionID: DownloadPeer] = [:]
+    var scheduler: DownloadScheduler
+    /// The chains that peers claim to have.
+    var peers: [ConnectionID: PeerClaim] = [:]
     /// The keys of `peers`, ascending.
     var order: [ConnectionID] = []
     /// The peers that don't announce new blocks.
     var polled: [ConnectionID] = []
-    var requests: RequestTracker<Request>
     var session: DownloadSession?
     /// The blocks of the session. They are stored apart from it, so that copying the session doesn't copy the queue.
     var queue: BlockQueue
@@ -70,10 +65,11 @@ public struct BlockDownloader: Sendable {
     /// The running import, which may outlive its session.
     var importing: Import?
     var pruning: Pruning = Pruning()
-    /// How long a slow response from the sync peer may delay requests to other peers. It grows with each session that
-    /// ends during such a response: either the peer trickles, and the next peer resets this, or the local link is slow,
-    /// and switching peers only repeats the transfer.
-    var transferAllowance: Duration = .zero
+    /// The number of sync peers that were left while a response was arriving, since the last complete download. Either they
+    /// trickled, or this node's link is slow (`DownloadScheduler.transferAllowance`).
+    var abandonedTransfers: Int = 0
+    /// The peer to sync from next, because it may be faster than the last one.
+    var successor: ConnectionID?
     var lastID: UInt64 = 0
     var outbox = Outbox<DownloadAction>()
 
@@ -87,7 +83,7 @@ public struct BlockDownloader: Sendable {
         self.random = random
         known.insert(head.hash, now: Instant(unixSeconds: 0))
         queue = BlockQueue(limits)
-        requests = RequestTracker(maxPerPeer: 4, maxCount: 4 * (limits.maxBodyRequests + 1))
+        scheduler = DownloadScheduler(limits)
     }
 
     /// The progress of the download; nil if there is none, or too little to report.
@@ -124,14 +120,13 @@ public struct BlockDownloader: Sendable {
 
     /// When to call `deadlineReached` next; nil for never.
     public var deadline: Instant? {
-        var earliest = requests.deadline
+        var earliest = scheduler.deadline
         func note(_ deadline: Instant?) {
             if let deadline { earliest = min(earliest ?? deadline, deadline) }
         }
         note(nextStart)
         if let session {
             note(session.headersCheckAt)
-            note(session.front.map { $0.since + limits.bodiesPatience })
             note(session.stall?.checkAt)
         }
         return earliest
@@ -146,9 +141,9 @@ public struct BlockDownloader: Sendable {
     public mutating func peerJoined(_ peer: Peer, head: PeerHead, now: Instant) {
         guard peers[peer.connection] == nil else { return }
         nextProbe = nextProbe ?? now + limits.probeInterval
-        var entry = DownloadPeer(peer, head: head, limits: limits, now: now)
+        scheduler.add(eth: peer)
+        var entry = PeerClaim(peer: peer, head: head, notBefore: now)
         entry.isHeadKnown = isKnown(head)
-        if session?.slowSince != nil { entry.bodiesPerRequest = 1 }
         peers[peer.connection] = entry
         let place = order.firstIndex { $0 > peer.connection } ?? order.endIndex
         order.insert(peer.connection, at: place)
@@ -160,7 +155,7 @@ public struct BlockDownloader: Sendable {
         guard peers.removeValue(forKey: peer.connection) != nil else { return }
         order.removeAll { $0 == peer.connection }
         polled.removeAll { $0 == peer.connection }
-        for failed in requests.peerLeft(peer) { requeue(failed.pending.pending, now) }
+        scheduler.remove(peer)
         if session?.syncPeer == peer { stopHeaders(now) }
         proceed(now)
     }
@@ -214,61 +209,45 @@ public struct BlockDownloader: Sendable {
         proceed(now)
     }
 
-    /// Returns the request that a response belongs to. Any response that isn't empty is credited to the peer. It is
-    /// validated later, and the penalty for an invalid one exceeds the credit.
-    private mutating func answer(
-        _ id: UInt64, from peer: Peer, bytes: Int, _ now: Instant
-    ) -> RequestTable<Request>.Answer {
-        switch requests.answer(id, from: peer, bytes: bytes, now: now) {
-        case .expected(let request):
-            if bytes > 0 {
-                outbox.append(.credit(.usefulResponse, to: peer, bytes: bytes, latency: now - request.sentAt))
-            }
-            return .expected(request.pending)
-        case .late: return .late
-        case .unsolicited: return .unsolicited
+    /// Returns the request that a response answers, if it is of this kind. Any response that isn't empty is credited to the
+    /// peer. It is validated later, and the penalty for an invalid one exceeds the credit.
+    private mutating func accept(
+        _ id: UInt64, of kind: DownloadKind, from peer: Peer, bytes: Int, _ now: Instant
+    ) -> DownloadRequest? {
+        guard let request = accept(id, from: peer, bytes: bytes, now) else { return nil }
+        guard request.kind == kind else {
+            reject(request, as: .protocolBreach, now)
+            return nil
         }
+        if bytes > 0 { outbox.append(.credit(.usefulResponse, to: peer, bytes: bytes, latency: request.latency)) }
+        return request
     }
 
     /// How well a peer has responded to requests for headers and bodies; nil before its first request.
-    public func responses(of peer: Peer) -> ResponseRecord? { requests.record(of: peer) }
+    public func responses(of peer: Peer) -> ResponseRecord? { scheduler.peers[peer.connection]?.responses }
 
     /// Handles a BlockHeaders message.
     public mutating func headersReceived(
         _ headers: EncodedList<Header>, requestID: UInt64, from peer: Peer, now: Instant
     ) {
-        switch answer(requestID, from: peer, bytes: headers.payload.count, now) {
-        case .expected(.headers(let owner, let request)):
-            guard owner == session?.id, session?.isAwaitingHeaders == true else { break }
-            guard UInt64(headers.count) <= request.limit else {
-                penalizeSyncPeer(.protocolBreach, now)
-                break
-            }
-            run(.headers(headers, isReverse: request.isReverse), context: .headers(request))
-        case .expected(let other):
-            // A response of the wrong kind.
-            requeue(other, now)
-            peers[peer.connection]?.fetching = []
-            exclude(peer, .protocolBreach)
-        case .late: break
-        case .unsolicited: outbox.append(.report(.unsolicitedResponse, by: peer))
-        }
-        proceed(now)
+        defer { proceed(now) }
+        let bytes = headers.payload.count
+        guard let request = accept(requestID, of: .headers, from: peer, bytes: bytes, now),
+            case .headers(let content, let owner) = request.content
+        else { return }
+        scheduler.finish(request, .delivered(bytes: bytes, share: 1))
+        // Headers are only one peer's claim, so they are of no use in a session with another.
+        guard owner == session?.id, session?.isAwaitingHeaders == true else { return }
+        guard UInt64(headers.count) <= content.limit else { return penalizeSyncPeer(.protocolBreach, now) }
+        run(.headers(headers, isReverse: content.isReverse), context: .headers(content))
     }
 
     /// Handles a BlockBodies message.
     public mutating func bodiesReceived(
         _ bodies: EncodedList<BlockBody>, requestID: UInt64, from peer: Peer, now: Instant
     ) {
-        switch answer(requestID, from: peer, bytes: bodies.payload.count, now) {
-        case .expected(.bodies(_, let headers)):
-            peers[peer.connection]?.fetching = []
-            handleBodies(bodies, headers, from: peer, now)
-        case .expected(let other):
-            requeue(other, now)
-            outbox.append(.report(.protocolBreach, by: peer))
-        case .late: break
-        case .unsolicited: outbox.append(.report(.unsolicitedResponse, by: peer))
+        if let request = accept(requestID, of: .blocks, from: peer, bytes: bodies.payload.count, now) {
+            handleBodies(bodies, request, now)
         }
         proceed(now)
     }
@@ -280,12 +259,13 @@ public struct BlockDownloader: Sendable {
         case (.head, .found(let isKnown)): headChecked(isKnown, now)
         case (.headers(let request), .headers(let headers, let hashes, let known)):
             headersDecoded(headers, hashes, known: known, request: request, now)
-        case (.bodies(let answered, let peer), .blocks(let blocks, let areAllValid)):
-            bodiesChecked(blocks, areAllValid: areAllValid, answered, from: peer)
+        case (.bodies(let answered, let request, let count, let bytes), .blocks(let blocks, let areAllValid)):
+            let share = Double(count) / Double(request.size)
+            bodiesChecked(blocks, answered, request, outcome: areAllValid ? .delivered(bytes: bytes, share: share) : nil)
         case (.headers, .malformed): penalizeSyncPeer(.malformedMessage, now)
-        case (.bodies(let answered, let peer), .malformed):
-            queue.markMissing(queue.lacking(answered))
-            exclude(peer, .malformedMessage)
+        case (.bodies(let answered, let request, _, _), .malformed):
+            queue.markMissing(queue.lacking(answered), of: request.id)
+            reject(request, as: .malformedMessage, now)
         case (.head, _), (.headers, _), (.bodies, _): end(now, backOff: true)
         }
         proceed(now)
@@ -305,19 +285,9 @@ public struct BlockDownloader: Sendable {
         proceed(now)
     }
 
-    /// Extends the timeouts of responses that are still arriving (`HostContext.transfers`).
-    mutating func extendTimeouts(_ transfers: [ConnectionID: Instant], now: Instant) {
-        requests.extendTimeouts(transfers)
-        guard transfers.keys.contains(where: { peers[$0].map { requests.count(of: $0.peer) > 0 } == true }) else {
-            return
-        }
-        session?.awaitTransfers(transfers, allowance: transferAllowance, limits, now: now)
-    }
-
     /// Handles timeouts. Call it when `deadline` is reached.
     public mutating func deadlineReached(now: Instant) {
-        while let failed = requests.popTimedOut(now: now) { timedOut(failed, now) }
-        reassignLateBodies(now)
+        scheduler.expire(now: now)
         proceed(now)
     }
 }

@@ -6,8 +6,8 @@ import Primitives
 struct BlockQueue: Sendable {
     private enum Body: Sendable {
         case missing
-        /// Requested, or received and being checked.
-        case inFlight
+        /// The request with this ID has it, or its response is being checked.
+        case inFlight(UInt64)
         case downloaded(Block, bytes: Int)
     }
 
@@ -99,18 +99,18 @@ struct BlockQueue: Sendable {
         numbers.compactMap { number in index(number).map { (slots[$0].header, slots[$0].hash) } }
     }
 
-    mutating func markInFlight(_ numbers: [UInt64]) {
+    mutating func markInFlight(_ numbers: [UInt64], by request: UInt64) {
         for index in numbers.compactMap(index) {
             guard case .missing = slots[index].body else { continue }
-            slots[index].body = .inFlight
+            slots[index].body = .inFlight(request)
             inFlightCount += 1
         }
     }
 
     /// Reverts `markInFlight` for blocks whose body hasn't arrived.
-    mutating func markMissing(_ numbers: some Sequence<UInt64>) {
+    mutating func markMissing(_ numbers: some Sequence<UInt64>, of request: UInt64) {
         for index in numbers.compactMap(index) {
-            guard case .inFlight = slots[index].body else { continue }
+            guard case .inFlight(request) = slots[index].body else { continue }
             slots[index].body = .missing
             inFlightCount -= 1
         }

@@ -73,20 +73,6 @@ public struct DownloadLimits: Sendable, Hashable {
         return min(patience, limit)
     }
 
-    /// Returns the extra time for a response that may exceed the 2 MiB that the timeouts assume: its transfer at 2
-    /// Mbit/s, up to 32 s. Asking further peers sooner would only divide the link among copies that all time out.
-    ///
-    /// - Parameters:
-    ///   - gas: the gas used by each requested block. A byte of incompressible call data costs at least 16.
-    ///   - limit: the chain's gas limit. It caps the total, because the headers aren't verified yet.
-    static func transferTime(gas: [UInt64], limit: UInt64) -> Duration {
-        let sizes = gas.map { min($0 / 16, 8 << 20) }
-        // A response ends with the body that takes it past 2 MiB.
-        let longest = (sizes.max() ?? 0) + (2 << 20)
-        let bytes = min(sizes.reduce(0, +), longest, limit / 16, 8 << 20)
-        return bytes > 2 << 20 ? .seconds(bytes / (256 << 10)) : .zero
-    }
-
     /// Returns the limits with the timeouts multiplied by `NodeConfiguration.timeoutScale`.
     package func scaled(by factor: Int) -> DownloadLimits {
         var limits: DownloadLimits = self

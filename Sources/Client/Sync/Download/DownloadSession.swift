@@ -24,6 +24,7 @@ struct DownloadSession: Sendable {
     let syncPeer: Peer
     /// Whether the peer claims no better chain. Then an empty response isn't penalized.
     let isProbe: Bool
+    let startedAt: Instant
     var phase = Phase.checking
     /// Whether the session began with `tracing`.
     var isBranch: Bool = false
@@ -37,16 +38,10 @@ struct DownloadSession: Sendable {
     /// Short responses and known headers don't restart the wait, or a peer could
     /// keep the session with them.
     var partialBatch: (count: Int, waited: Duration)?
-    /// When a slow transfer was first noticed since the last valid block.
-    var slowSince: Instant?
     /// When to check whether to switch peers, while a request for headers is pending.
     var headersCheckAt: Instant?
-    /// The first queued block, while its body is requested, and since when the queue has waited for it.
-    var front: (number: UInt64, since: Instant)?
     /// The first queued block while its body is missing, since when, and when to check whether to switch peers.
     var stall: (number: UInt64, since: Instant, checkAt: Instant?)?
-    /// Until when large requested bodies may occupy the link. Waits for responses count from then.
-    var busyUntil: Instant
     /// Whether no more headers are requested. The session ends after the queued blocks.
     var isExhausted = false
     /// Whether the search or the download has found any new block.
@@ -65,27 +60,14 @@ struct DownloadSession: Sendable {
         self.syncPeer = syncPeer
         self.isProbe = isProbe
         requestedAt = now
-        busyUntil = now
+        startedAt = now
         frontier = local.id
         target = head.number ?? local.number
     }
 
-    /// Postpones the fallback to other peers, for up to `allowance`, while the sync peer's response is arriving.
-    mutating func awaitTransfers(
-        _ transfers: [ConnectionID: Instant], allowance: Duration, _ limits: DownloadLimits, now: Instant
-    ) {
-        let began = slowSince ?? now
-        slowSince = began
-        guard now < began + allowance, transfers[syncPeer.connection] != nil else { return }
-        front = front.map { ($0.number, max($0.since, now)) }
-        stall = stall.map { ($0.number, max($0.since, now), max($0.since, now) + limits.stallPatience) }
-        requestedAt = max(requestedAt, now)
-        if isAwaitingHeaders { headersCheckAt = requestedAt + limits.headersPatience }
-    }
-
-    mutating func awaitHeaders(from start: Instant, _ limits: DownloadLimits, now: Instant) {
+    mutating func awaitHeaders(_ limits: DownloadLimits, now: Instant) {
         isAwaitingHeaders = true
-        requestedAt = start + (.zero - (partialBatch?.waited ?? .zero))
+        requestedAt = now + (.zero - (partialBatch?.waited ?? .zero))
         headersCheckAt = max(now, requestedAt + limits.headersPatience)
     }
 
@@ -106,14 +88,11 @@ struct DownloadSession: Sendable {
 
     /// Records since when the queue has waited for the body of the first block.
     mutating func trackFirstBlock(of queue: BlockQueue, patience: Duration, now: Instant) {
-        let start = max(now, busyUntil)
         if let number = queue.firstNumber, queue.isFirstMissing || queue.isFirstInFlight {
-            if stall?.number != number { stall = (number, start, start + patience) }
+            if stall?.number != number { stall = (number, now, now + patience) }
         } else {
             stall = nil
         }
-        guard queue.isFirstInFlight, let number = queue.firstNumber else { return front = nil }
-        if front?.number != number { front = (number, start) }
     }
 }
 

@@ -1,213 +1,203 @@
-import Chain
 package import DevP2P
 package import EthWire
-import Primitives
 package import SansIO
-import Storage
 
-/// All of a node's downloaders, for the chain and the state.
+/// All of a node's downloaders, for the chain and the state, and the one scheduler that they share.
 ///
 ///     peer events, responses, job results -> Downloads -> the responsible downloader -> DownloadsAction
 ///
-/// Each kind of data has its own downloader, and they run concurrently. Events that concern all of them go through this
-/// type; the owner passes others directly to the downloader. A response is routed to the downloader that sent the
-/// request (`RequestLog`).
+/// Downloaders are values that also work alone, so each has a property for a scheduler. The accessors below lend it the
+/// shared one while it is changed.
 package struct Downloads: Sendable {
-    /// The downloaders, in the order in which their actions are performed.
-    package enum Source: CaseIterable, Sendable {
-        case bodies, receipts, accessLists, headers, blocks, state, inquiry, oldBodies, oldReceipts, oldAccessLists
-    }
+    /// The kinds of the `RecordDownloader`s. Receipts and access lists are idle on a chain that the node executes.
+    static let recordKinds: [DownloadKind] = DownloadKind.allCases.filter { $0.records != nil }
 
-    /// Whole blocks of the best chain that peers have.
-    package var blocks: BlockDownloader
-    /// The headers that lead to a trusted block. Idle on a chain whose seals the node can check.
-    package var headers: TrustedHeaders
-    /// The bodies of the trusted chain.
-    package var bodies = RecordDownloader(.bodies)
-    /// Idle on a chain that the node executes, like `accessLists`.
-    package var receipts = RecordDownloader(.receipts)
-    package var accessLists = RecordDownloader(.accessLists)
-    package var backfill: Backfill = Backfill()
-    package var oldAccessLists = AccessListBackfill()
-    /// The state of a recent block, where the node doesn't execute all blocks.
-    package var states: StateSync
-
-    var requests = RequestLog()
+    var scheduler = DownloadScheduler()
+    var pivots = PivotChoice()
+    /// When the next peer may be disconnected for the sake of snap/1.
+    var nextDowngradeAt: Instant = .init(nanoseconds: .min)
     var outbox = Outbox<DownloadsAction>()
+    private var blockDownloader: BlockDownloader
+    private var headerDownloader: TrustedHeaders
+    private var recordDownloaders: [RecordDownloader]
+    private var stateDownloader = StateDownloader()
+    private var stateInquiry = StateInquiry()
 
-    package init(blocks: BlockDownloader, headers: TrustedHeaders, states: StateSync) {
-        (self.blocks, self.headers, self.states) = (blocks, headers, states)
+    package init(blocks: BlockDownloader, headers: TrustedHeaders) {
+        blockDownloader = blocks
+        headerDownloader = headers
+        recordDownloaders = Self.recordKinds.compactMap { kind in
+            kind.records.map { RecordDownloader($0, order: kind.isBackfill ? .newestFirst : .oldestFirst) }
+        }
     }
+
+    // MARK: Downloaders
+
+    /// Whole blocks of the best chain that peers have, and the heads that they claim.
+    package var blocks: BlockDownloader {
+        _read { yield blockDownloader }
+        _modify {
+            swap(&scheduler, &blockDownloader.scheduler)
+            defer { swap(&scheduler, &blockDownloader.scheduler) }
+            yield &blockDownloader
+        }
+    }
+
+    /// The headers that lead to a trusted block. Idle on a chain whose seals the node can check.
+    var headers: TrustedHeaders {
+        _read { yield headerDownloader }
+        _modify {
+            swap(&scheduler, &headerDownloader.scheduler)
+            defer { swap(&scheduler, &headerDownloader.scheduler) }
+            yield &headerDownloader
+        }
+    }
+
+    /// - Precondition: `kind` is one of `recordKinds`.
+    subscript(kind: DownloadKind) -> RecordDownloader {
+        _read { yield recordDownloaders[kind.rawValue - DownloadKind.bodies.rawValue] }
+        _modify {
+            let index = kind.rawValue - DownloadKind.bodies.rawValue
+            swap(&scheduler, &recordDownloaders[index].scheduler)
+            defer { swap(&scheduler, &recordDownloaders[index].scheduler) }
+            yield &recordDownloaders[index]
+        }
+    }
+
+    /// The state of a recent block, where the node doesn't execute all blocks.
+    var state: StateDownloader {
+        _read { yield stateDownloader }
+        _modify {
+            swap(&scheduler, &stateDownloader.scheduler)
+            defer { swap(&scheduler, &stateDownloader.scheduler) }
+            yield &stateDownloader
+        }
+    }
+
+    var inquiry: StateInquiry {
+        _read { yield stateInquiry }
+        _modify {
+            swap(&scheduler, &stateInquiry.scheduler)
+            defer { swap(&scheduler, &stateInquiry.scheduler) }
+            yield &stateInquiry
+        }
+    }
+
+    /// Lets all downloaders but `blocks` act on a change of the peers or the time.
+    private mutating func proceed(_ now: Instant) {
+        headers.proceed(now)
+        for kind in Self.recordKinds { self[kind].proceed(now) }
+        state.proceed(now)
+        inquiry.proceed(now)
+    }
+
+    // MARK: Time
 
     /// When to call `deadlineReached` next; nil for never.
     package var deadline: Instant? {
-        var earliest = Instant.distantFuture
-        func note(_ deadline: Instant?) { if let deadline, deadline < earliest { earliest = deadline } }
-        note(blocks.deadline)
-        note(headers.deadline)
-        note(bodies.deadline)
-        note(receipts.deadline)
-        note(accessLists.deadline)
-        note(oldAccessLists.downloader.deadline)
-        note(backfill.bodies.deadline)
-        note(backfill.receipts.deadline)
-        note(states.downloader.deadline)
-        note(states.inquiry.deadline)
-        return earliest < .distantFuture ? earliest : nil
+        var earliest = Instant?.earliest(scheduler.deadline, blocks.deadline, headers.deadline)
+        earliest = .earliest(earliest, state.deadline, downgradeDeadline)
+        for index in recordDownloaders.indices { earliest = .earliest(earliest, recordDownloaders[index].resumesAt) }
+        return earliest
     }
 
-    /// The progress of each kind of data; nil for one that is complete or not wanted.
-    package var progress: [(SyncPhase.Kind, (done: UInt64, total: UInt64)?)] {
-        let phases = states.downloader.phases
-        return [
-            (.headers, headers.progress), (.bodies, bodies.progress), (.receipts, receipts.progress),
-            (.accessLists, accessLists.progress), (.blocks, blocks.progress.map { ($0.current, $0.target) }),
-        ] + StateDownloader.kinds.map { ($0, phases[$0]) }
-    }
-
-    /// The number of the newest trusted block whose header is stored, if it is more than 8 above `head`; else nil.
-    package func trustedTarget(above head: UInt64) -> UInt64? {
-        guard headers.isActive, let top = headers.chain.segments.first?.top.number, top > head + 8 else { return nil }
-        return top
-    }
-
-    /// The last block of the chain that is being downloaded, as announced by peers or trusted; nil if none is.
-    package func target(above head: UInt64) -> UInt64? { blocks.progress?.target ?? trustedTarget(above: head) }
-
-    /// The oldest block whose body is offered by the peers whose chains reach `block`; nil without peers.
-    package func oldestOffered(reaching block: UInt64) -> UInt64? { bodies.oldestOffered(reaching: block) }
-
-    /// Postpones the timeouts of requests to peers that are still sending (`HostContext.transfers`).
-    private mutating func extendTimeouts(_ transfers: [ConnectionID: Instant], now: Instant) {
-        blocks.extendTimeouts(transfers, now: now)
-        // A poll waits for all of its peers, so one must not prolong it.
-        headers.requests.extendTimeouts(transfers) { if case .poll = $0 { false } else { true } }
-        updateRecordDownloaders { $0.requests.extendTimeouts(transfers) }
-        states.downloader.requests.extendTimeouts(transfers)
-        states.inquiry.requests.extendTimeouts(transfers)
+    /// Records which peers are sending a large message (`HostContext.transfers`).
+    package mutating func transfersProgressed(_ transfers: [ConnectionID: Instant]) {
+        scheduler.transfersProgressed(transfers)
     }
 
     /// Handles timeouts. Call it when `deadline` is reached.
-    package mutating func deadlineReached(now: Instant, transfers: [ConnectionID: Instant]? = nil) {
-        if let transfers { extendTimeouts(transfers, now: now) }
+    package mutating func deadlineReached(now: Instant) {
         blocks.deadlineReached(now: now)
         headers.deadlineReached(now: now)
-        updateRecordDownloaders { $0.deadlineReached(now: now) }
-        states.downloader.deadlineReached(now: now)
-        states.inquiry.deadlineReached(now: now)
-    }
-
-    private mutating func updateRecordDownloaders(_ update: (inout RecordDownloader) -> Void) {
-        update(&bodies)
-        update(&receipts)
-        update(&backfill.bodies)
-        update(&backfill.receipts)
-        update(&accessLists)
-        update(&oldAccessLists.downloader)
+        proceed(now)
     }
 
     // MARK: Peers
 
     /// Adds a peer that has sent its Status.
-    ///
-    /// - Parameter snap: the same peer with its version of `snap`; nil if it doesn't support `snap`.
-    package mutating func peerJoined(_ peer: Peer, _ status: EthStatus, snap: Peer?, now: Instant) {
-        let range: BlockRange? = if case .range(let range) = status.head { range } else { nil }
+    package mutating func peerJoined(_ peer: Peer, _ status: EthStatus, now: Instant) {
         blocks.peerJoined(peer, head: PeerHead(status.head), now: now)
-        headers.peerJoined(peer, latest: range?.latest, now: now)
-        updateRecordDownloaders { $0.peerJoined(peer, snap: snap, range: range, now: now) }
-        if let range { blocks.earliestChanged(of: peer, to: range.earliest) }
+        if case .range(let range) = status.head { setRange(range, of: peer) }
+        proceed(now)
     }
 
     /// Records a peer's new block range.
     package mutating func rangeChanged(of peer: Peer, to range: BlockRange, now: Instant) {
-        headers.latestChanged(of: peer, to: range.latest)
-        updateRecordDownloaders { $0.rangeChanged(of: peer, to: range, now: now) }
-        blocks.earliestChanged(of: peer, to: range.earliest)
+        setRange(range, of: peer)
         blocks.headChanged(of: peer, to: PeerHead(hash: range.latestHash, number: range.latest), now: now)
+        proceed(now)
     }
 
-    /// Removes a peer whose session of `eth` has ended.
+    private mutating func setRange(_ range: BlockRange, of peer: Peer) {
+        scheduler.setRange(range, of: peer)
+        blocks.earliestChanged(of: peer, to: range.earliest)
+    }
+
+    /// Removes a peer that has disconnected.
     package mutating func peerLeft(_ peer: Peer, now: Instant) {
         blocks.peerLeft(peer, now: now)
         headers.peerLeft(peer, now: now)
-        updateRecordDownloaders { $0.peerLeft(peer, now: now) }
-        requests.removeAll(of: peer)
+        proceed(now)
     }
 
-    /// Adds a `snap` peer.
-    package mutating func snapJoined(_ peer: Peer, now: Instant) {
-        states.downloader.peerJoined(peer, now: now)
-        states.inquiry.peerJoined(peer, now: now)
+    /// Handles an event of the `snap` capability.
+    package mutating func handle(_ event: SnapSessions.Event, now: Instant) {
+        switch event {
+        case .joined(let peer):
+            scheduler.add(snap: peer)
+            proceed(now)
+        case .left(let peer): peerLeft(peer, now: now)
+        case .response(let message, let id, let items, let peer):
+            received(message, requestID: id, items, from: peer, now: now)
+        }
     }
 
-    /// Removes a `snap` peer.
-    package mutating func snapLeft(_ peer: Peer, now: Instant) {
-        states.downloader.peerLeft(peer, now: now)
-        states.inquiry.peerLeft(peer, now: now)
-    }
+    /// How well a peer has responded; nil before its first request.
+    package func responses(of peer: Peer) -> ResponseRecord? { scheduler.peers[peer.connection]?.responses }
+
+    /// What a peer is asked for.
+    package func downloads(of peer: Peer, now: Instant) -> [PeerDownload] { scheduler.downloads(of: peer, now: now) }
 
     // MARK: Responses
 
-    /// Handles an `eth` response.
+    /// Handles an `eth` response. One of the wrong kind leaves the request pending.
     package mutating func received(_ response: EthMessage, from peer: Peer, now: Instant) {
-        guard let number = response.requestID else { return }
-        let request = requests[number, peer]
-        let id = request?.id ?? 0
-        switch (request?.source, response) {
-        case (.blocks, .blockHeaders(_, let headers)):
-            blocks.headersReceived(headers, requestID: id, from: peer, now: now)
-        case (.blocks, .blockBodies(_, let bodies)):
-            blocks.bodiesReceived(bodies, requestID: id, from: peer, now: now)
-        case (.headers, .blockHeaders(_, let headers)):
-            self.headers.headersReceived(headers, requestID: id, from: peer, now: now)
-        case (.bodies, .blockBodies(_, let bodies)):
-            self.bodies.received(.bodies(bodies), requestID: id, from: peer, now: now)
-        case (.receipts, .receipts(_, let receipts)):
-            self.receipts.received(.receipts(receipts), requestID: id, from: peer, now: now)
-        case (.oldBodies, .blockBodies(_, let bodies)):
-            backfill.bodies.received(.bodies(bodies), requestID: id, from: peer, now: now)
-        case (.oldReceipts, .receipts(_, let receipts)):
-            backfill.receipts.received(.receipts(receipts), requestID: id, from: peer, now: now)
-        case (.accessLists, .blockAccessLists(_, let lists)):
-            accessLists.received(.accessLists(lists), requestID: id, from: peer, now: now)
-        case (.oldAccessLists, .blockAccessLists(_, let lists)):
-            oldAccessLists.downloader.received(.accessLists(lists), requestID: id, from: peer, now: now)
-        default: return unexpected(number, from: peer.violating(in: "message \(response.id)"))
+        guard let id = response.requestID else { return }
+        let kind = scheduler.kind(of: id, from: peer)
+        switch (kind, response) {
+        case (.headers, .blockHeaders(_, let list)): blocks.headersReceived(list, requestID: id, from: peer, now: now)
+        case (.blocks, .blockBodies(_, let list)): blocks.bodiesReceived(list, requestID: id, from: peer, now: now)
+        case (.trustedHeaders, .blockHeaders(_, let list)), (.headPoll, .blockHeaders(_, let list)):
+            headers.headersReceived(list, requestID: id, from: peer, now: now)
+        case (let kind?, .blockBodies(_, let list)) where kind.records == .bodies:
+            self[kind].received(.bodies(list), requestID: id, from: peer, now: now)
+        case (let kind?, .receipts(_, let list)) where kind.records == .receipts:
+            self[kind].received(.receipts(list), requestID: id, from: peer, now: now)
+        case (let kind?, .blockAccessLists(_, let list)) where kind.records == .accessLists:
+            self[kind].received(.accessLists(list), requestID: id, from: peer, now: now)
+        default: unexpected(id, from: peer.violating(in: "message \(response.id)"))
         }
-        requests.remove(number)
     }
 
-    /// Handles a `snap` response.
-    ///
     /// - Parameter items: the RLP items after the request id.
-    package mutating func received(
-        _ kind: SnapMessageID, requestID number: UInt64, _ items: [UInt8], from peer: Peer, now: Instant
+    private mutating func received(
+        _ message: SnapMessageID, requestID id: UInt64, _ items: [UInt8], from peer: Peer, now: Instant
     ) {
-        let request = requests[number, peer]
-        let id = request?.id ?? 0
-        switch (request?.source, kind) {
-        case (.state, _): states.downloader.received(kind, requestID: id, items, from: peer, now: now)
-        case (.inquiry, _): states.inquiry.received(kind, requestID: id, items, from: peer, now: now)
-        case (.accessLists, .blockAccessLists), (.oldAccessLists, .blockAccessLists):
+        switch (scheduler.kind(of: id, from: peer), message) {
+        case (.state, _): state.received(message, requestID: id, items, from: peer, now: now)
+        case (.stateProof, _): inquiry.received(message, requestID: id, items, from: peer, now: now)
+        case (let kind?, .blockAccessLists) where kind.records == .accessLists:
             guard let lists = try? EncodedRecords(accessLists: items) else {
                 return outbox.append(.report(.protocolBreach, by: peer))
             }
-            if request?.source == .accessLists {
-                accessLists.received(lists, requestID: id, from: peer, now: now)
-            } else {
-                oldAccessLists.downloader.received(lists, requestID: id, from: peer, now: now)
-            }
-        default: return unexpected(number, from: peer.violating(in: "\(kind)", of: "snap"))
+            self[kind].received(lists, requestID: id, from: peer, now: now)
+        default: unexpected(id, from: peer.violating(in: "\(message)", of: "snap"))
         }
-        requests.remove(number)
     }
-}
 
-extension Downloads {
-    /// Handles a response that matches no request, or a request of another kind.
-    private mutating func unexpected(_ number: UInt64, from peer: Peer) {
-        if requests.isUnsolicited(number) { outbox.append(.report(.unsolicitedResponse, by: peer)) }
+    private mutating func unexpected(_ id: UInt64, from peer: Peer) {
+        if scheduler.isUnsolicited(id, from: peer) { outbox.append(.report(.unsolicitedResponse, by: peer)) }
     }
 }
 

@@ -11,6 +11,8 @@ package indirect enum DownloadsAction: Sendable {
     /// Run a job on a worker thread, then call `jobCompleted`.
     case run(DownloadJob)
     case report(Offence, by: Peer)
+    /// Disconnect a peer, so that a new connection agrees on other capabilities (`Downloads.withheldCapability`).
+    case reconnect(Peer)
     /// A peer has sent a useful response, with this latency.
     case credit(Merit, to: Peer, bytes: Int, latency: Duration)
     /// Data can't be stored or found, with the reason.
@@ -30,7 +32,7 @@ package indirect enum DownloadsAction: Sendable {
     /// A search for a trusted block has failed, with the reason.
     case trustFailed(String)
 
-    /// Run a task while no import is running, then call `states.downloader.taskCompleted`.
+    /// Run a task while no import is running, then call `jobCompleted`.
     case openState(StateTask)
     /// The state after this block is completely stored.
     case stateFetched(BlockID)
@@ -42,8 +44,7 @@ package indirect enum DownloadsAction: Sendable {
 package struct DownloadJob: Sendable {
     /// The result, tagged with the downloader that started the job.
     package enum Result: Sendable {
-        case records(RecordKind, RecordTask.Result)
-        case backfill(RecordKind, RecordTask.Result)
+        case records(DownloadKind, RecordTask.Result)
         case accessListsBackfilled
         case headers(TrustedHeadersTask.Result)
         case blocks(DownloadTaskResult)

@@ -45,6 +45,10 @@ package struct SyncFacts: Sendable {
     package var target: UInt64?
     /// The block whose state is being downloaded.
     package var pivot: UInt64?
+    /// The number of accounts and slots that the download has stored.
+    package var downloadedEntries: UInt64 = 0
+    /// The oldest block that isn't pruned.
+    package var historyStart: UInt64 = 0
 
     // MARK: Trusted
 
@@ -99,6 +103,16 @@ package struct SyncFacts: Sendable {
     /// Whether the head or the state needs the bandwidth of history backfill.
     var pausesHistory: Bool { cursor(of: .state) != nil || isCatchingUp }
 
+    /// How long a state download may wait for peers before the node executes the chain from genesis instead; nil if it can't,
+    /// or isn't waiting for them. The wait is a low estimate of what the change costs, so that it never costs much more.
+    var statePatience: Duration? {
+        guard case .downloading(_, let obstacle) = state, obstacle != .localWork, pivot != nil, !isCatchingUp,
+            isExecuting, keepsBodies, max(historyFloor, historyStart) <= 1, oldestOffered != nil
+        else { return nil }
+        let cost = Double(head) * 10e-3 + Double(downloadedEntries) * 20e-6
+        return .seconds(15) + (mayDownloadState ? .seconds(min(cost, 1e6)) : .zero)
+    }
+
     /// Whether a state is being downloaded, or would be if a peer served one.
     var wantsStateServers: Bool {
         cursor(of: .state) != nil || mayDownloadState && SyncPlan.isFar(stateBlock ?? 0, from: proven)
@@ -123,6 +137,8 @@ package struct SyncFacts: Sendable {
 package struct SyncClocks: Sendable {
     private var stages: [(cursor: UInt64, since: Instant)?] = SyncStatus.Stage.allCases.map { _ in nil }
     private var hasPeersSince: Instant?
+    /// Since when the state download has waited for peers without progress, and how long it may.
+    private var stateWait: (since: Instant, patience: Duration)?
     /// The value of `HistoryGaps.end` when the node was last at the head with its backfill complete, paused or stalled.
     private(set) var settledGapEnd: UInt64 = 0
     private var now: Instant = Instant(nanoseconds: .min)
@@ -136,6 +152,8 @@ package struct SyncClocks: Sendable {
             let cursor: UInt64? = facts.cursor(of: stage)
             if cursor != stages[index]?.cursor { stages[index] = cursor.map { ($0, now) } }
         }
+        let progressedAt = now + (.zero - wait(of: .state))
+        stateWait = facts.statePatience.map { (max(stateWait?.since ?? now, progressedAt), $0) }
         guard facts.progress == nil, !facts.pausesHistory else { return }
         if facts.cursor(of: .history) == nil || wait(of: .history) >= SyncPlan.stallTime {
             settledGapEnd = facts.gaps.end
@@ -144,6 +162,13 @@ package struct SyncClocks: Sendable {
 
     /// The next time at which the plan may change without any other input.
     package var deadline: Instant? {
+        .earliest(stallDeadline, isStateStarved ? nil : stateWait.map { $0.since + $0.patience })
+    }
+
+    /// Whether the state download has waited for `SyncFacts.statePatience`.
+    var isStateStarved: Bool { stateWait.map { $0.since + $0.patience <= now } ?? false }
+
+    private var stallDeadline: Instant? {
         stages.lazy.compactMap { $0?.since }.flatMap { [hasPeersSince] (since: Instant) -> [Instant] in
             let asked: Instant = max(since, hasPeersSince ?? since)
             return [since + SyncPlan.stallTime, asked + SyncPlan.prunedPatience, asked + SyncPlan.stallTime]

@@ -4,7 +4,7 @@ import Storage
 ///
 /// - The head never waits for history. Blocks whose bodies aren't needed or available join the chain as headers, and leave a
 ///   gap that is backfilled later.
-/// - If the state can't reach the head, a new one is downloaded.
+/// - If the state can't reach the head, a new one is downloaded. If no peer serves it, the chain is executed instead.
 /// - Peers' claims never discard a usable state: a peer must first prove that it serves a newer one.
 package struct SyncPlan: Hashable, Sendable {
     package enum StateWork: Hashable, Sendable {
@@ -14,6 +14,8 @@ package struct SyncPlan: Hashable, Sendable {
         /// Download a state. With `keepsState`, the stored state is healed in place, so
         /// only the differences are downloaded.
         case download(keepsState: Bool)
+        /// Give up the download, and execute the stored blocks from genesis.
+        case abandon
     }
 
     /// The peers that the current stage needs.
@@ -56,7 +58,7 @@ package struct SyncPlan: Hashable, Sendable {
         state = Self.stateWork(facts, clocks)
         (status.progress, status.pivot, status.isExecuting) = (facts.progress, facts.pivot, facts.isExecuting)
         if state != .none || facts.wantsStateServers { peerNeed = .stateServers }
-        backfill = facts.pausesHistory ? 0..<0 : facts.wantedGap
+        backfill = facts.pausesHistory && !clocks.isStateStarved ? 0..<0 : facts.wantedGap
         status.isBackfillResumed = facts.gaps.end <= clocks.settledGapEnd
         let active = SyncStatus.Stage.allCases.filter { facts.cursor(of: $0) != nil }
         let stalled: SyncStatus.Stage? = active.first { clocks.wait(of: $0) >= Self.stallTime }
@@ -80,7 +82,7 @@ package struct SyncPlan: Hashable, Sendable {
     ///
     /// The lag must exceed both `minBlocks` and the state's own block number, so the node has executed less than half
     /// of the chain. A node that has executed most blocks is assumed to finish the rest sooner than a download.
-    static func isFar(_ state: UInt64, from target: UInt64) -> Bool {
+    package static func isFar(_ state: UInt64, from target: UInt64) -> Bool {
         target > state && target - state > max(minBlocks, state)
     }
 
@@ -103,6 +105,7 @@ package struct SyncPlan: Hashable, Sendable {
 
     private static func stateWork(_ facts: SyncFacts, _ clocks: SyncClocks) -> StateWork {
         if facts.state == .unfinished { return .download(keepsState: false) }
+        if clocks.isStateStarved, facts.gaps.ranges.isEmpty { return .abandon }
         guard facts.mayDownloadState, facts.cursor(of: .state) == nil else { return .none }
         guard let block = facts.stateBlock else { return .download(keepsState: false) }
         let lag: UInt64 = facts.proven - min(facts.proven, block)
@@ -112,7 +115,7 @@ package struct SyncPlan: Hashable, Sendable {
         if isFar(block, from: facts.head) {
             return facts.isStateOffered && isFar(block, from: facts.proven) ? .download(keepsState: false) : .inquire
         }
-        guard case .awaitingBlock = facts.state, facts.head > block + StateSync.pivotDistance,
+        guard case .awaitingBlock = facts.state, facts.head > block + PivotChoice.distance,
             isUnavailable(block + 1, to: .execution, facts, clocks)
         else { return .none }
         return facts.isStateOffered ? repair : .inquire

@@ -1,15 +1,36 @@
+import KeyValue
 package import SansIO
+import Storage
 
-/// Downloads the bodies and receipts of a gap in the history, newest first, independently of the blocks at the head.
+/// Decides which history the downloads fetch, newest first, independently of the blocks at the head: the bodies and receipts
+/// of a gap, and the access lists of recent blocks that an executing node has skipped.
+///
+/// Access lists have their own range, because peers keep them for a shorter time, and some serve none.
 package struct Backfill: Sendable {
-    var bodies: RecordDownloader = RecordDownloader(.bodies, order: .newestFirst)
-    var receipts: RecordDownloader = RecordDownloader(.receipts, order: .newestFirst)
+    private enum Lists {
+        /// The state isn't at the head yet.
+        case waiting
+        /// Execution stores the lists of all later blocks.
+        case running(WantedBlocks)
+        case complete
+    }
+
+    /// The number of blocks for which EIP-7928 requires nodes to keep the lists: 3,533 epochs.
+    private static let listRetention: UInt64 = 3_533 * 32
+    /// Above every block, so that a newest-first scan restarts from the top of its range.
+    private static let top: UInt64 = .max - 1
+
     /// The blocks to download; empty while it pauses.
     private var range: Range<UInt64> = 0..<0
+    private var lists: Lists = .waiting
+
+    package init() {}
 
     /// The newest blocks of the range whose bodies and receipts are downloaded but not yet indexed.
-    package var downloaded: Range<UInt64> {
-        guard !range.isEmpty, let body = bodies.firstMissing, let receipt = receipts.firstMissing else { return 0..<0 }
+    package func downloaded(by downloads: Downloads) -> Range<UInt64> {
+        guard !range.isEmpty, let body = downloads[.oldBodies].firstMissing,
+            let receipt = downloads[.oldReceipts].firstMissing
+        else { return 0..<0 }
         return (max(body, receipt) + 1 ..< .max).clamped(to: range)
     }
 
@@ -17,22 +38,59 @@ package struct Backfill: Sendable {
     /// doesn't increase.
     ///
     /// - Returns: whether the range has changed.
-    @discardableResult
-    package mutating func setRange(_ range: Range<UInt64>, now: Instant) -> Bool {
+    package mutating func setRange(_ range: Range<UInt64>, _ downloads: inout Downloads, now: Instant) -> Bool {
         guard range != self.range, !range.isEmpty || !self.range.isEmpty else { return false }
-        let needsRescan: Bool = !range.overlaps(self.range) || range.upperBound > self.range.upperBound
+        let needsRescan = !range.overlaps(self.range) || range.upperBound > self.range.upperBound
         self.range = range
-        update(needsRescan: needsRescan, now)
+        update(needsRescan: needsRescan, &downloads, now)
         return true
     }
 
     /// Looks up the whole range again, because a reorganization has replaced some of its blocks, or a file has supplied them.
-    package mutating func restart(now: Instant) { update(needsRescan: true, now) }
+    package func restart(_ downloads: inout Downloads, now: Instant) { update(needsRescan: true, &downloads, now) }
 
-    private mutating func update(needsRescan: Bool, _ now: Instant) {
-        let wanted: WantedBlocks = WantedBlocks(first: range.lowerBound, last: range.last ?? 0)
-        // `.max - 1` is above every block, so the newest-first scan restarts from the top of the range.
-        bodies.wantedChanged(to: wanted, changed: needsRescan ? .max - 1 : nil, now: now)
-        receipts.wantedChanged(to: wanted, changed: needsRescan ? .max - 1 : nil, now: now)
+    private func update(needsRescan: Bool, _ downloads: inout Downloads, _ now: Instant) {
+        let wanted = WantedBlocks(first: range.lowerBound, last: range.last ?? 0)
+        for kind in [DownloadKind.oldBodies, .oldReceipts] {
+            downloads[kind].wantedChanged(to: wanted, changed: needsRescan ? Self.top : nil, now: now)
+        }
+    }
+
+    // MARK: Access lists
+
+    /// Starts the download of access lists, narrows it as old blocks leave the window, or ends it. Call it while the state is
+    /// at the head.
+    ///
+    /// - Parameter floor: the oldest block whose history is wanted.
+    /// - Returns: whether anything has changed.
+    package mutating func updateLists(head: UInt64, floor: UInt64, _ downloads: inout Downloads, now: Instant) -> Bool {
+        var wanted = WantedBlocks(first: max(floor, head - min(head, Self.listRetention) + 1), last: head)
+        switch lists {
+        case .waiting where head > 0: downloads[.oldAccessLists].wantedChanged(to: wanted, changed: Self.top, now: now)
+        case .running(let earlier) where downloads[.oldAccessLists].firstMissing ?? .max < earlier.first:
+            lists = .complete
+            downloads.outbox.append(.run(Self.recordingLists(upTo: earlier.last)))
+            return true
+        case .running(let earlier) where wanted.first > earlier.first:
+            wanted.last = earlier.last
+            downloads[.oldAccessLists].wantedChanged(to: wanted, now: now)
+        case .waiting, .running, .complete: return false
+        }
+        lists = .running(wanted)
+        return true
+    }
+
+    /// Looks for missing access lists again, because a downloaded state has skipped blocks.
+    package mutating func restartLists() { lists = .waiting }
+
+    /// Returns a job that records that no list is missing, so that later searches skip these blocks.
+    private static func recordingLists(upTo last: UInt64) -> DownloadJob {
+        DownloadJob(name: "backfill history", isBackground: true) { chain in
+            var batch = WriteBatch()
+            batch.put(firstMissing: last + 1, in: .accessLists)
+            // If this fails, the next start searches again.
+            try? chain.store.write(batch, durable: false)
+            return .accessListsBackfilled
+        }
     }
 }

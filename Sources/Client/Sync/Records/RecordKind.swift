@@ -115,7 +115,7 @@ public struct WantedBlocks: Hashable, Sendable {
 }
 
 /// The order in which a `RecordDownloader` requests blocks.
-package enum RecordOrder: Sendable {
+enum RecordOrder: Sendable {
     case oldestFirst, newestFirst
 
     /// A key by which earlier blocks sort first.

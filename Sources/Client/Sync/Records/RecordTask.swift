@@ -1,5 +1,4 @@
 import Chain
-import DevP2P
 import KeyValue
 import Primitives
 public import Storage
@@ -13,7 +12,7 @@ public struct RecordTask: Sendable {
         case lookUp(WantedBlocks, from: UInt64?, done: UInt64?)
         /// Looks up blocks from the top of a range downwards.
         case lookDown(ClosedRange<UInt64>)
-        case check(EncodedRecords, RecordDownloader.Request, Peer)
+        case check(EncodedRecords, RecordDownloader.Request, DownloadRequest)
     }
 
     /// The result of a task.
@@ -21,8 +20,9 @@ public struct RecordTask: Sendable {
         enum Outcome: Sendable {
             /// Blocks without a record, and the number of the next block to look up.
             case missing([BlockID], next: UInt64)
-            case checked(Checked, RecordDownloader.Request, Peer)
-            case failed(StorageError, isLookUp: Bool)
+            case checked(Checked, RecordDownloader.Request, DownloadRequest)
+            /// The request is nil for a look-up.
+            case failed(StorageError, DownloadRequest?)
         }
 
         let outcome: Outcome
@@ -50,8 +50,8 @@ public struct RecordTask: Sendable {
     /// Runs the task.
     public func run(on chain: ChainStore) -> Result {
         do throws(StorageError) { return Result(outcome: try outcome(chain)) } catch {
-            let isLookUp = if case .check = work { false } else { true }
-            return Result(outcome: .failed(error, isLookUp: isLookUp))
+            guard case .check(_, _, let request) = work else { return Result(outcome: .failed(error, nil)) }
+            return Result(outcome: .failed(error, request))
         }
     }
 
@@ -59,8 +59,8 @@ public struct RecordTask: Sendable {
         switch work {
         case .lookUp(let wanted, let first, let done): try lookUp(wanted, from: first, done: done, chain)
         case .lookDown(let numbers): try lookDown(numbers, chain)
-        case .check(let records, let request, let peer):
-            .checked(try RecordCheck.run(records, request, chain), request, peer)
+        case .check(let records, let content, let request):
+            .checked(try RecordCheck.run(records, content, chain), content, request)
         }
     }
 

@@ -46,28 +46,23 @@ struct HeadPoll: Sendable {
 
 extension TrustedHeaders {
     mutating func pollIfDue(_ now: Instant) {
-        guard followsPeers, poll.next <= now, !peers.isEmpty else { return }
-        var chosen = peers.values.map(\.peer).sorted { $0.connection < $1.connection }
+        guard followsPeers, poll.next <= now, hasPeers else { return }
+        var chosen = scheduler.peers.values.compactMap(\.eth).sorted { $0.connection < $1.connection }
         while chosen.count > HeadPoll.maxPeers { chosen.remove(at: Int(random.next() % UInt64(chosen.count))) }
         poll.begin(asking: chosen.count, now: now)
         // The claims may be outdated, but by no more than half of the requested range.
-        let claims = peers.values.compactMap(\.latest).sorted()
+        let claims = scheduler.peers.values.compactMap(\.latest).sorted()
         let latest = claims.isEmpty ? localHead : claims[claims.count / 2]
         let start = latest > HeadPoll.headersPerPeer / 2 ? latest - HeadPoll.headersPerPeer / 2 : 0
         for peer in chosen {
             let request = HeadersRequest(from: .number(start), limit: HeadPoll.headersPerPeer)
-            if send(request, .poll(round: poll.round), to: peer, now) == nil { pollFailed(round: poll.round, now) }
+            guard let offer = scheduler.offer(.headPoll, of: peer.connection) else {
+                pollFailed(round: poll.round, now)
+                continue
+            }
+            let id = scheduler.ask(offer, for: .poll(round: poll.round), size: Int(HeadPoll.headersPerPeer), now: now)
+            outbox.append(.send(.getBlockHeaders(requestID: id, request), to: peer))
         }
-    }
-
-    /// Handles a response to a poll. Its headers are decoded and hashed on a worker thread.
-    mutating func pollAnswered(_ headers: EncodedList<Header>, round: UInt64, from peer: Peer, now: Instant) {
-        guard headers.count <= Int(HeadPoll.headersPerPeer) else {
-            outbox.append(.report(.protocolBreach, by: peer))
-            return pollFailed(round: round, now)
-        }
-        let work = TrustedHeadersTask.Work.poll(headers, from: peer, round: round)
-        outbox.append(.run(TrustedHeadersTask(work: work, chain: TrustedChain(), target: nil)))
     }
 
     mutating func polled(_ hashes: [Hash32]?, from peer: Peer, round: UInt64, now: Instant) {

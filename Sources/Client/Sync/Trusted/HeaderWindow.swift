@@ -1,7 +1,6 @@
 import Chain
 import DevP2P
 import EthWire
-import SansIO
 
 /// The sliding window of headers that are in flight, or received and not yet stored: contiguous ranges (parts), the
 /// highest first. They arrive from several peers in any order, and are linked from the top.
@@ -11,7 +10,7 @@ import SansIO
 struct HeaderWindow: Sendable {
     enum State: Sendable {
         case missing
-        case requested(id: UInt64, by: ConnectionID, since: Instant)
+        case requested(id: UInt64)
         case received(EncodedList<Header>, from: Peer, isByHash: Bool)
     }
 
@@ -22,8 +21,16 @@ struct HeaderWindow: Sendable {
         var state: State
     }
 
+    /// A request for headers from `top` downwards.
+    struct Request: Sendable {
+        let window: UInt64
+        let top: UInt64
+        /// Whether it names the hash of the first header, so that a wrong response can be proved wrong.
+        let isByHash: Bool
+    }
+
     /// The maximum number of parts. With 512 headers each they take about 14 MB.
-    private static let maxParts = 48
+    static let maxParts = 48
     /// A peer with this many received parts in the window gets no new ones.
     private static let maxPartsPerPeer = 16
     /// The maximum average size of headers that wait for their verification, in bytes. Headers of Clique and QBFT list their signers.
@@ -35,8 +42,8 @@ struct HeaderWindow: Sendable {
     /// The lowest number to request.
     private var floor: UInt64 = 1
 
-    /// The number of times that the first part was reassigned.
-    private var replacements: Int = 0
+    /// Tells its responses from those for other windows, which may be on other branches; 0 before the first request.
+    var id: UInt64 = 0
 
     /// An empty window.
     init() {}
@@ -72,13 +79,6 @@ struct HeaderWindow: Sendable {
         }
     }
 
-    /// When to ask another peer for the first part; nil if it isn't requested. The patience doubles each time, or peers would
-    /// keep replacing each other on a slow link.
-    func replacementTime(patience: Duration) -> Instant? {
-        guard case .requested(_, _, let since)? = parts.first?.state else { return nil }
-        return since + patience * (1 << min(replacements, 6))
-    }
-
     /// Large headers are only accepted by hash, because those are verified at once.
     static func areLarge(_ headers: EncodedList<Header>) -> Bool {
         headers.payload.count > headers.count * maxHeaderBytes
@@ -109,37 +109,37 @@ struct HeaderWindow: Sendable {
         return parts.count - 1
     }
 
-    mutating func setRequested(_ index: Int, id: UInt64, of peer: Peer, now: Instant) {
-        parts[index].state = .requested(id: id, by: peer.connection, since: now)
-    }
+    mutating func setRequested(_ index: Int, id: UInt64) { parts[index].state = .requested(id: id) }
 
-    /// Records a response. If it is short, the remaining headers are missing again. A response to a cancelled request
-    /// is ignored.
-    mutating func respond(_ headers: EncodedList<Header>, to id: UInt64, from peer: Peer, isByHash: Bool) {
-        guard let index = index(of: id) else { return }
-        split(index, at: UInt64(headers.count))
-        parts[index].state = .received(headers, from: peer, isByHash: isByHash)
-    }
-
-    /// Cancels a request, so that its part is missing again.
-    mutating func cancel(_ id: UInt64) {
-        if let index = index(of: id) { parts[index].state = .missing }
-    }
-
-    /// Cancels the request for the first part.
+    /// Fills the parts that a response covers and that no other peer has delivered yet.
     ///
-    /// - Returns: the connection of the peer that was asked.
-    mutating func cancelFirst() -> ConnectionID? {
-        guard case .requested(_, let connection, _)? = parts.first?.state else { return nil }
-        replacements += 1
-        parts[0].state = .missing
-        return connection
+    /// - Parameter isFirstOnly: whether only a response for the first part may be used, and only for that part.
+    mutating func respond(_ headers: EncodedList<Header>, to request: Request, from peer: Peer, isFirstOnly: Bool) {
+        guard request.window == id else { return }
+        let items = headers.items()
+        var index = 0
+        while index < (isFirstOnly ? min(1, parts.count) : parts.count) {
+            defer { index += 1 }
+            let part = parts[index]
+            if case .received = part.state { continue }
+            guard part.top <= request.top, request.top - part.top < items.count else { continue }
+            let covered = items.dropFirst(Int(request.top - part.top)).prefix(Int(clamping: part.count))
+            split(index, at: UInt64(covered.count))
+            let list = covered.count == items.count ? headers : EncodedList<Header>(encoded: covered)
+            parts[index].state = .received(list, from: peer, isByHash: request.isByHash && part.top == request.top)
+        }
+    }
+
+    /// Opens the parts of a request to other peers.
+    mutating func release(_ id: UInt64) {
+        for index in parts.indices {
+            if case .requested(id) = parts[index].state { parts[index].state = .missing }
+        }
     }
 
     /// Removes headers from the first part that are stored now. The rest of the part is missing again.
     mutating func advance(by count: Int) {
         guard let first = parts.first, count > 0 else { return }
-        replacements = 0
         let rest = first.count - min(first.count, UInt64(count))
         if rest > 0 {
             parts[0] = Part(top: first.top - UInt64(count), count: rest, state: .missing)
@@ -155,19 +155,15 @@ struct HeaderWindow: Sendable {
         }
     }
 
-    private func index(of id: UInt64) -> Int? {
-        parts.firstIndex { if case .requested(id, _, _) = $0.state { true } else { false } }
-    }
-
     private func count(of peer: Peer) -> Int {
         parts.count { if case .received(_, peer, _) = $0.state { true } else { false } }
     }
 
-    /// Splits a part into one of `count` headers and a missing rest.
+    /// Splits a part into one of `count` headers and the rest.
     private mutating func split(_ index: Int, at count: UInt64) {
         let part = parts[index]
         guard count > 0, count < part.count else { return }
         parts[index] = Part(top: part.top, count: count, state: part.state)
-        parts.insert(Part(top: part.top - count, count: part.count - count, state: .missing), at: index + 1)
+        parts.insert(Part(top: part.top - count, count: part.count - count, state: part.state), at: index + 1)
     }
 }

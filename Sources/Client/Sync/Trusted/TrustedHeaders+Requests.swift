@@ -1,6 +1,6 @@
 import DevP2P
 import EthWire
-package import Primitives
+import Primitives
 public import SansIO
 import Storage
 
@@ -8,15 +8,9 @@ import Storage
 extension TrustedHeaders {
     /// When to call `deadlineReached` next; nil for never.
     public var deadline: Instant? {
-        var earliest = requests.deadline
-        func note(_ deadline: Instant?) { if let deadline { earliest = min(earliest ?? deadline, deadline) } }
-        if case .paused(let end) = taskState { note(end) }
-        guard !peers.isEmpty else { return earliest }
-        if followsPeers { note(poll.next) }
-        guard goal != .idle, next != nil else { return earliest }
-        note(peers.values.filter { !$0.isBusy }.map(\.pausedUntil).filter { $0 > lastUpdate }.min())
-        note(window.replacementTime(patience: stallPatience).flatMap { $0 > lastUpdate ? $0 : nil })
-        return earliest
+        var earliest = scheduler.deadline
+        if case .paused(let end) = taskState { earliest = .earliest(earliest, end) }
+        return followsPeers && hasPeers ? .earliest(earliest, poll.next) : earliest
     }
 
     /// How many of the headers between the local chain and the trusted block are stored; nil if none is missing.
@@ -28,8 +22,8 @@ extension TrustedHeaders {
     }
 
     /// Returns the hash of a wanted header that apparently no peer has, because none has arrived for `searchTime`. Nil if there is none, or no peer.
-    package func unknownBlock(now: Instant) -> Hash32? {
-        guard let next, let lastResponse, now - lastResponse >= Self.searchTime, !peers.isEmpty else { return nil }
+    func unknownBlock(now: Instant) -> Hash32? {
+        guard let next, let lastResponse, now - lastResponse >= Self.searchTime, hasPeers else { return nil }
         return next
     }
 
@@ -44,22 +38,18 @@ extension TrustedHeaders {
 
     /// Starts everything that can be done now.
     mutating func proceed(_ now: Instant) {
-        lastUpdate = now
+        hasPeers = scheduler.peers.values.contains { $0.eth != nil }
+        releaseEnded(.trustedHeaders, now)
+        releaseEnded(.headPoll, now)
         pollIfDue(now)
         if case .paused(let end) = taskState, end <= now { taskState = .none }
         if !isWorking, let work = nextWork {
             taskState = .running
             outbox.append(.run(TrustedHeadersTask(work: work, chain: chain, target: target)))
         }
-        guard next != nil else { return }
+        guard next != nil else { return scheduler.setIdle(.trustedHeaders) }
         openWindow()
-        let ready = peers.values.filter { !$0.isBusy && $0.pausedUntil <= now }
-        // The fastest peer gets the first part, which all other parts wait for.
-        let sorted = ready.sorted { ($1.size.count, $0.peer.connection) < ($0.size.count, $1.peer.connection) }
-        for entry in sorted {
-            replaceLatePeer(now)
-            request(from: entry, now)
-        }
+        assign(.trustedHeaders, now)
     }
 
     var target: Hash32? {
@@ -89,34 +79,34 @@ extension TrustedHeaders {
             window = HeaderWindow(from: top, downTo: top - count + 1)
         }
     }
+}
 
-    /// If the first part is late, which blocks all others, requests it from another peer too. The slow peer isn't penalized.
-    private mutating func replaceLatePeer(_ now: Instant) {
-        guard let due = window.replacementTime(patience: stallPatience), due <= now, let slow = window.cancelFirst()
-        else { return }
-        peers[slow]?.size.timedOut()
-    }
-
-    private mutating func request(from entry: Entry, _ now: Instant) {
-        let index = window.claim(
-            entry.size.count, of: entry.peer, latest: entry.latest, isFirstOnly: entry.isHashOnly)
-        guard let index, let next else { return }
+extension TrustedHeaders: Downloader {
+    mutating func request(_ offer: DownloadOffer, _ now: Instant) -> Bool {
+        let isFirstOnly = hashOnly.contains(offer.peer.connection)
+        guard let next,
+            let index = window.claim(offer.size, of: offer.peer, latest: offer.latest, isFirstOnly: isFirstOnly)
+        else { return false }
+        if window.id == 0 {
+            lastWindowID += 1
+            window.id = lastWindowID
+        }
         let part = window.parts[index]
         // While a task links the first part, the hash of the next one isn't known yet.
-        let isByHash = index == 0
+        let content = HeaderWindow.Request(window: window.id, top: part.top, isByHash: index == 0)
+        let id = scheduler.ask(offer, for: .trustedHeaders(content), size: Int(part.count), now: now)
+        window.setRequested(index, id: id)
         let request = HeadersRequest(
-            from: isByHash ? .hash(next) : .number(part.top), limit: part.count, isReverse: true)
-        let pending = Request.headers(count: Int(part.count), isByHash: isByHash, at: now)
-        guard let id = send(request, pending, to: entry.peer, now) else { return }
-        window.setRequested(index, id: id, of: entry.peer, now: now)
-        peers[entry.peer.connection]?.isBusy = true
+            from: content.isByHash ? .hash(next) : .number(part.top), limit: part.count, isReverse: true)
+        outbox.append(.send(.getBlockHeaders(requestID: id, request), to: offer.peer))
+        return true
     }
 
-    mutating func send(_ request: HeadersRequest, _ pending: Request, to peer: Peer, _ now: Instant) -> UInt64? {
-        guard let id = requests.add(pending, to: peer, timeout: peer.timeout(Self.timeout), now: now) else {
-            return nil
-        }
-        outbox.append(.send(.getBlockHeaders(requestID: id, request), to: peer))
-        return id
+    mutating func release(_ request: DownloadRequest, _ now: Instant) {
+        if case .poll(let round) = request.content { return pollFailed(round: round, now) }
+        window.release(request.id)
+        for index in parked.indices { parked[index].release(request.id) }
     }
+
+    mutating func report(_ offence: Offence, by peer: Peer) { outbox.append(.report(offence, by: peer)) }
 }

@@ -48,18 +48,6 @@ public struct TrustedHeaders: Sendable {
         case linking
     }
 
-    struct Entry: Sendable {
-        let peer: Peer
-        /// The latest block that the peer claims to have; nil if unknown.
-        var latest: UInt64?
-        /// The end of the peer's back-off.
-        var pausedUntil = Instant(nanoseconds: .min)
-        var size = RequestSize(16...512, first: 192)
-        /// Whether it has sent headers of another branch, or large ones. It then gets only requests by hash, whose responses can be verified at once.
-        var isHashOnly = false
-        var isBusy = false
-    }
-
     /// The status of the task that updates `chain`.
     enum TaskState: Hashable, Sendable {
         case none
@@ -68,16 +56,7 @@ public struct TrustedHeaders: Sendable {
         case paused(until: Instant)
     }
 
-    enum Request: Sendable {
-        case headers(count: Int, isByHash: Bool, at: Instant)
-        case poll(round: UInt64)
-    }
-
-    static let timeout = Duration.seconds(8)
-    /// The back-off after an empty or invalid response, a timeout or a disk error.
-    static let pause = Duration.seconds(10)
-    /// How long all other headers wait for the first ones before another peer is asked for them too.
-    package var stallPatience: Duration = .seconds(2)
+    private static let diskPause = Duration.seconds(10)
     /// The maximum number of headers to request where they may be known already.
     static let maxSpeculativeHeaders: UInt64 = 1_024
     /// How long the download of a block chosen by the poll may go without a header before it is abandoned.
@@ -94,8 +73,12 @@ public struct TrustedHeaders: Sendable {
     var goal = Goal.idle
     /// The number of the local head.
     var localHead: UInt64
-    var peers: [ConnectionID: Entry] = [:]
-    var requests: RequestTable<Request>
+    var scheduler = DownloadScheduler()
+    /// The peers that have sent headers of another branch, or large ones. They get only requests by hash, whose responses can be verified at once.
+    var hashOnly: Set<ConnectionID> = []
+    /// Whether an `eth` peer was connected at the last input.
+    var hasPeers: Bool = false
+    var lastWindowID: UInt64 = 0
     var window = HeaderWindow()
     /// The windows for older headers, while those between them and a new trusted block are fetched.
     var parked: [HeaderWindow] = []
@@ -107,8 +90,6 @@ public struct TrustedHeaders: Sendable {
     private(set) var lastResponse: Instant?
     /// The number of the lowest header since the last `found`.
     private var changed: UInt64?
-    /// The time of the last input. Deadlines up to it have been handled.
-    var lastUpdate = Instant(nanoseconds: .min)
     var random: NodeRandom
     var outbox = Outbox<Action>()
 
@@ -120,7 +101,6 @@ public struct TrustedHeaders: Sendable {
         self.localHead = localHead
         self.followsPeers = followsPeers
         self.random = random
-        requests = RequestTable(maxPerPeer: 2, maxCount: 128)
     }
 
     /// Whether a block is trusted, or was since the start.
@@ -155,17 +135,18 @@ public struct TrustedHeaders: Sendable {
     ///
     /// - Parameter latest: the number of the latest block that the peer claims to have; nil if it claims none.
     public mutating func peerJoined(_ peer: Peer, latest: UInt64?, now: Instant) {
-        peers[peer.connection] = Entry(peer: peer, latest: latest)
+        scheduler.add(eth: peer)
+        scheduler.setLatest(latest, of: peer)
         proceed(now)
     }
 
     /// Records the latest block that a peer claims to have.
-    public mutating func latestChanged(of peer: Peer, to number: UInt64) { peers[peer.connection]?.latest = number }
+    public mutating func latestChanged(of peer: Peer, to number: UInt64) { scheduler.setLatest(number, of: peer) }
 
     /// Removes a peer that has disconnected. Its pending requests are reassigned.
     public mutating func peerLeft(_ peer: Peer, now: Instant) {
-        peers[peer.connection] = nil
-        for failed in requests.removeAll(of: peer) { fail(failed, now) }
+        scheduler.remove(peer)
+        hashOnly.remove(peer.connection)
         proceed(now)
     }
 
@@ -176,35 +157,29 @@ public struct TrustedHeaders: Sendable {
     public mutating func headersReceived(
         _ headers: EncodedList<Header>, requestID: UInt64, from peer: Peer, now: Instant
     ) {
-        switch requests.answer(requestID, from: peer) {
-        case .late: break
-        case .unsolicited: outbox.append(.report(.unsolicitedResponse, by: peer))
-        case .expected(.poll(let round)): pollAnswered(headers, round: round, from: peer, now: now)
-        case .expected(.headers(let count, let isByHash, let sentAt)):
-            peers[peer.connection]?.isBusy = false
-            guard headers.count <= count else {
-                outbox.append(.report(.protocolBreach, by: peer))
-                cancel(requestID, of: peer, now)
-                break
-            }
-            guard headers.count > 0 else {
-                cancel(requestID, of: peer, now)
-                break
-            }
-            if HeaderWindow.areLarge(headers) { peers[peer.connection]?.isHashOnly = true }
-            peers[peer.connection]?.size.responded(headers.count, of: count, after: now - sentAt)
-            outbox.append(
-                .credit(.usefulResponse, to: peer, bytes: headers.payload.count, latency: now - sentAt))
-            guard isByHash || peers[peer.connection]?.isHashOnly == false else {
-                cancel(requestID)
-                break
-            }
-            window.respond(headers, to: requestID, from: peer, isByHash: isByHash)
+        defer { proceed(now) }
+        guard let request = accept(requestID, from: peer, bytes: headers.payload.count, now) else { return }
+        guard headers.count <= request.size else { return reject(request, as: .protocolBreach, now) }
+        if case .poll(let round) = request.content, !request.isReleased {
+            // The headers are decoded and hashed on a worker thread.
+            let work = TrustedHeadersTask.Work.poll(headers, from: peer, round: round)
+            outbox.append(.run(TrustedHeadersTask(work: work, chain: TrustedChain(), target: nil)))
+        }
+        guard case .trustedHeaders(let content) = request.content else { return }
+        guard headers.count > 0 else { return reject(request, as: nil, now) }
+        if HeaderWindow.areLarge(headers) { hashOnly.insert(peer.connection) }
+        scheduler.resize(after: request, count: headers.count)
+        let bytes = headers.payload.count
+        scheduler.finish(request, .delivered(bytes: bytes, share: Double(headers.count) / Double(request.size)))
+        outbox.append(.credit(.usefulResponse, to: peer, bytes: bytes, latency: request.latency))
+        let isHashOnly = hashOnly.contains(peer.connection)
+        if content.isByHash || !isHashOnly {
+            window.respond(headers, to: content, from: peer, isFirstOnly: isHashOnly)
             for index in parked.indices {
-                parked[index].respond(headers, to: requestID, from: peer, isByHash: isByHash)
+                parked[index].respond(headers, to: content, from: peer, isFirstOnly: isHashOnly)
             }
         }
-        proceed(now)
+        release(request, now)
     }
 
     /// Handles the result of a `run` action.
@@ -212,7 +187,7 @@ public struct TrustedHeaders: Sendable {
         switch result.outcome {
         case .polled(let hashes, let peer, let round): polled(hashes, from: peer, round: round, now: now)
         case .storage(let error):
-            taskState = .paused(until: now + Self.pause)
+            taskState = .paused(until: now + Self.diskPause)
             outbox.append(.failed("the headers of the trusted chain can't be stored: \(error)"))
         case .linked(let chain, let count, let lowest, let end, let peer):
             taskState = .none
@@ -254,11 +229,11 @@ public struct TrustedHeaders: Sendable {
             guard let peer else { break }
             let isProved = if case .invalid = end { true } else { false }
             outbox.append(.report(isProved ? .invalidResponse : .uselessResponse, by: peer))
-            peers[peer.connection]?.isHashOnly = true
+            if scheduler.peers[peer.connection] != nil { hashOnly.insert(peer.connection) }
             window.drop(from: peer)
             // An honest peer's headers from another branch may still be valid below the fork point.
             guard isProved else { break }
-            peers[peer.connection]?.pausedUntil = now + Self.pause
+            scheduler.pause(peer, for: .trustedHeaders, now: now)
             for index in parked.indices { parked[index].drop(from: peer) }
         case .unreachable(let why): abandon(why, now)
         }
@@ -266,12 +241,7 @@ public struct TrustedHeaders: Sendable {
 
     /// Handles timeouts. Call it when `deadline` is reached.
     public mutating func deadlineReached(now: Instant) {
-        while let failed = requests.popTimedOut(now: now) {
-            if let entry = peers[failed.connection] { outbox.append(.report(.requestTimeout, by: entry.peer)) }
-            peers[failed.connection]?.size.timedOut()
-            peers[failed.connection]?.pausedUntil = now + Self.pause
-            fail(failed, now)
-        }
+        scheduler.expire(now: now)
         // The operator's block stays wanted: a peer that has it may still connect.
         if followsPeers, let lastResponse, goal != .idle, !isWorking, now - lastResponse >= Self.patience {
             abandon("no peer has the headers that lead to the trusted block", now)
@@ -285,24 +255,5 @@ public struct TrustedHeaders: Sendable {
         lastResponse = nil
         poll.schedule(now)
         outbox.append(.failed(why))
-    }
-
-    private mutating func cancel(_ id: UInt64, of peer: Peer, _ now: Instant) {
-        cancel(id)
-        peers[peer.connection]?.pausedUntil = now + Self.pause
-    }
-
-    private mutating func cancel(_ id: UInt64) {
-        window.cancel(id)
-        for index in parked.indices { parked[index].cancel(id) }
-    }
-
-    private mutating func fail(_ failed: RequestTable<Request>.Failed, _ now: Instant) {
-        switch failed.pending {
-        case .poll(let round): pollFailed(round: round, now)
-        case .headers:
-            peers[failed.connection]?.isBusy = false
-            cancel(failed.id)
-        }
     }
 }

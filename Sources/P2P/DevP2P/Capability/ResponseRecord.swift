@@ -1,4 +1,4 @@
-import SansIO
+package import SansIO
 
 /// The latency, success rate and throughput of one peer's responses to recent requests.
 public struct ResponseRecord: Sendable {
@@ -18,7 +18,7 @@ public struct ResponseRecord: Sendable {
     /// Once `busy` exceeds this many seconds, it and `bytes` are halved, so that old measurements lose weight.
     private static let busyMemory = 30.0
 
-    init() {}
+    package init() {}
 
     /// The number of requests covered, answered or timed out, at most `window`.
     public var count: Int { outcomes.count }
@@ -50,18 +50,18 @@ public struct ResponseRecord: Sendable {
     /// The 99th percentile latency.
     public var p99: Duration? { latency(percentile: 99) }
 
-    mutating func asked(_ now: Instant) {
+    package mutating func asked(_ now: Instant) {
         if busySince == nil { busySince = now }
     }
 
     /// - Parameter owesMore: whether the peer still has other pending requests.
-    mutating func answered(after latency: Duration, bytes count: Int, owesMore: Bool, _ now: Instant) {
+    package mutating func answered(after latency: Duration, bytes count: Int, owesMore: Bool, _ now: Instant) {
         note(latency)
         bytes += Double(count)
         measure(until: now, owesMore)
     }
 
-    mutating func timedOut(owesMore: Bool, _ now: Instant) {
+    package mutating func timedOut(owesMore: Bool, _ now: Instant) {
         note(nil)
         measure(until: now, owesMore)
     }

@@ -7,6 +7,8 @@ public struct LocalHello: Sendable {
     public var capabilities: [CapabilityDescriptor]
     /// Legacy field: go-ethereum sends 0 and ignores the peer's.
     public var listenPort: UInt16
+    /// A capability that is left out of the Hello. It keeps its index.
+    package private(set) var withheld: CapabilityName?
 
     /// Creates the content of a Hello. The order of `capabilities` defines their indices in messages and events.
     public init(clientID: String, capabilities: [CapabilityDescriptor], listenPort: UInt16 = 0) {
@@ -14,4 +16,14 @@ public struct LocalHello: Sendable {
         self.capabilities = capabilities
         self.listenPort = listenPort
     }
+
+    /// Returns this Hello without a capability; with all for nil.
+    package func withholding(_ name: CapabilityName?) -> LocalHello {
+        var hello = self
+        hello.withheld = name
+        return hello
+    }
+
+    /// Returns those of the capabilities that aren't withheld.
+    func usable(_ names: [CapabilityName]) -> [CapabilityName] { names.filter { $0 != withheld } }
 }

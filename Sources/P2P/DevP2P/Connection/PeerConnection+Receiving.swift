@@ -119,7 +119,7 @@ extension PeerConnection {
         // A peer of an older version doesn't know snappy (EIP-706). Nothing else differs; go-ethereum accepts any
         // version too.
         isCompressed = remote.version >= Hello.snappyVersion
-        let codes = MessageCodes(local: hello.capabilities, remote: remote.capabilities)
+        let codes = MessageCodes(local: hello.capabilities, remote: hello.usable(remote.capabilities))
         let said = PeerHello(
             clientID: remote.clientID, p2pVersion: remote.version, listenPort: remote.listenPort,
             capabilities: remote.capabilities, shared: codes.ranges.map(\.capability))

@@ -12,7 +12,7 @@ package struct TransferProgress: Sendable {
     package static let maxTimeoutFactor: Int = 16
     /// The number of timeouts for which a silent peer is excused while other peers' slow transfers may be saturating
     /// this node's downlink.
-    static let maxSilenceFactor: Int = 4
+    package static let maxSilenceFactor: Int = 4
     private static let interval: Duration = .seconds(1)
 
     /// The time of the last read, if it ended within a frame.

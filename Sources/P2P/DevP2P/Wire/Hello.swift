@@ -25,7 +25,7 @@ struct Hello {
     init(_ local: LocalHello, publicKey: PublicKey) {
         version = Self.currentVersion
         clientID = local.clientID
-        capabilities = local.capabilities.map(\.name).sorted()
+        capabilities = local.usable(local.capabilities.map(\.name)).sorted()
         listenPort = UInt64(local.listenPort)
         nodeKey = publicKey.bytes
     }

@@ -3,14 +3,21 @@ import EthCrypto
 import Logging
 import Primitives
 import SansIO
+import Synchronization
 
 /// The parameters of all connections of a node.
 struct ConnectionSetup: Sendable {
+    /// The kernel's `LocalHello.withheld`, for the connections' event loops.
+    final class Withheld: Sendable {
+        let capability: Mutex<CapabilityName?> = .init(nil)
+    }
+
     let identity: PrivateKey
     let hello: LocalHello
     var limits = ConnectionLimits.standard
     let clock: NodeClock
     let bytes = ByteCounters()
+    let withheld: Withheld = .init()
     let logger: Logger
     var faults: FaultBoard?
     var proxy: SOCKSProxy?
@@ -18,9 +25,13 @@ struct ConnectionSetup: Sendable {
     /// `IngressLimits`, which bound the events in the connection itself, it limits the memory that a peer can use.
     var maxUnhandledBytes = 1 << 20
 
+    /// Applies the kernel's current Hello to new connections.
+    func update(_ hello: LocalHello) { withheld.capability.withLock { $0 = hello.withheld } }
+
     /// - Parameter binding: `TransportStream.channelBinding`; nil for RLPx.
     func makeConnection(as role: ConnectionHandler.Role, boundTo binding: Hash32?, now: Instant) -> PeerConnection {
         let remoteKey: PublicKey? = if case .initiator(let key) = role { key } else { nil }
+        let hello = hello.withholding(withheld.capability.withLock { $0 })
         if let binding {
             return PeerConnection(
                 boundTo: binding, remoteKey: remoteKey, identity: identity, hello: hello, now: now, limits: limits)

@@ -162,8 +162,8 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     /// Performs the node's pending effects, flushes the output and sets the timer.
     func flush() {
         isFlushScheduled = false
-        let control = setup.bytes.takeControlBytes()
-        if control > 0 { deliver(.controlSent(control)) }
+        if case let control = setup.bytes.takeControlBytes(), control > 0 { deliver(.controlSent(control)) }
+        setup.update(core.localHello)
         for effect in recorder?.takeEffects(of: &core) ?? core.takeKernelEffects() { perform(effect) }
         outgoing.flush()
         socket?.flush()

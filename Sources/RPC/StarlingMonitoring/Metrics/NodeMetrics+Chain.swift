@@ -1,6 +1,9 @@
+import DevP2P
 import EthNode
 import Files
 import KeyValue
+import NodeCore
+import Primitives
 import SansIO
 import StarlingJSONRPC
 import Sync
@@ -27,6 +30,7 @@ extension NodeMetrics {
             .gauge, "starling_reorganisation_depth_max_blocks", "Depth of the deepest reorganization, in blocks.",
             [.init(activity.deepestReorganisation)])
         addPhases(&text)
+        addDownloads(&text)
         text.add(
             .gauge, "starling_unknown_fork_activation",
             "Activation time or block of a fork that other nodes announce but this node's configuration lacks; 0 if none.",
@@ -78,6 +82,24 @@ extension NodeMetrics {
         add("left_seconds", "Estimated time remaining for this sync stage; absent while unknown.") {
             $0.remaining?.inSeconds
         }
+    }
+
+    /// Only peers that were asked in the last seconds have samples.
+    private func addDownloads(_ text: inout ExpositionText) {
+        let downloads = node.peers.flatMap { status in
+            (chain.peers[status.peer.connection]?.downloads ?? []).map { download in
+                (download, [("peer", String(status.peer.id.hex.prefix(8))), ("kind", download.kind)])
+            }
+        }
+        text.add(
+            .gauge, "starling_sync_peer_pending_requests", "Download requests that a peer has yet to answer.",
+            downloads.map { .init($0.pendingCount, $1) })
+        text.add(
+            .gauge, "starling_sync_peer_bytes_per_second", "Rate of a peer's valid responses.",
+            downloads.map { .init($0.bytesPerSecond, $1) })
+        text.add(
+            .gauge, "starling_sync_peer_paused", "1 while a peer isn't asked for a kind of data, with the reason.",
+            downloads.compactMap { download, labels in download.pause.map { .init(1, labels + [("reason", $0.rawValue)]) } })
     }
 
     /// Adds the database metrics, and the process metrics under the names that Prometheus' client libraries use.

@@ -100,7 +100,18 @@ extension JSON {
                 ["p50": .double(p50.inSeconds), "p95": .double(p95.inSeconds), "p99": .double(p99.inSeconds)]
             )
         }
+        if let downloads = chain?.downloads, !downloads.isEmpty {
+            members.append("downloads", .array(downloads.map(download)))
+        }
         return .object(members)
+    }
+
+    private static func download(_ download: PeerDownload) -> JSON {
+        [
+            "kind": .string(download.kind), "pending": .int(download.pendingCount),
+            "bytesPerSecond": .double(download.bytesPerSecond.rounded()),
+            "paused": download.pause.map { .string($0.rawValue) } ?? .null,
+        ]
     }
 
     /// The member `protocols.eth` of a peer: the negotiated `eth` version, and the newest block that it has announced.

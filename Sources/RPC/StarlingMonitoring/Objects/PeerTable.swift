@@ -23,7 +23,22 @@ package enum PeerTable {
         }
         return table(
             ["id", "dir", "client", "address", "latency", "score", "standing", "offences", "usefulness"], rows)
-            + "\(rows.count) \(rows.count == 1 ? "peer" : "peers")\n"
+            + "\(rows.count) \(rows.count == 1 ? "peer" : "peers")\n" + downloads(peers)
+    }
+
+    /// The table of what the peers are asked for, after an empty line; empty if nothing is being downloaded.
+    private static func downloads(_ peers: [JSON]) -> String {
+        let rows = peers.flatMap { peer in
+            (peer["downloads"]?.array ?? []).map { download in
+                [
+                    short(peer["id"]), download["kind"]?.string.map { cut($0, 16) } ?? "-",
+                    digits(download["pending"]) ?? "-",
+                    value(download["bytesPerSecond"]).map { "\(($0 / 100).rounded() / 10) kB/s" } ?? "-",
+                    download["paused"]?.string.map { cut($0, 32) } ?? "-",
+                ]
+            }
+        }
+        return rows.isEmpty ? "" : "\n" + table(["id", "asked for", "pending", "rate", "paused after"], rows)
     }
 
     /// The table of a response to starling_peerBans; parameters and errors as for `peers`.

@@ -41,8 +41,9 @@ package struct Overtime {
 }
 
 extension ScenarioRun {
-    /// Runs the `Overtime`, if there is one, and adds its verdict. The rest of the report remains that of the scenario's end.
+    /// Runs the comparison of sync times and the `Overtime`, if there are any, and adds their verdicts. The rest of the report remains that of the scenario's end.
     package func runOvertime(adding report: inout Report) throws(ScenarioError) {
+        if let verdict = try syncTimeVerdict() { report.verdicts.append(verdict) }
         guard var overtime = Overtime(scenario) else { return }
         var last: TransactionAudit = audit()
         while overtime.continues(after: last, at: elapsed) {

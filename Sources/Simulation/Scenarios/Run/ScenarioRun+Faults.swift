@@ -32,6 +32,7 @@ extension ScenarioRun {
         case .cue(let cue): try follow(cue)
         case .misbehave(let index): misbehave(index)
         case .endOutage(let index): simulation.nodes[index].outage = nil
+        case .endAbsence: separateNewcomers(areHonestAway: false)
         case .sample: takeSample()
         }
     }
@@ -41,7 +42,7 @@ extension ScenarioRun {
         guard index < simulation.nodes.count, simulation.nodes[index].behaviour == nil,
             let role = network.roles[index]
         else { return }
-        simulation.setBehaviour(behaviour(role, index), of: simulation.nodes[index])
+        simulation.setBehaviour(obstacles?.servers[index] ?? behaviour(role, index), of: simulation.nodes[index])
     }
 
     private func behaviour(_ role: Scenario.Adversary, _ index: Int) -> any Behaviour {

@@ -129,6 +129,7 @@ extension ScenarioRun {
         for (node, head) in zip(running, heights) {
             checks.judge.agreement.compare(node.index, ChainStore(node.store), head: head, at: elapsed)
         }
+        noteSyncTime(highest: heights.max() ?? 0)
         noteOffline(zip(running, heights).map { ($0.index, $1) })
         let peers = running.map { survey.readings[$0.index]?.peers ?? $0.core.status.peerCount }
         tally.messages = simulation.nodes.reduce(0) { $0 + $1.messageCount }

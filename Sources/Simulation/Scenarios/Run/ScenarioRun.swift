@@ -38,6 +38,9 @@ public final class ScenarioRun {
     /// The bytes that each node had sent at the last sample.
     var sentBefore: [UInt64]
     var agenda = Agenda<Action>()
+    var syncTime: SyncTime = .init()
+    /// Whether newcomers can't reach the faulty nodes, and the run ends with their sync.
+    var isForComparison: Bool = false
 
     enum Action {
         case start(Int)
@@ -46,6 +49,7 @@ public final class ScenarioRun {
         case cue(Director.Cue)
         case misbehave(Int)
         case endOutage(Int)
+        case endAbsence
         case sample
     }
 
@@ -105,6 +109,7 @@ public final class ScenarioRun {
             if let failure = tally.pluginFailure { throw ScenarioError(failure) }
             guard case .sample = action else { continue }
             progress(self)
+            if isForComparison, syncTime.syncedAt != nil { return }
             if checks.isSatisfied, report(realSeconds: 0).exitCode == 0 { return }
         }
         advance(to: scenario.seconds)
@@ -164,9 +169,9 @@ public final class ScenarioRun {
             if obstacles?.usesSnap == false { configuration.chain.sync = .full }
             let node = try simulation.add(configuration, store: disk)
             node.eventLimit = 0
-            var client = network.client(index, seed: seed)
-            if let count = obstacles?.maxItems, isHonest(index) { client = (client ?? .geth).limited(toItems: count) }
-            if let client { simulation.setBehaviour(ClientBehaviour(client), of: node) }
+            let client = network.client(index, seed: seed)
+            let slowed = isHonest(index) && !scenario.isNewcomer(index) ? obstacles?.honestBehaviour(of: client) : nil
+            if let behaviour = slowed ?? client.map(ClientBehaviour.init) { simulation.setBehaviour(behaviour, of: node) }
             if let obstacles, scenario.isNewcomer(index) { apply(obstacles, to: node) }
             if index < ScenarioNetwork.bootnodeCount { simulation.setBehindNAT(false, node) }
         } catch {
@@ -182,6 +187,8 @@ public final class ScenarioRun {
         node.outage = obstacles.outage
         if let seconds = obstacles.outageSeconds { agenda.add(.endOutage(node.index), at: elapsed + seconds) }
         if let rate = obstacles.bandwidth { simulation.setLink(of: node, upload: rate, download: rate) }
+        separateNewcomers(areHonestAway: obstacles.honestAbsence > 0)
+        if obstacles.honestAbsence > 0 { agenda.add(.endAbsence, at: elapsed + obstacles.honestAbsence) }
     }
 
     /// Lets the users send a new transaction (`isTurn`) or retry and poll, and schedules the next such action.

@@ -1,7 +1,7 @@
 import SansIO
 import Simulator
 
-/// Random handicaps for syncing newcomers: an outage, small responses, a slow link and faulty peers.
+/// Random handicaps for syncing newcomers: an outage, small responses, a slow link, slow or late honest peers, and faulty ones.
 ///
 /// The validators stay honest, so the newcomers must still reach the head.
 struct SyncObstacles {
@@ -13,6 +13,13 @@ struct SyncObstacles {
     /// The bandwidth of a newcomer's link, in bytes per second.
     let bandwidth: Double?
     let usesSnap: Bool
+    /// How long honest nodes take to respond, and how long they are out of reach at first, in seconds.
+    let honestDelay: Double
+    let honestAbsence: Double
+    /// Whether honest nodes serve a state.
+    let servesState: Bool
+    /// The faulty nodes whose behaviour has no `Scenario.Adversary.Kind`.
+    private(set) var servers: [Int: UnreliableServer] = [:]
     /// The faulty nodes.
     private(set) var roles: [(Int, Scenario.Adversary)] = []
 
@@ -25,10 +32,26 @@ struct SyncObstacles {
         maxItems = random.one(of: nil, nil, 1, 3, 30)
         bandwidth = random.one(of: nil, nil, 16_000, 64_000)
         usesSnap = Bool.random(using: &random)
+        honestDelay = random.one(of: 0, 0, 1, 4)
+        honestAbsence = random.one(of: 0, 0, 15, 60)
+        servesState = random.one(of: true, true, true, false)
         for node in 0..<scenario.nodes where scenario.mayMisbehave(node) && scenario.adversaries.isEmpty {
-            let kind: Scenario.Adversary.Kind? = random.one(of: nil, nil, .silent, .withhold, .stateLiar, .gethlighting)
+            var kind: Scenario.Adversary.Kind? = random.one(of: nil, .silent, .withhold, .stateLiar, .gethlighting)
+            if random.one(of: true, true, false) {
+                servers[node] = UnreliableServer(random: &random)
+                kind = .silent
+            }
             if let kind { roles.append((node, Scenario.Adversary(kind: kind, share: 0, at: 0, ranges: nil))) }
         }
+    }
+
+    /// Returns the behaviour of an honest node that imitates a client, or none.
+    func honestBehaviour(of client: ClientProfile?) -> (any Behaviour)? {
+        guard client != nil || maxItems != nil || honestDelay > 0 || !servesState else { return nil }
+        var profile = client ?? .geth
+        if let maxItems { profile = profile.limited(toItems: maxItems) }
+        if !servesState { profile.snap = .emptyResponses }
+        return honestDelay > 0 ? SlowServer(profile, delay: .seconds(honestDelay)) : ClientBehaviour(profile)
     }
 
     /// The drawn obstacles, for the report.
@@ -37,7 +60,11 @@ struct SyncObstacles {
             usesSnap ? "snap sync" : "full sync",
             outage.map { "\($0) outage" + (outageSeconds.map { " of \(Int($0)) s" } ?? "") },
             maxItems.map { "response limit \($0)" }, bandwidth.map { "\(Int($0) / 1_000) kB/s" },
+            honestDelay > 0 ? "honest peers take \(Int(honestDelay)) s" : nil,
+            honestAbsence > 0 ? "honest peers come after \(Int(honestAbsence)) s" : nil,
+            servesState ? nil : "honest peers serve no state",
         ]
-        return (parts.compactMap(\.self) + roles.map { "\($0.1.kind.rawValue) peer" }).joined(separator: ", ")
+        let peers = roles.map { servers[$0.0]?.description ?? "\($0.1.kind.rawValue) peer" }
+        return (parts.compactMap(\.self) + peers).joined(separator: ", ")
     }
 }

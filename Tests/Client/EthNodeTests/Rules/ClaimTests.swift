@@ -102,7 +102,7 @@ struct ClaimTests {
         }
         stage.say(try StateServer(forge.store).response(to: request, id: id, maxBytes: 10_000), by: 1)
         #expect(stage.jobs.contains("begin to fetch a state"))
-        #expect(stage.node.ethNode.downloads.states.downloader.pivot?.block.number == 192)
+        #expect(stage.node.ethNode.sync.downloads.pivot?.block.number == 192)
     }
 
     @Test("if no peer has it, the blocks are executed after all")

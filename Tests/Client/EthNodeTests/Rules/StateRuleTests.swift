@@ -9,10 +9,10 @@ import NodeCore
 import Primitives
 import SansIO
 import Storage
-import Sync
 import Testing
 
 @testable import EthNode
+@testable import Sync
 
 /// The state of a node's chain is behind the head, as after a state has come from peers.
 @Suite("Rules: a state that is behind")
@@ -88,13 +88,13 @@ struct StateRuleTests {
         var stage = try Stage(genesis, store: store(forge.blocks, of: forge.genesis).store) {
             ($0.chain.executor, $0.chain.sync, $0.chain.trust) = (nil, .snap, .nobody)
         }
-        #expect(stage.node.ethNode.downloads.states.downloader.pivot?.block.hash == forge.heads[11].hash)
+        #expect(stage.node.ethNode.sync.downloads.pivot?.block.hash == forge.heads[11].hash)
         let blocks = rival.blocks.map { HandedBlock($0) }
         let command = EthCommand.follow(rival.heads[21].hash, blocks, ReplyTo { _ in })
         stage.handle(.command(EthNode.builtIn[0], command))
         stage.run(for: .seconds(5))
         #expect(stage.head == 22)
-        #expect(stage.node.ethNode.downloads.states.downloader.pivot?.block.hash == rival.heads[13].hash)
+        #expect(stage.node.ethNode.sync.downloads.pivot?.block.hash == rival.heads[13].hash)
     }
 
     @Test(
@@ -104,7 +104,7 @@ struct StateRuleTests {
         let forge = try Forge(Forge.genesis(), blocks: 20)
         let chain = try store(forge.blocks, of: forge.genesis)
         var node = try Stage(forge.genesis, store: chain.store) { $0.chain.history = 5 }.node.ethNode
-        node.recordsChanged()
+        node.sync.recordsChanged(node.chain, &node.node)
         #expect(node.node.hosts.eth.capability.chain.earliest == 16)
         var downloader = StateDownloader()
         downloader.begin(now: Stage.start)
@@ -120,8 +120,8 @@ struct StateRuleTests {
         for case .send(.request(let id, _), _) in downloader.takeActions() {
             downloader.received(.accountRange, requestID: id, [0xc0, 0xc0], from: peer, now: Stage.start)
         }
-        node.downloads.states.downloader = downloader
-        node.recordsChanged()
+        node.sync.downloads.state = downloader
+        node.sync.recordsChanged(node.chain, &node.node)
         #expect(node.node.hosts.eth.capability.chain.earliest == 6)
     }
 

@@ -279,13 +279,14 @@ struct BlockDownloaderTests {
         #expect(bench.work() == [])
         #expect(bench.answer() == ["decode 32 bodies", "bodies 64 #1"])
         #expect(bench.work() == [])
-        // #1 hasn't answered its last request either. It gets the first ones, and so all that #2 has.
+        // #1 hasn't answered its last request either, so both start again with the smallest one.
         _ = bench.answer()
         #expect(
-            bench.wait(.seconds(8)) == ["report requestTimeout #2", "report requestTimeout #1", "bodies 64 #1"])
-        // A late response isn't penalized; an unsolicited one is.
+            bench.wait(.seconds(8))
+                == ["report requestTimeout #2", "report requestTimeout #1", "bodies 1 #1", "bodies 1 #2"])
+        // A late response is used; an unsolicited one is penalized.
         let late = Array(Self.chain.blocks[17...32])
-        #expect(bench.bodies(late, id: silent.id, from: b) == [])
+        #expect(bench.bodies(late, id: silent.id, from: b) == ["decode 16 bodies"])
         #expect(bench.bodies(late, id: 999, from: b) == ["report unsolicitedResponse #2"])
     }
 

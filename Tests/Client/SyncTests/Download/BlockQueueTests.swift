@@ -22,15 +22,15 @@ struct BlockQueueTests {
         #expect(queue.missing(limit: 3, upTo: nil) == [11, 12, 13])
         #expect(queue.missing(limit: 100, upTo: 13) == [11, 12, 13])
         #expect(queue.missing(limit: 100, upTo: 10) == [])
-        queue.markInFlight([11, 12, 16])
+        queue.markInFlight([11, 12, 16], by: 1)
         #expect(queue.inFlightCount == 3 && !queue.isFirstMissing)
         #expect(queue.missing(limit: 2, upTo: nil) == [13, 14])
-        queue.markMissing([12, 13])
+        queue.markMissing([12, 13], of: 1)
         #expect(queue.inFlightCount == 2)
         #expect(queue.missing(limit: 2, upTo: nil) == [12, 13])
         // Numbers outside the queue are ignored.
-        queue.markInFlight([1, 10, 21, .max])
-        queue.markMissing([1, 10, 21, .max])
+        queue.markInFlight([1, 10, 21, .max], by: 1)
+        queue.markMissing([1, 10, 21, .max], of: 1)
         #expect(queue.inFlightCount == 2)
         #expect(queue.headers([12, 99]).map(\.hash) == [Self.chain.blocks[12].hash])
     }
@@ -38,7 +38,7 @@ struct BlockQueueTests {
     @Test("complete blocks are removed in order, within the count and size limits")
     func ready() {
         var queue = queue(1...12)
-        queue.markInFlight(queue.missing(limit: 100, upTo: nil))
+        queue.markInFlight(queue.missing(limit: 100, upTo: nil), by: 1)
         for number in [2, 3, 4, 7, 8] { queue.fill(Self.chain.blocks[number], bytes: 500) }
         #expect(queue.takeReady(maxCount: 100, maxBytes: 1 << 20).blocks.isEmpty)
         queue.fill(Self.chain.blocks[1], bytes: 500)
@@ -61,7 +61,7 @@ struct BlockQueueTests {
     @Test("the estimate of a body follows larger ones at once, smaller ones slowly")
     func estimate() {
         var queue = queue(1...4)
-        queue.markInFlight([1, 2, 3, 4])
+        queue.markInFlight([1, 2, 3, 4], by: 1)
         #expect(queue.bodyEstimate == 1000)
         queue.fill(Self.chain.blocks[1], bytes: 5000)
         #expect(queue.bodyEstimate == 5000)

@@ -1,49 +1,11 @@
-import Chain
 import DevP2P
+import EthWire
 import Primitives
 import Testing
 
 @testable import Sync
 
 @Suite("Downloads of large bodies") struct LargeBodyTests {
-    /// The first of two peers has been asked for a body with the gas of 7 MiB of call data.
-    private func waiting(gasLimit: UInt64) throws -> Bench {
-        var chain = TestChain(length: 0)
-        for number in 1...2 {
-            chain.extend(by: 1)
-            var header = chain.tip.header
-            header.gasLimit = gasLimit
-            header.gasUsed = 16 * (7 << 20)
-            chain.blocks[number] = Block(header: header, body: chain.tip.body)
-        }
-        let bench = try Bench(chain, upTo: 1)
-        _ = bench.join(.numbered(1), at: 2)
-        _ = bench.work()
-        _ = bench.answer()
-        try #require(bench.work() == ["bodies 1 #1"])
-        _ = bench.join(.numbered(2), at: 2)
-        return bench
-    }
-
-    @Test func aSlowTransferIsNeitherDuplicatedNorAbandoned() throws {
-        let bench = try waiting(gasLimit: 1_000_000_000)
-        #expect(bench.wait(.seconds(29)) == [])
-        try #require(bench.answer() == ["decode 1 bodies"])
-        #expect(bench.work() == ["import 2...2"])
-    }
-
-    @Test func smallerBodiesAddUpUntilTheResponseIsFull() {
-        let times = [2, 3, 100].map {
-            DownloadLimits.transferTime(gas: Array(repeating: 16 << 20, count: $0), limit: .max)
-        }
-        #expect(times == [.zero, .seconds(12), .seconds(12)])
-    }
-
-    @Test(arguments: [(1_000_000_000, 30), (30_000_000, 2)] as [(UInt64, Int)])
-    func theChainsGasLimitBoundsTheWait(gasLimit: UInt64, seconds: Int) throws {
-        #expect(try waiting(gasLimit: gasLimit).wait(.seconds(seconds)) == ["bodies 1 #2"])
-    }
-
     /// The first of two peers has been asked for seven bodies.
     private func fetching() throws -> Bench {
         let bench = try Bench(TestChain(length: 8), upTo: 0)
@@ -55,11 +17,36 @@ import Testing
         return bench
     }
 
-    @Test func anArrivingResponseIsDuplicatedOneBodyAtATime() throws {
+    /// Lets a second pass, in which these peers have sent a part of a large message.
+    private func second(_ bench: Bench, arriving: [UInt64]) -> [String] {
+        let transfers = arriving.map { (Peer.numbered($0).connection, bench.now) }
+        bench.downloader.scheduler.transfersProgressed(Dictionary(uniqueKeysWithValues: transfers))
+        return bench.wait(.seconds(1))
+    }
+
+    @Test func anArrivingResponseNeverTimesOut() throws {
         let bench = try fetching()
-        bench.downloader.extendTimeouts([Peer.numbered(1).connection: bench.now], now: bench.now)
-        #expect(bench.wait(.seconds(2)) == ["bodies 1 #2"])
-        #expect(bench.join(.numbered(3), at: 8) == ["bodies 1 #3"])
+        _ = bench.leave(.numbered(2))
+        #expect((1...1_000).flatMap { _ in second(bench, arriving: [1]) } == [])
+        try #require(bench.answer() == ["decode 7 bodies"])
+        #expect(bench.work() == ["import 1...8"])
+    }
+
+    @Test func anArrivingResponseIsDuplicatedOnceUntilMinutesHavePassed() throws {
+        let bench = try fetching()
+        _ = bench.join(.numbered(3), at: 8)
+        var copies: [Int] = []
+        for number in 1...300 {
+            var actions = second(bench, arriving: number <= 16 ? [1] : [1, 2, 3])
+            while !bench.tasks.isEmpty { actions += bench.work() }
+            // Headers arrive at once.
+            if let index = bench.requests.firstIndex(where: { $0.message.messageID == .getBlockHeaders }) {
+                bench.requests.swapAt(0, index)
+                actions += bench.answer() + bench.work()
+            }
+            copies += actions.filter { $0.hasPrefix("bodies") }.map { _ in number }
+        }
+        #expect(copies == [16, 272])
     }
 
     @Test func bodiesOutliveTheirSession() throws {
@@ -75,22 +62,9 @@ import Testing
         #expect(bench.work() == ["import 1...8"])
     }
 
-    @Test func aSlowTransferPostponesTheFallbackOnlyForItsAllowance() throws {
-        let bench = try fetching()
-        bench.downloader.transferAllowance = .seconds(16)
-        let seconds = (1...60).first { _ in
-            bench.downloader.extendTimeouts([Peer.numbered(1).connection: bench.now], now: bench.now)
-            return !bench.wait(.seconds(1)).isEmpty
-        }
-        #expect(seconds == 17)
-    }
-
     @Test func onlyTheSyncPeerCanPostponeTheFallback() throws {
         let bench = try fetching()
-        bench.downloader.transferAllowance = .seconds(16)
-        _ = bench.wait(.seconds(2))
-        bench.downloader.extendTimeouts([Peer.numbered(2).connection: bench.now], now: bench.now)
-        _ = bench.wait(.seconds(2))
+        for _ in 1...4 { _ = second(bench, arriving: [2]) }
         #expect(bench.downloader.followedPeer == .numbered(2))
     }
 }

@@ -188,17 +188,17 @@ struct StateDownloaderTests {
         #expect(steps.count > 2 && Set(steps.values).count == steps.count, "\(steps)")
     }
 
-    @Test("a descent isn't progress after a pass with nodes but no leaf, until a leaf arrives")
-    func repeatedDescent() {
-        var healing = HealingStrategy()
-        // No peer answered in this pass.
-        healing.passEnded(changes: 0)
-        var answers = [healing.received(nodes: 1, changes: 0)]
-        healing.passEnded(changes: 0)
-        answers.append(healing.received(nodes: 1, changes: 0))
-        answers.append(healing.received(nodes: 1, changes: 1))
-        answers.append(healing.received(nodes: 1, changes: 0))
-        #expect(answers == [true, false, true, true])
+    @Test func oneChangedLeafPerPivotIsNoProgress() throws {
+        let pivot = StatePivot(block: BlockID(number: 1, hash: .zero), root: .zero)
+        let request = StateRequest(content: .nodes([]), pivot: pivot, isHealing: true, bytes: 64 << 10)
+        var check = StateCheck([], request, since: pivot.block, ChainStore(MemoryStore()))
+        check.changes.set(nil, at: .zero)
+        var steps = StateSteps()
+        steps.hasHealed = true
+        for _ in 0..<100 { steps.record(check) }
+        #expect(steps.count == 0)
+        for _ in 0..<100 { steps.record(check) }
+        #expect(steps.count == 1)
     }
 
     @Test("a bulk load is due after a quarter of the loaded data, but after 32 MiB at least and 256 MiB at most")

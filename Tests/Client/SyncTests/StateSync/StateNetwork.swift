@@ -129,7 +129,7 @@ struct StateNetwork {
             return StateTask.Result(outcome: .listsMissing([]))
         }
         let result = task.run(on: chain)
-        if case .checked(let check, _, _) = result.outcome {
+        if case .checked(let check, _) = result.outcome {
             stored.accounts += Int(check.counts.accounts)
             stored.slots += Int(check.counts.slots)
         }

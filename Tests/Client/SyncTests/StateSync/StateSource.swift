@@ -18,7 +18,9 @@ struct StateSource {
 
     init(seed: UInt64, accounts count: Int = 400) throws {
         random = NodeRandom(seed: seed)
-        accounts = (0..<count).map { Keccak256.hash([UInt8($0 & 255), UInt8($0 >> 8)]) }
+        accounts = (0..<count).map { index in
+            Keccak256.hash((index < 1 << 16 ? [0, 8] : [0, 8, 16]).map { UInt8(truncatingIfNeeded: index >> $0) })
+        }
         var batch = WriteBatch()
         batch.finishState(after: BlockID(number: 0, hash: head.hash), root: head.stateRoot)
         put(head, &batch)

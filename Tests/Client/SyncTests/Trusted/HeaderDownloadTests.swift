@@ -112,7 +112,7 @@ struct HeaderDownloadTests {
             network.run { $0.headers.chain.segments.first?.top.number == UInt64(number) }
         }
         network.trust(branch.tip.hash)
-        network.run { $0.headers.chain.segments.first?.top.number == 2_530 }
+        network.run { $0.headers.chain.segments.first?.numbers.contains(2_529) == true }
         network.trust(Self.chain.blocks[2_600].hash)
         network.run { $0.found.last == 2_600 }
         try expectComplete(store, to: 2_600)

@@ -9,7 +9,8 @@ struct PeersCommand: AsyncParsableCommand {
         commandName: "peers", abstract: "Show the peers of a running node, with their reputation.",
         discussion: """
             Columns: connection direction (dir), client ID (client), median response time (latency), penalty score \
-            (0 is best), and recent contributions (usefulness).
+            (0 is best), and recent contributions (usefulness). During a sync, a second table shows what each peer is \
+            asked for, its rate of valid data, and why it is paused.
             """,
         subcommands: [
             List.self, Why.self, Refused.self, Bans.self, Ban.self, Unban.self, DiscoveryTable.self, Sources.self,

@@ -1,13 +1,14 @@
 import Chain
+import DevP2P
 import SansIO
 import Storage
 
 /// Chooses how to heal a state that was downloaded from several pivots: with access lists if peers have them, otherwise
 /// by comparing trie nodes.
 ///
-/// Only snap/1 has trie nodes. While a snap/1 peer is connected, the node keeps requesting them, even if the responses
-/// are empty: the planner reports the stall, and failing peers are replaced (`StateSync.mayServe`). The download starts
-/// over only if the lists are unusable and all `snap` peers use snap/2.
+/// Only snap/1 has trie nodes, so the node then reconnects to peers with that version (`Downloads.nextDowngrade`). While a
+/// snap/1 peer is connected, it keeps requesting them, even if the responses are empty: the planner reports the stall, and
+/// failing peers are replaced. The download starts over only if the lists are unusable and no peer offers snap/1.
 struct HealingStrategy: Sendable {
     enum Step: Sendable {
         case wait, applyLists, compareTries
@@ -26,7 +27,7 @@ struct HealingStrategy: Sendable {
 
     private static let listPause: Duration = .seconds(2)
     /// If no list arrives for this long, the missing ones count as unavailable.
-    private static let listPatience: Duration = .seconds(300)
+    private static let listPatience: Duration = .seconds(30)
     /// How long a state is kept while the lists are unusable and only snap/2 peers are connected. By then downloading
     /// it again would have been faster.
     private static let patience: Duration = .seconds(24 * 3_600)
@@ -37,24 +38,8 @@ struct HealingStrategy: Sendable {
     /// When the lists were first found unusable with only snap/2 peers connected. Progress resets it to nil, and so
     /// does a snap/1 peer, whether or not it serves trie nodes.
     private(set) var stuckSince: Instant?
-    /// Whether the current healing pass has received a trie node.
-    private var hasNodes: Bool = false
-    /// Whether a pass has received trie nodes but no changed leaf, and no such leaf has arrived since.
-    private var hadEmptyPass: Bool = false
-
-    /// Records a valid response, and returns whether it is progress. A descent from the root that only repeats an
-    /// earlier pass isn't.
-    mutating func received(nodes: UInt64, changes: Int) -> Bool {
-        if nodes > 0 { hasNodes = true }
-        if changes > 0 { hadEmptyPass = false }
-        return nodes == 0 || !hadEmptyPass
-    }
-
-    /// Records the end of a healing pass that found this many changed leaves.
-    mutating func passEnded(changes: Int) {
-        if hasNodes, changes == 0 { hadEmptyPass = true }
-        hasNodes = false
-    }
+    /// Whether access lists have failed in this download.
+    private(set) var needsTrieNodes: Bool = false
 
     func deadline(after now: Instant) -> Instant? {
         if case .awaited(_, let moment, _) = lists, moment > now { return moment }
@@ -96,13 +81,14 @@ struct HealingStrategy: Sendable {
         if listsPivot == pivot { lists = .unusable(reason) }
     }
 
-    mutating func next(for pivot: StatePivot, _ peers: some Collection<StatePeer>, now: Instant) -> Step {
+    mutating func next(for pivot: StatePivot, _ peers: [Peer], now: Instant) -> Step {
+        if case .unusable = lists { needsTrieNodes = true }
         switch lists {
         case .awaited(_, let moment, _) where moment > now: return .wait
         case .untried, .awaited:
             listsPivot = pivot
             return .applyLists
-        case .unusable where peers.contains(where: \.hasNodes):
+        case .unusable where peers.contains(where: \.hasTrieNodes):
             stuckSince = nil
             return .compareTries
         case .unusable(let reason):

@@ -14,7 +14,7 @@ extension StateCheck {
     mutating func checkAccounts(_ range: HashRange, _ reader: inout RLPReader) throws(ResponseError) {
         guard let (accounts, hasMore) = try readAccounts(range, &reader) else {
             verdict = .absent
-            return markUndelivered()
+            return
         }
         batch.delete(.accounts(range))
         recordPivot()
@@ -31,7 +31,9 @@ extension StateCheck {
             try addCode(of: account)
         }
         guard hasMore, let last = accounts.keys.last, let rest = range.after(last) else { return }
-        add(.accounts(rest))
+        // The rest is worth two requests if it is several times as large as this response.
+        let isLarge = rest.share > 4 * (HashRange(range.first, last)?.share ?? 1) && payloadBytes >= request.bytes / 2
+        for part in rest.split(into: request.splitsRest && isLarge ? 2 : 1) { add(.accounts(part)) }
         isTruncated = true
     }
 
@@ -40,7 +42,7 @@ extension StateCheck {
     ) throws(ResponseError) {
         guard let range = HashRange(hash, hash), let (accounts, _) = try readAccounts(range, &reader) else {
             verdict = .absent
-            return markUndelivered()
+            return
         }
         let account = try ResponseError.checking { () throws(RLPError) -> Account? in
             var items = RLPReader(accounts.items)
@@ -135,7 +137,7 @@ extension StateCheck {
             // Either the peer lacks the state, or the accounts are from an earlier pivot and their storage is now empty.
             guard parts.contains(where: isFromEarlierPivot) else {
                 verdict = .absent
-                return markUndelivered()
+                return
             }
             for part in parts { stale[part.account, default: []].append(part) }
             return
@@ -155,7 +157,7 @@ extension StateCheck {
             } catch {
                 if isLast, !isFromEarlierPivot(part) {
                     verdict = .absent
-                    return markUndelivered()
+                    return
                 }
                 // The storage of an account from an earlier pivot may have changed. If it is now empty, the response
                 // has no list for it, and an identical list of the next account may have been matched to it. The peer isn't at fault then.

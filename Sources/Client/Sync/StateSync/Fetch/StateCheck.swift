@@ -51,11 +51,14 @@ struct StateCheck: Sendable {
     /// its own limit, but other peers are preferred.
     var isUndersized: Bool { isTruncated && payloadBytes < request.bytes / 16 }
 
+    /// The share of the request that the response delivers.
+    var share: Double { isTruncated ? min(1, Double(payloadBytes) / Double(request.bytes)) : 1 }
+
     /// Whether this is a download response for the first pivot (`since`). Only then are the trie nodes rebuilt from its
     /// proof kept. They are used if the whole download stays at that pivot.
     var isSinglePivot: Bool { request.pivot.block == since && !request.isHealing }
 
-    /// Checks the response. Undelivered parts end up in `missing`, even if the response is invalid.
+    /// Checks the response. Unless it is valid, nothing is collected.
     mutating func run() throws(StateError) {
         let whole = self
         do throws(ResponseError) {
@@ -72,18 +75,6 @@ struct StateCheck: Sendable {
             if case .failed(let error) = error { throw error }
             self = whole
             verdict = .invalid
-            markUndelivered()
-        }
-    }
-
-    /// Marks the whole request as undelivered.
-    mutating func markUndelivered() {
-        switch request.content {
-        case .accounts(let range): missing = [.accounts(range)]
-        case .account(let hash, let parts): stale = [hash: parts]
-        case .slots(let parts): missing = parts.map { .slots($0) }
-        case .codes(let hashes): missing = hashes.map { .code($0) }
-        case .nodes(let nodes): self.nodes = nodes
         }
     }
 }

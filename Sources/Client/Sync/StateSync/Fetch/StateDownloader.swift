@@ -53,41 +53,35 @@ public struct StateDownloader: Sendable {
         case failed(until: Instant)
     }
 
-    /// Account requests pause while this many storage ranges are queued.
-    private static let maxWaitingSlots = 8_192
     /// The number of recent pivots that are kept in `pivots`.
     private static let maxPivots = 8
-    /// Requests pause while this many responses are being checked, because peers may be faster than this node.
-    private static let maxChecking = 2
-    private static let timeout = Duration.seconds(15)
     private static let diskPause = Duration.seconds(10)
 
     private(set) var phase = Phase.idle
     /// The recent pivots, the newest last. The download is complete once the stored state has the root of one of them.
     private var pivots: [StatePivot] = []
-    private(set) var peers: [ConnectionID: StatePeer] = [:]
-    private var parts = StateParts()
-    var requests = RequestTable<StateRequest>(maxPerPeer: 2, maxCount: 64)
-    private var late = LateRequests()
+    var scheduler = DownloadScheduler()
+    /// The work that no peer was asked for yet.
+    var parts = StateParts()
+    var jobs = StateJobs()
     /// The number of responses that are being checked, plus one during a bulk load.
-    private var checking = 0
+    var checking = 0
     private var bulkLoads = BulkLoadSchedule()
-    private var progress: StateProgress?
+    private(set) var progress: StateProgress?
     /// The block after which healing may need access lists (`StateProgress.since`); nil if there is none yet. The owner
     /// must not prune the history from this block on.
-    public private(set) var since: BlockID?
+    public internal(set) var since: BlockID?
     private var changes = StateChanges()
     private var missingSlots = SlotEstimate()
     private var healing = HealingStrategy()
-    /// Counts useful responses and finished steps, so that a stall can be detected.
-    private var steps: UInt64 = 0
+    private var steps = StateSteps()
     /// Whether `begin` was asked to fetch only the differences from the existing state.
     private var keepsState = false
     /// The fraction of the account hash space that is downloaded.
     private var accountCoverage = 1.0
     /// The time of the last input. Deadlines up to it have been handled.
     private var lastUpdate = Instant(nanoseconds: .min)
-    private var outbox = Outbox<Action>()
+    var outbox = Outbox<Action>()
 
     /// Creates an idle downloader. Call `begin` and `follow` to start it.
     public init() {}
@@ -98,20 +92,20 @@ public struct StateDownloader: Sendable {
     /// The block whose state is wanted; nil if none is.
     public var pivot: StatePivot? { pivots.last }
 
-    /// Whether any `snap` peer is connected.
-    package var hasPeers: Bool { !peers.isEmpty }
+    /// Whether healing needs a peer with snap/1.
+    var needsTrieNodes: Bool { isActive && healing.needsTrieNodes }
 
     /// Whether a state is being fetched.
     public var isActive: Bool { if case .idle = phase { false } else { true } }
 
     /// The download as the planner sees it; nil if there is none.
-    package var planned: SyncFacts.State? {
+    var planned: SyncFacts.State? {
         switch phase {
         case .idle: nil
-        case .opening, .building, .changing, .failed: .downloading(progress: steps, waitsFor: .localWork)
-        case .fetching: .downloading(progress: steps)
+        case .opening, .building, .changing, .failed: .downloading(progress: steps.count, waitsFor: .localWork)
+        case .fetching: .downloading(progress: steps.count)
         case .comparing:
-            .downloading(progress: steps, waitsFor: healing.stuckSince == nil ? .stateNotServed : .noRepairMethod)
+            .downloading(progress: steps.count, waitsFor: healing.stuckSince == nil ? .stateNotServed : .noRepairMethod)
         }
     }
 
@@ -142,14 +136,8 @@ public struct StateDownloader: Sendable {
 
     /// When to call `deadlineReached` next; nil for never.
     public var deadline: Instant? {
-        guard isActive else { return nil }
-        var first: Instant? = .earliest(requests.deadline, healing.deadline(after: lastUpdate))
-        if case .failed(let moment) = phase { return isDrained ? moment : requests.deadline }
-        if let review = late.deadline { first = min(first ?? review, review) }
-        return peers.values.reduce(first) { earliest, peer in
-            guard peer.pausedUntil > lastUpdate else { return earliest }
-            return min(earliest ?? peer.pausedUntil, peer.pausedUntil)
-        }
+        if case .failed(let moment) = phase { return .earliest(scheduler.deadline, isDrained ? moment : nil) }
+        return .earliest(scheduler.deadline, isActive ? healing.deadline(after: lastUpdate) : nil)
     }
 
     /// Starts a download, or resumes one that a restart interrupted. Then call `follow` to set the pivot.
@@ -169,25 +157,31 @@ public struct StateDownloader: Sendable {
     public mutating func follow(_ pivot: StatePivot, now: Instant) {
         guard pivot != self.pivot else { return }
         pivots = pivots.suffix(Self.maxPivots - 1) + [pivot]
-        for (connection, peer) in peers where peer.slowStreak == 0 {
-            peers[connection]?.pausedUntil = Instant(nanoseconds: .min)
-        }
+        // A peer that lacked the old state may have this one.
+        scheduler.resume(.state, after: .empty)
         healing.pivotMoved(now: now)
         // The differences found so far are written before the new pivot's tries are compared.
         parts.compareTries(of: nil)
+        jobs.dropObsolete(parts)
         proceed(now)
+    }
+
+    /// Ends the download, unless a task is running or may still write. Returns whether it has ended. The stored parts remain.
+    mutating func stop() -> Bool {
+        guard isRequesting, checking == 0 else { return false }
+        reset()
+        return true
     }
 
     /// Adds a peer that supports `snap`.
     public mutating func peerJoined(_ peer: Peer, now: Instant) {
-        peers[peer.connection] = StatePeer(peer: peer)
+        scheduler.add(snap: peer)
         proceed(now)
     }
 
     /// Removes a peer that has disconnected. Its pending requests are reassigned.
     public mutating func peerLeft(_ peer: Peer, now: Instant) {
-        peers[peer.connection] = nil
-        for failed in requests.removeAll(of: peer) where !late.end(failed.id) { parts.requeue(failed.pending) }
+        scheduler.remove(peer)
         proceed(now)
     }
 
@@ -197,86 +191,44 @@ public struct StateDownloader: Sendable {
     public mutating func received(
         _ id: SnapMessageID, requestID: UInt64, _ items: [UInt8], from peer: Peer, now: Instant
     ) {
-        switch requests.answer(requestID, from: peer) {
-        case .late: break
-        case .unsolicited: outbox.append(.report(.unsolicitedResponse, by: peer))
-        // The request's work was reassigned.
-        case .expected where late.end(requestID): break
-        case .expected(let request) where items.count > StateRequest.maxResponseBytes:
-            outbox.append(.report(.uselessResponse, by: peer))
-            peers[peer.connection]?.backOff(now: now)
-            parts.requeue(request)
-        case .expected(let request):
-            guard request.message.map({ $0.id.rawValue + 1 == id.rawValue }) ?? false else {
-                outbox.append(.report(.protocolBreach, by: peer))
-                parts.requeue(request)
-                break
-            }
-            peers[peer.connection]?.responded(to: request, bytes: items.count, now: now)
-            checking += 1
-            let since = self.since ?? request.pivot.block
-            self.since = since
-            outbox.append(.run(StateTask(work: .check(items: items, request, peer, since: since), progress: progress)))
-        }
+        if let request = accept(requestID, from: peer, bytes: items.count, now) { handle(id, items, request, now) }
         proceed(now)
     }
 
     /// Handles timeouts. Call it when `deadline` is reached.
     public mutating func deadlineReached(now: Instant) {
-        while let failed = requests.popTimedOut(now: now) {
-            if !late.end(failed.id) { parts.requeue(failed.pending) }
-            guard let peer = peers[failed.connection]?.peer else { continue }
-            outbox.append(.report(.requestTimeout, by: peer))
-            peers[failed.connection]?.timedOut(now: now)
-        }
+        scheduler.expire(now: now)
         proceed(now)
-    }
-
-    /// Reassigns a request's work if other peers are much faster.
-    private mutating func review(_ id: UInt64, _ now: Instant) {
-        guard let (request, connection) = requests[id] else { return }
-        guard let usual = usualLatency(besides: connection, now),
-            LateRequests.isLate(after: now - request.sentAt, usual: usual)
-        else { return late.review(id, now: now) }
-        late.replace(id)
-        parts.requeue(request)
-        peers[connection]?.backOff(now: now)
-    }
-
-    /// Returns the latency of the fastest other peer; nil if no other peer is serving well.
-    private func usualLatency(besides connection: ConnectionID, _ now: Instant) -> Duration? {
-        peers.values.filter { $0.peer.connection != connection && $0.slowStreak == 0 && $0.pausedUntil <= now }
-            .compactMap(\.latency).min()
     }
 
     /// Handles the result of a `run` action.
     public mutating func taskCompleted(_ result: StateTask.Result, now: Instant) {
         switch result.outcome {
         case .opened(let missing, let progress, let isBuilt):
-            // Each pivot move writes the differences found so far, and reopens the download. That isn't progress.
-            if progress != self.progress { steps += 1 }
+            // Each pivot move writes the differences found so far, and reopens the download. Only applied lists are progress.
+            if progress.since != since { steps.advance() }
             self.progress = progress
             since = progress.since
             (accountCoverage, parts, changes, missingSlots) = (1, StateParts(), StateChanges(), SlotEstimate())
             add(missing)
             healing.progressed()
             phase = isBuilt ? .comparing(hasBegun: false) : .fetching
-        case .checked(let check, let request, let peer):
+        case .checked(let check, let request):
             checking -= 1
             if case .failed = phase { break }
-            checked(check, request, by: peer, now: now)
+            checked(check, request)
         case .loaded: checking -= 1
         case .scanned(let scan):
-            steps += 1
+            steps.advance()
             build(scan)
         case .adoptable:
-            steps += 1
+            steps.advance()
             phase = .changing
             outbox.append(.run(StateTask(work: .adopt)))
         case .completed(let pivot): completed(pivot)
         case .listsMissing(let blocks):
             phase = .comparing(hasBegun: false)
-            if healing.listsMissing(blocks, hasPeers: hasPeers, now: now) { outbox.append(.fetchLists(blocks)) }
+            if healing.listsMissing(blocks, hasPeers: scheduler.hasStatePeers, now: now) { outbox.append(.fetchLists(blocks)) }
         case .listsUnusable(let why):
             phase = .comparing(hasBegun: false)
             healing.listsFailed(why, pivot: pivot)
@@ -290,38 +242,22 @@ public struct StateDownloader: Sendable {
         case .failed(let error, let isConcurrent):
             if isConcurrent { checking -= 1 }
             // The work in memory may no longer match the store.
-            (phase, parts, changes) = (.failed(until: now + Self.diskPause), StateParts(), StateChanges())
+            phase = .failed(until: now + Self.diskPause)
+            parts = StateParts()
+            jobs.removeAll()
+            changes = StateChanges()
             outbox.append(.failed("the downloaded state can't be stored: \(error)"))
         }
         proceed(now)
     }
 
-    private mutating func checked(_ check: StateCheck, _ request: StateRequest, by peer: Peer, now: Instant) {
-        switch check.verdict {
-        case .valid where check.isUndersized:
-            if usualLatency(besides: peer.connection, now) != nil { peers[peer.connection]?.backOff(now: now) }
-        case .valid:
-            let latency = now - request.sentAt
-            peers[peer.connection]?.served(after: latency)
-            outbox.append(.credit(.usefulResponse, to: peer, bytes: check.items.count, latency: latency))
-        // The peer doesn't have this state yet, or has pruned it. That says nothing about a newer pivot.
-        case .absent where request.pivot == pivot: peers[peer.connection]?.respondedEmpty(now: now)
-        case .absent: break
-        case .invalid:
-            let message = request.message.map { "response to \($0.id)" }
-            outbox.append(
-                .report(
-                    .invalidResponse,
-                    by: peer.violating("the data doesn't match the state root", in: message, of: "snap")))
-            peers[peer.connection]?.pause(now: now)
-        }
-        if check.verdict == .valid, healing.received(nodes: check.counts.nodes, changes: check.changes.count) {
-            steps += 1
-        }
-        if let progress { self.progress = progress + check.counts }
+    private mutating func checked(_ check: StateCheck, _ request: DownloadRequest) {
         // Peers may have served nothing for the first pivot.
-        if checking == 0 { since = progress?.since }
-        if case .accounts(let range) = request.content { accountCoverage += range.share }
+        defer { if checking == 0 { since = progress?.since } }
+        guard endJob(with: check, request) else { return }
+        steps.record(check)
+        if let progress { self.progress = progress + check.counts }
+        if case .accounts(let range) = check.request.content { accountCoverage += range.share }
         add(check.missing)
         parts.add(stale: check.stale)
         changes.add(check.changes)
@@ -330,14 +266,21 @@ public struct StateDownloader: Sendable {
             checking += 1
             outbox.append(.run(StateTask(work: .load)))
         }
-        parts.add(check.nodes, of: request.pivot)
+        parts.add(check.nodes, of: check.request.pivot)
     }
 
     /// Ends the download, because the pivot's state is complete.
     private mutating func completed(_ pivot: StatePivot) {
+        reset()
+        outbox.append(.finished(pivot.block))
+    }
+
+    private mutating func reset() {
         (phase, pivots, parts, changes) = (.idle, [], StateParts(), StateChanges())
         (progress, since, healing) = (nil, nil, HealingStrategy())
-        outbox.append(.finished(pivot.block))
+        jobs.removeAll()
+        steps.hasHealed = false
+        scheduler.setIdle(.state)
     }
 
     private mutating func add(_ missing: [MissingPart]) {
@@ -345,18 +288,18 @@ public struct StateDownloader: Sendable {
         for case .accounts(let range) in missing { accountCoverage -= range.share }
     }
 
-    // MARK: Requests
+    // MARK: Phases
 
-    private mutating func proceed(_ now: Instant) {
+    mutating func proceed(_ now: Instant) {
         lastUpdate = now
-        while let id = late.popDue(now: now) { review(id, now) }
+        releaseEnded(.state, now)
         if case .failed(let moment) = phase, moment <= now, isDrained {
             phase = .opening
             outbox.append(.run(StateTask(work: .open(keepsState: keepsState, isNew: false))))
         }
         guard let pivot else { return }
         if case .comparing(hasBegun: false) = phase, isDrained, parts.isEmpty { beginHealing(pivot, now) }
-        request(pivot, now)
+        if isRequesting, !parts.isEmpty || !jobs.isEmpty { assign(.state, now) } else { scheduler.setIdle(.state) }
         guard isDrained, let progress else { return }
         switch phase {
         case .fetching where parts.isEmpty && parts.lacksTries: build(StateScan())
@@ -365,7 +308,7 @@ public struct StateDownloader: Sendable {
             outbox.append(.run(StateTask(work: .useProofTries(progress, pivots))))
         case .comparing(hasBegun: true) where parts.isEmpty || isFull:
             phase = .changing
-            healing.passEnded(changes: changes.count)
+            steps.hasHealed = true
             parts.compareTries(of: nil)
             outbox.append(.run(StateTask(work: .change(changes, progress, pivots))))
         case .idle, .opening, .fetching, .building, .comparing, .changing, .failed: break
@@ -375,7 +318,7 @@ public struct StateDownloader: Sendable {
     /// Starts healing a state that was downloaded from several pivots.
     private mutating func beginHealing(_ pivot: StatePivot, _ now: Instant) {
         guard let progress else { return }
-        switch healing.next(for: pivot, peers.values, now: now) {
+        switch healing.next(for: pivot, scheduler.peers.values.compactMap(\.snap), now: now) {
         case .wait: break
         case .applyLists:
             phase = .changing
@@ -390,8 +333,8 @@ public struct StateDownloader: Sendable {
         }
     }
 
-    /// Whether no request is in flight, apart from reassigned ones, and no response is being checked.
-    private var isDrained: Bool { requests.count == late.replacedCount && checking == 0 }
+    /// Whether all requested work is delivered and checked.
+    private var isDrained: Bool { jobs.isEmpty && checking == 0 }
 
     private mutating func build(_ scan: StateScan) {
         guard let progress else { return }
@@ -403,46 +346,14 @@ public struct StateDownloader: Sendable {
     /// accounts refer to it.
     private var isFull: Bool { hasTooManyChanges && parts.codes.isEmpty }
 
-    private var hasTooManyChanges: Bool {
+    var hasTooManyChanges: Bool {
         changes.count > (parts.isComparingTries ? StateChanges.maxCompared : StateChanges.maxRefetched)
     }
 
-    private mutating func request(_ pivot: StatePivot, _ now: Instant) {
-        let isHealing: Bool
+    private var isRequesting: Bool {
         switch phase {
-        case .fetching: isHealing = false
-        case .comparing: isHealing = true
-        case .idle, .opening, .building, .changing, .failed: return
+        case .fetching, .comparing: true
+        case .idle, .opening, .building, .changing, .failed: false
         }
-        guard checking < Self.maxChecking else { return }
-        let idle = peers.values.filter { $0.pausedUntil <= now }
-            .sorted { ($1.size.count, $0.peer.connection) < ($0.size.count, $1.peer.connection) }
-        // Each peer gets one request before any gets a second.
-        for round in 0..<requests.maxPerPeer {
-            for entry in idle where requests.count(of: entry.peer) <= round {
-                guard let content = next(for: entry) else { continue }
-                let request = StateRequest(
-                    content: content, pivot: pivot, isHealing: isHealing, bytes: entry.bytes, sentAt: now)
-                guard let message = request.message,
-                    let id = requests.add(request, to: entry.peer, timeout: entry.peer.timeout(Self.timeout), now: now)
-                else {
-                    parts.requeue(request)
-                    continue
-                }
-                late.review(id, now: now)
-                outbox.append(.send(.request(id: id, message), to: entry.peer))
-            }
-        }
-    }
-
-    /// Returns the next request for a peer. Work that blocks other work comes first.
-    private mutating func next(for peer: StatePeer) -> StateRequest.Content? {
-        if case .fetching = phase, let pivot { parts.refreshLargeStorage(to: pivot.root) }
-        if let (account, slots) = parts.takeStale() { return .account(account, slots) }
-        if let codes = parts.takeCodes() { return .codes(codes) }
-        if peer.hasNodes, !hasTooManyChanges, let nodes = parts.takeNodes() { return .nodes(nodes) }
-        if let slots = parts.takeSlots(bytes: peer.bytes) { return .slots(slots) }
-        guard parts.slotCount < Self.maxWaitingSlots else { return nil }
-        return parts.takeAccounts().map { .accounts($0) }
     }
 }

@@ -1,16 +1,16 @@
-package import DevP2P
-package import EthWire
-package import SansIO
-package import Storage
+import DevP2P
+import EthWire
+import SansIO
+import Storage
 
 /// Checks that a peer serves the state of a block, before the node discards its own state for it.
 ///
-///     idle -- ask --> asking, one peer after the other -- accounts with a proof --> offered
+///     idle -- ask --> asking -- accounts with a proof --> offered
 ///
 /// Sans-IO, like `StateDownloader`. The accounts themselves aren't used.
 package struct StateInquiry: Sendable {
     /// An action for the owner to perform, in order.
-    package enum Action: Sendable {
+    enum Action: Sendable {
         case send(SnapMessage, to: Peer)
         /// Run the check on a worker thread, then call `checked`.
         case check(Check)
@@ -18,126 +18,94 @@ package struct StateInquiry: Sendable {
     }
 
     /// A check of a response.
-    package struct Check: Sendable {
+    struct Check: Sendable {
         let items: [UInt8]
-        let request: StateRequest
-        let peer: Peer
+        let content: StateRequest
+        let request: DownloadRequest
 
-        package func run(on chain: ChainStore) -> Result {
-            var check = StateCheck(items, request, since: request.pivot.block, chain)
+        func run(on chain: ChainStore) -> Result {
+            var check = StateCheck(items, content, since: content.pivot.block, chain)
             do throws(StateError) {
                 try check.run()
-                return Result(verdict: check.verdict, request: request, peer: peer)
+                return Result(verdict: check.verdict, pivot: content.pivot, request: request)
             } catch {
-                return Result(verdict: .absent, request: request, peer: peer)
+                return Result(verdict: .absent, pivot: content.pivot, request: request)
             }
         }
     }
 
     package struct Result: Sendable {
         let verdict: StateCheck.Verdict
-        let request: StateRequest
-        let peer: Peer
+        let pivot: StatePivot
+        let request: DownloadRequest
     }
 
-    private static let timeout = Duration.seconds(5)
-    /// The pause after all peers have been asked.
-    private static let pause = Duration.seconds(10)
-
+    var scheduler = DownloadScheduler()
     /// The block whose state is asked for; nil if none is.
-    package private(set) var pivot: StatePivot?
+    private(set) var pivot: StatePivot?
     /// Whether a peer has proved that it has this state.
-    package private(set) var isOffered = false
-    private var peers: [Peer] = []
-    /// The peers that weren't asked yet.
-    private var next: [Peer] = []
-    var requests = RequestTable<StateRequest>(maxPerPeer: 1, maxCount: 16)
-    private var pausedUntil: Instant?
+    private(set) var isOffered = false
+    /// The ID of the request that is awaited or being checked.
+    private var holder: UInt64?
     private var outbox = Outbox<Action>()
 
-    package init() {}
-
     /// Removes and returns the actions since the last call, in order.
-    package mutating func takeActions() -> [Action] { outbox.drain() }
-
-    /// When to call `deadlineReached` next; nil for never.
-    package var deadline: Instant? {
-        guard pivot != nil, !isOffered else { return nil }
-        return requests.deadline ?? pausedUntil
-    }
+    mutating func takeActions() -> [Action] { outbox.drain() }
 
     /// Sets the block whose state to ask for.
-    package mutating func ask(for pivot: StatePivot, now: Instant) {
+    mutating func ask(for pivot: StatePivot, now: Instant) {
         guard pivot != self.pivot else { return }
-        (self.pivot, isOffered, next, pausedUntil) = (pivot, false, peers, nil)
+        stop()
+        self.pivot = pivot
+        scheduler.resume(.stateProof, after: .empty)
         proceed(now)
     }
 
     /// Stops the inquiry.
-    package mutating func stop() { (pivot, isOffered, pausedUntil) = (nil, false, nil) }
-
-    package mutating func peerJoined(_ peer: Peer, now: Instant) {
-        peers.append(peer)
-        next.append(peer)
-        proceed(now)
-    }
-
-    package mutating func peerLeft(_ peer: Peer, now: Instant) {
-        peers.removeAll { $0 == peer }
-        next.removeAll { $0 == peer }
-        _ = requests.removeAll(of: peer)
-        proceed(now)
+    mutating func stop() {
+        pivot = nil
+        isOffered = false
+        holder = nil
     }
 
     /// Handles a response.
-    package mutating func received(
-        _ id: SnapMessageID, requestID: UInt64, _ items: [UInt8], from peer: Peer, now: Instant
-    ) {
-        switch requests.answer(requestID, from: peer) {
-        case .late: break
-        case .unsolicited: outbox.append(.report(.unsolicitedResponse, by: peer))
-        case .expected where items.count > StateRequest.maxResponseBytes:
-            outbox.append(.report(.uselessResponse, by: peer))
-        case .expected(let request):
-            if id == .accountRange {
-                outbox.append(.check(Check(items: items, request: request, peer: peer)))
-            } else {
-                outbox.append(.report(.protocolBreach, by: peer))
-            }
-        }
-        proceed(now)
-    }
-
-    package mutating func checked(_ result: Result, now: Instant) {
-        switch result.verdict {
-        case .valid: if result.request.pivot == pivot { isOffered = true }
-        case .absent: break
-        case .invalid: outbox.append(.report(.invalidResponse, by: result.peer))
-        }
-        proceed(now)
-    }
-
-    package mutating func deadlineReached(now: Instant) {
-        while let failed = requests.popTimedOut(now: now) {
-            guard let peer = peers.first(where: { $0.connection == failed.connection }) else { continue }
-            outbox.append(.report(.requestTimeout, by: peer))
-        }
-        if let moment = pausedUntil, moment <= now { (pausedUntil, next) = (nil, peers) }
-        proceed(now)
-    }
-
-    private mutating func proceed(_ now: Instant) {
-        guard let pivot, !isOffered, requests.isEmpty, !peers.isEmpty else { return }
-        guard !next.isEmpty else {
-            pausedUntil = pausedUntil ?? now + Self.pause
-            return
-        }
-        let peer = next.removeFirst()
-        let request = StateRequest(
-            content: .accounts(.all), pivot: pivot, isHealing: false, bytes: 1_024, sentAt: now)
-        guard let message = request.message,
-            let id = requests.add(request, to: peer, timeout: peer.timeout(Self.timeout), now: now)
+    mutating func received(_ id: SnapMessageID, requestID: UInt64, _ items: [UInt8], from peer: Peer, now: Instant) {
+        defer { proceed(now) }
+        guard let request = accept(requestID, from: peer, bytes: items.count, now),
+            case .state(let content, _) = request.content
         else { return }
-        outbox.append(.send(.request(id: id, message), to: peer))
+        if let offence = content.offence(in: id, bytes: items.count) { return reject(request, as: offence, now) }
+        outbox.append(.check(Check(items: items, content: content, request: request)))
     }
+
+    mutating func checked(_ result: Result, now: Instant) {
+        if result.verdict == .valid {
+            if result.pivot == pivot { isOffered = true }
+            scheduler.finish(result.request, .delivered(bytes: 0, share: 1))
+        } else {
+            reject(result.request, as: result.verdict == .invalid ? .invalidResponse : nil, now)
+        }
+        proceed(now)
+    }
+
+    mutating func proceed(_ now: Instant) {
+        releaseEnded(.stateProof, now)
+        if pivot == nil || isOffered { scheduler.setIdle(.stateProof) } else { assign(.stateProof, now) }
+    }
+}
+
+extension StateInquiry: Downloader {
+    mutating func request(_ offer: DownloadOffer, _ now: Instant) -> Bool {
+        guard let pivot, holder == nil else { return false }
+        let request = StateRequest(content: .accounts(.all), pivot: pivot, isHealing: false, bytes: 1_024)
+        guard let message = request.message else { return false }
+        let id = scheduler.ask(offer, for: .state(request, job: 0), now: now)
+        holder = id
+        outbox.append(.send(.request(id: id, message), to: offer.peer))
+        return true
+    }
+
+    mutating func release(_ request: DownloadRequest, _ now: Instant) { if holder == request.id { holder = nil } }
+
+    mutating func report(_ offence: Offence, by peer: Peer) { outbox.append(.report(offence, by: peer)) }
 }

@@ -40,6 +40,8 @@ struct StateParts: Sendable {
 
     var isComparingTries: Bool { comparedRoot != nil }
 
+    func isComparingTries(of pivot: StatePivot) -> Bool { pivot.root == comparedRoot }
+
     mutating func add(_ parts: [MissingPart]) {
         var ranges: [MissingSlots] = []
         for part in parts {
@@ -54,19 +56,6 @@ struct StateParts: Sendable {
         add(ranges: ranges)
     }
 
-    /// Requeues the work of a failed request.
-    mutating func requeue(_ request: StateRequest) {
-        switch request.content {
-        case .accounts(let range): accounts.append(range)
-        case .slots(let parts):
-            storages.prepend(contentsOf: parts.filter { $0.range == .all })
-            add(ranges: parts.filter { $0.range != .all })
-        case .codes(let hashes): for hash in hashes { add(code: hash) }
-        case .account(let hash, let parts): add(stale: [hash: parts])
-        case .nodes(let positions): add(positions, of: request.pivot)
-        }
-    }
-
     /// Starts comparing the tries of a pivot at the root; nil to stop.
     mutating func compareTries(of pivot: StatePivot?) {
         comparedRoot = pivot?.root
@@ -75,7 +64,7 @@ struct StateParts: Sendable {
 
     /// Queues trie nodes, unless they belong to a state other than the one being compared.
     mutating func add(_ positions: [TrieNodePosition], of pivot: StatePivot) {
-        if pivot.root == comparedRoot { nodes += positions }
+        if isComparingTries(of: pivot) { nodes += positions }
     }
 
     private mutating func add(code hash: Hash32) {
@@ -106,6 +95,15 @@ struct StateParts: Sendable {
             if stale[account] == nil { staleOrder.append(account) }
             stale[account, default: []] += slots
         }
+    }
+
+    /// Removes and returns the content of the next request. Work that blocks other work comes first.
+    mutating func take(bytes: Int, withNodes: Bool) -> StateRequest.Content? {
+        if let (account, slots) = takeStale() { return .account(account, slots) }
+        if let codes = takeCodes() { return .codes(codes) }
+        if withNodes, let nodes = takeNodes() { return .nodes(nodes) }
+        if let slots = takeSlots(bytes: bytes) { return .slots(slots) }
+        return takeAccounts().map { .accounts($0) }
     }
 
     mutating func takeStale() -> (account: Hash32, slots: [MissingSlots])? {

@@ -1,13 +1,13 @@
+import DevP2P
 import EthWire
 import Primitives
-import SansIO
 import Storage
 import Trie
 
 /// A request in flight for a part of the state.
 struct StateRequest: Sendable {
     /// Eight times the largest request. A larger response is dropped unchecked, because checking takes twenty times its size.
-    static let maxResponseBytes: Int = 4 << 20
+    private static let maxResponseBytes: Int = 4 << 20
 
     enum Content: Sendable {
         case accounts(HashRange)
@@ -17,6 +17,8 @@ struct StateRequest: Sendable {
         /// An account that may have changed since it was fetched, with its missing slots.
         case account(Hash32, [MissingSlots])
         case nodes([TrieNodePosition])
+
+        var isNodes: Bool { if case .nodes = self { true } else { false } }
     }
 
     let content: Content
@@ -25,7 +27,14 @@ struct StateRequest: Sendable {
     let isHealing: Bool
     /// The soft limit of the response.
     let bytes: Int
-    let sentAt: Instant
+    /// Whether to split the accounts that the response leaves, so that two peers can share them.
+    var splitsRest: Bool = false
+
+    /// The offence of a response of this kind and size; nil if it can be checked.
+    func offence(in response: SnapMessageID, bytes: Int) -> Offence? {
+        guard bytes <= Self.maxResponseBytes else { return .uselessResponse }
+        return message.map { $0.id.rawValue + 1 == response.rawValue } == true ? nil : .protocolBreach
+    }
 
     /// The message; nil for an empty request.
     var message: SnapRequest? {

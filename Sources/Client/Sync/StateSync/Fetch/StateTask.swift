@@ -1,5 +1,4 @@
 import Chain
-import DevP2P
 import KeyValue
 import Primitives
 public import Storage
@@ -13,7 +12,7 @@ public struct StateTask: Sendable {
         /// `isNew`, an unfinished download is discarded.
         case open(keepsState: Bool, isNew: Bool)
         /// Checks and stores a response. For `since`, see `StateProgress.since`.
-        case check(items: [UInt8], StateRequest, Peer, since: BlockID)
+        case check(items: [UInt8], StateRequest, DownloadRequest, since: BlockID)
         /// Bulk-loads the staged accounts and slots into their tables.
         case load
         /// Uses the trie nodes that were rebuilt from the range proofs of a single pivot.
@@ -34,7 +33,7 @@ public struct StateTask: Sendable {
             /// The stored progress. `isBuilt`: the tries are complete, but need healing, because they match no current
             /// pivot.
             case opened([MissingPart], StateProgress, isBuilt: Bool)
-            case checked(StateCheck, StateRequest, Peer)
+            case checked(StateCheck, DownloadRequest)
             case loaded
             case scanned(StateScan)
             /// The new state is complete, but has yet to replace the old one.
@@ -110,8 +109,8 @@ public struct StateTask: Sendable {
                 return try incoming.adopt(maxBytes: Self.bytesPerAdoption)
                     .map { .completed(StatePivot(block: $0.block, root: $0.root)) } ?? .adoptable
             }
-        case .check(let items, let request, let peer, let since):
-            return .checked(try run(StateCheck(items, request, since: since, chain), chain), request, peer)
+        case .check(let items, let content, let request, let since):
+            return .checked(try run(StateCheck(items, content, since: since, chain), chain), request)
         case .load:
             try storing { () throws(StorageError) in try chain.loadStagedState() }
             return .loaded

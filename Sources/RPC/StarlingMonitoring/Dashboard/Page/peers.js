@@ -13,6 +13,10 @@ const latency = (peer) => {
 
 const offences = (peer) => (peer.reputation?.offences ?? []).map((part) => `${part.count} × ${part.offence}`).join(", ");
 
+/** What a peer is asked for, and its rate or why it is paused. */
+const download = ({ kind, pending, bytesPerSecond, paused }) =>
+  `${kind.replace("_", " ")}: ${paused ? `paused after ${paused}` : `${bytes(bytesPerSecond)}/s`}${pending ? `, ${pending} pending` : ""}`;
+
 /** What stands out of a peer, in words. */
 function standing(peer) {
   const way = { "hole-punching": "hole-punched", relay: "relayed" }[peer.way];
@@ -21,7 +25,7 @@ function standing(peer) {
   if (peer.network.trusted) words.push("trusted");
   if (peer.network.static) words.push("static");
   if (peer.reputation?.ignored) words.push("ignored");
-  return [words.join(", "), offences(peer)].filter(Boolean).join(" · ");
+  return [words.join(", "), ...(peer.downloads ?? []).map(download), offences(peer)].filter(Boolean).join(" · ");
 }
 
 function line() {

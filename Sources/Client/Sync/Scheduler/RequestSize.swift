@@ -20,6 +20,9 @@ struct RequestSize: Hashable, Sendable {
         count = first
     }
 
+    /// Whether requests can't grow any further.
+    var isLargest: Bool { count == range.upperBound }
+
     /// Records a response with `received` of `requested` items.
     mutating func responded(_ received: Int, of requested: Int, after latency: Duration) {
         if received < requested {

@@ -3,8 +3,8 @@ import Primitives
 import SansIO
 import Storage
 
-/// The downloader's state of a peer.
-struct DownloadPeer: Sendable {
+/// The chain that a peer claims to have, and whether following it has led anywhere.
+struct PeerClaim: Sendable {
     let peer: Peer
     var head: PeerHead
     /// The lowest block whose body the peer claims to have.
@@ -23,23 +23,6 @@ struct DownloadPeer: Sendable {
     var validBlocks = 0
     /// The number of consecutive sessions in which it delivered nothing for an unknown head that it had announced.
     var emptySessions = 0
-    var bodiesPerRequest: Int
-    /// The numbers of the bodies in its pending request.
-    var fetching: [UInt64] = []
-    /// Until when a response to that request counts as prompt.
-    var bodiesDue: Instant = .distantFuture
-    var isFetchingBodies: Bool { !fetching.isEmpty }
-    /// Whether it is asked for no more bodies until the end of the session.
-    var lacksBodies = false
-    /// The number of its timeouts on requests for bodies in this session.
-    var timeouts = 0
-
-    init(_ peer: Peer, head: PeerHead, limits: DownloadLimits, now: Instant) {
-        self.peer = peer
-        self.head = head
-        notBefore = now
-        bodiesPerRequest = limits.initialBodiesPerRequest
-    }
 
     /// How much better than the local chain the peer claims its chain to be: the difference in total difficulty, or in
     /// blocks if that is unknown. Nil if it claims nothing worth fetching.
@@ -60,15 +43,6 @@ struct DownloadPeer: Sendable {
 
     /// Whether its claim is at most two range updates, of 32 blocks each (EIP-7642), behind the local head.
     func isNear(_ local: ChainHead) -> Bool { head.number.map { local.number - min($0, local.number) <= 64 } ?? true }
-
-    /// Sizes the next request. Only a prompt and complete response enlarges it.
-    mutating func received(bodies count: Int, of requested: Int, _ limits: DownloadLimits, now: Instant) {
-        if count < requested {
-            bodiesPerRequest = count
-        } else if now <= bodiesDue {
-            bodiesPerRequest = min(max(bodiesPerRequest, 2 * count), limits.bodiesPerRequest)
-        }
-    }
 
     /// Records a failure as the sync peer, and backs off exponentially.
     mutating func fail(_ limits: DownloadLimits, now: Instant) {
@@ -97,9 +71,9 @@ extension BlockDownloader {
     public mutating func earliestChanged(of peer: Peer, to number: UInt64) { peers[peer.connection]?.earliest = number }
 }
 
-extension Collection<DownloadPeer> {
+extension Collection<PeerClaim> {
     /// The peers whose heads are unknown, in any order. Only these are copied: they are few, and this is called often.
-    var claimants: [DownloadPeer] {
+    var claimants: [PeerClaim] {
         indices.filter { !self[$0].isHeadKnown }.map { self[$0] }
     }
 
@@ -114,17 +88,5 @@ extension Collection<DownloadPeer> {
         }.sorted { $0.peer.connection < $1.peer.connection }
         let ahead = ready.filter(\.isAhead)
         return (ahead.isEmpty ? ready : ahead).map(\.peer)
-    }
-
-    /// Returns the peers that can be asked for bodies: first the sync peer, which has just sent the headers, then the
-    /// fastest ones.
-    func idle(syncPeer: Peer) -> [Peer] {
-        filter { !$0.isFetchingBodies && !$0.lacksBodies }
-            .sorted {
-                ($0.peer == syncPeer ? 1 : 0, $0.bodiesPerRequest, $1.peer.connection) > (
-                    $1.peer == syncPeer ? 1 : 0, $1.bodiesPerRequest, $0.peer.connection
-                )
-            }
-            .map(\.peer)
     }
 }
