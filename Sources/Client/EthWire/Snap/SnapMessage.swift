@@ -175,11 +175,9 @@ extension SnapRequest {
             while !sets.isAtEnd, left > 0 {
                 var items = try sets.readList()
                 var set: [[UInt8]] = []
-                while !items.isAtEnd, left > 0 {
-                    set.append(Array(try items.readBytes(limit: 65)))
-                    left -= 1
-                }
-                if set.isEmpty { left -= 1 }
+                // An account doesn't count, and is never separated from its first path: alone, it would be read as a path.
+                while !items.isAtEnd, set.count <= left { set.append(Array(try items.readBytes(limit: 65))) }
+                left -= max(1, set.count - 1)
                 paths.append(set)
             }
             self = .nodes(root: root, paths: paths, bytes: try list.read())

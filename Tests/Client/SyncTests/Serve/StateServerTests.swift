@@ -147,6 +147,19 @@ struct StateServerTests {
         #expect(Array(try lists.readRaw()) == [0xc1, 0x80])
     }
 
+    @Test("a long request for trie nodes gets the first 1,024, wherever it is cut", arguments: [700, 1_500], 0...2)
+    func manyNodes(storageSets: Int, accountPaths: Int) throws {
+        let sets =
+            Array(repeating: [[0]], count: accountPaths) + Array(repeating: [contract.bytes, [0]], count: storageSets)
+        let message = SnapMessage.request(id: 9, .nodes(root: root, paths: sets, bytes: .max))
+        var writer = RLPWriter()
+        message.encode(version: 1, into: &writer)
+        guard case .request(_, let request) = try SnapMessage(id: message.id, payload: writer.bytes[...], version: 1)
+        else { throw RLPError.invalidValue }
+        var nodes = try respond(request)
+        #expect(try proof(&nodes).count == min(sets.count, SnapRequest.maxCount))
+    }
+
     @Test("the response is empty for an unknown state, or without upload capacity")
     func empty() throws {
         let request = SnapRequest.accounts(root: contract, origin: .zero, limit: SnapRequest.lastHash, bytes: 9_000)
