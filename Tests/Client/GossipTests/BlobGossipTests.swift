@@ -249,6 +249,31 @@ import Testing
         #expect(none.hashes.isEmpty)
     }
 
+    /// Doubles a blob instead of computing its erasure code.
+    private struct Doubler: BlobVerifier {
+        func verdict(on sidecar: BlobSidecar) -> BlobVerdict { .valid }
+        func cells(of blob: ArraySlice<UInt8>) -> [UInt8] { Array(blob) + blob }
+    }
+
+    @Test(arguments: [(1, 128, 127, 1), (8, 1, 127, 6), (8, 1, 0, 8)])
+    func theWorkForCellsIsBounded(transactions: UInt64, repeats: Int, cell: Int, served: Int) throws {
+        var rounds = rounds()
+        let pooled = try (0..<transactions).map { try wallet.blobs($0, count: 6) }
+        for transaction in pooled {
+            let account = PoolAccount(nonce: 0, balance: ether)
+            _ = try rounds.pool.add(
+                PoolCandidate(transaction, sender: wallet.address, account: account), now: rounds.now)
+        }
+        let hashes = pooled.flatMap { Array(repeating: $0.hash, count: repeats) }
+        rounds.receive(.getCells(requestID: 5, CellsRequest(hashes: hashes, cells: CellMask([cell]))), from: peers[2])
+        let task = try #require(rounds.actions().served.first?.task)
+        guard case .cells(5, let response) = task.answer(verifier: Doubler(), maxBytes: task.bytes) else {
+            Issue.record("no cells")
+            return
+        }
+        #expect(response.hashes == pooled.prefix(served).map(\.hash))
+    }
+
     @Test func waitingTransactionsAreBounded() throws {
         var limits = TransactionGossipLimits()
         limits.waitingForCellsPerPeer = 2

@@ -4,6 +4,10 @@ import Primitives
 
 /// A request for cells of blobs in the pool (eth/72), to be answered on a worker thread.
 public struct CellsTask: Sendable {
+    /// Bounds the duration of the job. A blob's erasure code takes milliseconds to compute, however few of its cells are
+    /// requested, so the size of the response is no such bound.
+    private static let maxExtendedBlobs: Int = 32
+
     let requestID: UInt64
     let transactions: [PooledTransaction]
     let cells: CellMask
@@ -15,7 +19,7 @@ public struct CellsTask: Sendable {
     }
 
     /// The response. The cells of the first blob come first, as in go-ethereum. Transactions whose cells can't be computed are
-    /// left out.
+    /// left out. The response ends after the transaction with which 32 blobs have been erasure-coded.
     ///
     /// - Parameters:
     ///   - verifier: computes cells; nil only if there are no transactions.
@@ -23,11 +27,12 @@ public struct CellsTask: Sendable {
     public func answer(verifier: (any BlobVerifier)?, maxBytes: Int) -> EthMessage {
         var response: (hashes: [Hash32], groups: [[ArraySlice<UInt8>]]) = ([], [])
         var count = 0
+        var extendedBlobs = 0
         let limit = min(EthLimits.maxCells, maxBytes / BlobSidecar.bytesPerCell)
-        for transaction in transactions where count < limit {
-            guard let group = try? group(of: transaction.sidecar?.blobs ?? [], verifier), !group.isEmpty else {
-                continue
-            }
+        for transaction in transactions where count < limit && extendedBlobs < Self.maxExtendedBlobs {
+            let blobs = transaction.sidecar?.blobs ?? []
+            if !cells.isSubset(of: .data) { extendedBlobs += blobs.count }
+            guard let group = try? group(of: blobs, verifier), !group.isEmpty else { continue }
             response.hashes.append(transaction.hash)
             response.groups.append(group)
             count += group.count

@@ -230,12 +230,14 @@ struct TransactionEgress: Sendable {
         for hash in hashes {
             guard bytes < EthLimits.softResponseBytes else { break }
             guard stem?.hides(hash, from: peer) != true, let entry = pool[hash] else { continue }
-            let item: [UInt8] = version.item(entry.pooled)
+            // Encoding copies the blobs, so it comes after the checks.
+            let size = version.announcedSize(of: entry.pooled)
             // If the peer's allowance is used up, or its output queue is full, it gets a shorter response, but at least
             // one small transaction: an empty response would claim that we lack what we announced.
-            let isFree: Bool = items.isEmpty && item.count <= EthLimits.maxBroadcastTransactionBytes
+            let isFree: Bool = items.isEmpty && size <= EthLimits.maxBroadcastTransactionBytes
             guard isFree || bytes < availableUploadBytes else { break }
-            guard peers.states[index].served.take(Double(item.count), now: now) || isFree else { break }
+            guard peers.states[index].served.take(Double(size), now: now) || isFree else { break }
+            let item = version.item(entry.pooled)
             items.append(item)
             served.append(entry)
             bytes += item.count
@@ -249,14 +251,15 @@ struct TransactionEgress: Sendable {
         return EncodedList(encoded: items)
     }
 
-    /// Returns the task that answers a request for cells. Unknown transactions are left out, and all of them are if the
-    /// peer's allowance is used up.
+    /// Returns the task that answers a request for cells. Unknown and repeated transactions are left out, and all of them
+    /// are if the peer's allowance is used up.
     ///
     /// - Parameter pool: nil if the node serves no blobs.
     func task(
         _ id: UInt64, _ request: CellsRequest, of peer: inout GossipPeer, _ pool: TransactionPool?, now: Instant
     ) -> CellsTask {
-        let visible: [Hash32] = request.hashes.filter { stem?.hides($0, from: peer.peer) != true }
+        var seen: Set<Hash32> = []
+        let visible = request.hashes.filter { seen.insert($0).inserted && stem?.hides($0, from: peer.peer) != true }
         let task: CellsTask = CellsTask(
             requestID: id, transactions: visible.compactMap { pool?[$0]?.pooled }, cells: request.cells)
         let isAllowed: Bool = peer.served.take(Double(min(task.bytes, EthLimits.softResponseBytes)), now: now)
