@@ -271,8 +271,7 @@ public struct NodeCore: Sendable {
         switch owner {
         case .host(let host, let ticket): call(host, .jobCompleted(ticket: ticket))
         case .serving(let host, let ticket, let response):
-            upload.finishResponse(reserved: response.reservedBytes, now: now)
-            upload.charge(now - response.startedAt, to: response.connection)
+            upload.finishResponse(response, now: now)
             call(host, .jobCompleted(ticket: ticket))
         case .archive(let ticket): peersSaved(ticket)
         case .nodeLists(let ticket): listsSaved(ticket)

@@ -1,6 +1,5 @@
 import Chain
 import Consensus
-import DevP2P
 import EthCrypto
 import EthNode
 import EthWire
@@ -12,6 +11,8 @@ import Primitives
 import SansIO
 import Storage
 import Testing
+
+@testable import DevP2P
 
 /// A node with an upload limit between a peer that never has enough and one that waits for new blocks.
 @Suite("Upload limit in virtual time")
@@ -27,6 +28,7 @@ struct UploadLimitTests {
         var answers = 0
         var emptyAnswers = 0
         var blocks = 0
+        var headerCounts: [Int] = []
     }
 
     private static func node(
@@ -44,9 +46,11 @@ struct UploadLimitTests {
 
     /// The first node seals and is limited; what it answers the second is measured and goes no further; the third is
     /// told of new blocks.
-    private static func network(limit: Int64?, _ meter: Meter) throws -> HandWire {
+    private static func network(limit: Int64?, otherSigners: UInt8 = 0, _ meter: Meter) throws -> HandWire {
         let keys = try (1...3).map { try PrivateKey([UInt8](repeating: $0, count: 32)) }
-        var genesis = Genesis.devnet(signers: [keys[0].publicKey.address], period: UInt64(period), chainID: 7)
+        let signers =
+            [keys[0].publicKey.address] + (0..<otherSigners).map { Address(lastBytesOf: Keccak256.hash([$0])) }
+        var genesis = Genesis.devnet(signers: signers, period: UInt64(period), chainID: 7)
         genesis.timestamp = start.unixSeconds
         let nodes = try keys.enumerated().map { index, key in
             try node(key, genesis, limit: index == 0 ? limit : nil, sealing: index == 0)
@@ -62,6 +66,12 @@ struct UploadLimitTests {
             if message.capability == blocks, message.id == BlocksMessageID.compactBlock.rawValue { meter.blocks += 1 }
             guard to == 1, message.uploadClass == .serving else { return true }
             meter.answers += 1
+            if message.id == EthMessageID.blockHeaders.rawValue,
+                let rlp = try? message.payload.withUnsafeBytes({ try Snappy.decompress($0, limit: 1 << 24) }),
+                case .blockHeaders(_, let list)? = try? EthMessage(id: message.id, payload: rlp[...], version: 69)
+            {
+                meter.headerCounts.append(list.count)
+            }
             if message.payload.count < 16 { meter.emptyAnswers += 1 }
             return false
         }
@@ -128,6 +138,22 @@ struct UploadLimitTests {
         #expect(status.used(.serving).bytes > 28_000_000)
         #expect(status.heldBack.relayDelayed == 0 && status.heldBack.relayDropped == 0)
         #expect(status.heldBack.answersLimited > 50 && status.heldBack.answersEmptied == 0)
+    }
+
+    /// Many signers make the genesis header larger than the size that is reserved for two headers.
+    @Test(
+        "responses with headers are complete", arguments: [(1_024, 0, 8), (1_000_000, 80, 2)] as [(Int64, UInt8, Int)])
+    func wholeHeaders(limit: Int64, otherSigners: UInt8, count: Int) throws {
+        let meter = Meter()
+        var wire = try Self.network(limit: limit, otherSigners: otherSigners, meter)
+        try wire.run(for: .seconds(10 * Self.period))
+        for id in 1...3 as ClosedRange<UInt64> {
+            let request = EthMessage.getBlockHeaders(
+                requestID: id, HeadersRequest(from: .number(0), limit: UInt64(count)))
+            try wire.inject(OutboundMessage(request, version: .eth69, capability: Self.eth69), from: 1, to: 0)
+        }
+        try wire.run(for: .seconds(40))
+        #expect(meter.headerCounts == [count, count, count])
     }
 
     @Test("without a limit the same peer gets several times as much")

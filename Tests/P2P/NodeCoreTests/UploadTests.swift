@@ -23,10 +23,13 @@ struct UploadTests {
         return message
     }
 
-    private func request(_ bytes: Int, of peer: UInt64, at since: Instant) -> ServingQueue.Entry {
-        let job = ServingJob(
+    private func request(_ bytes: Int, of peer: UInt64, at since: Instant, isIndivisible: Bool = false)
+        -> ServingQueue.Entry
+    {
+        var job = ServingJob(
             name: "serve", ticket: 1, connection: ConnectionID(rawValue: peer), bytes: bytes, since: since
         ) { _ in }
+        job.isIndivisible = isIndivisible
         return ServingQueue.Entry(job: job, host: .registered(1))
     }
 
@@ -88,14 +91,13 @@ struct UploadTests {
         for index in 0..<8 {
             #expect(servedPeer(upload.schedule(request(1_000, of: 1, at: start), now: start)) == (index < 2 ? 1 : nil))
         }
+        #expect(upload.release(now: start) == nil, "both shared threads are busy")
         #expect(upload.schedule(request(1_000, of: 2, at: start), now: start) == nil)
-        #expect(upload.release(now: start) == nil, "both threads are busy")
         #expect(upload.status.heldBack == UploadStatus.HeldBack())
         var served: [UInt64] = []
         for tenth in 1...5 {
             let now = start + .milliseconds(100 * tenth)
-            upload.finishResponse(reserved: 1_000, now: now)
-            upload.charge(.milliseconds(served.last == 2 ? 1 : 100), to: ConnectionID(rawValue: served.last ?? 1))
+            upload.finish(1_000, of: served.last ?? 1, after: .milliseconds(served.last == 2 ? 1 : 100), now: now)
             let next = try #require(servedPeer(upload.release(now: now)))
             served.append(next)
             #expect(upload.release(now: now) == nil)
@@ -103,8 +105,37 @@ struct UploadTests {
         }
         #expect(served == [2, 2, 2, 2, 2], "a peer with small requests doesn't wait for one with large ones")
         upload.remove(ConnectionID(rawValue: 2))
-        upload.finishResponse(reserved: 1_000, now: start)
+        upload.finish(1_000, of: 2, now: start)
         #expect(servedPeer(upload.release(now: start)) == 1)
+    }
+
+    @Test("the reserved thread serves a peer within its time budget while others occupy the shared ones")
+    func reservedThread() {
+        var upload = Upload([], maxServing: 1, now: start)
+        _ = upload.schedule(request(10, of: 1, at: start), now: start)
+        for id in [1, 2, 2, 3] as [UInt64] { _ = upload.schedule(request(10, of: id, at: start), now: start) }
+        #expect(upload.release(now: start) == .serve(request(10, of: 2, at: start), bytes: 10))
+        #expect(upload.release(now: start) == nil, "there is only one reserved thread")
+        let now = start + .milliseconds(100)
+        upload.finish(10, of: 2, after: .milliseconds(100), now: now)
+        #expect(upload.release(now: now) == .serve(request(10, of: 3, at: start), bytes: 10))
+        upload.finish(10, of: 3, now: now)
+        #expect(upload.release(now: now) == nil, "one peer has a job running, and the other is over its budget")
+        #expect(upload.deadline == start + .seconds(2))
+        #expect(upload.release(now: start + .seconds(2)) == .serve(request(10, of: 2, at: start), bytes: 10))
+    }
+
+    @Test("an indivisible response is delayed, while others are shortened or emptied")
+    func indivisible() throws {
+        var upload = try upload()
+        let whole = request(8 * rate, of: 1, at: start, isIndivisible: true)
+        #expect(upload.schedule(whole, now: start) == .serve(whole, bytes: 8 * rate))
+        upload.finish(8 * rate, now: start)
+        _ = upload.admit(message(8 * rate, .serving), to: peer, now: start)
+        for entry in [whole, request(10, of: 1, at: start)] { _ = upload.schedule(entry, now: start) }
+        #expect(upload.release(now: start + .seconds(4)) == .serve(whole, bytes: 0), "the second request has expired")
+        #expect(upload.deadline == start + .seconds(8))
+        #expect(upload.release(now: start + .seconds(8)) == .serve(whole, bytes: 8 * rate))
     }
 
     @Test("among peers with equal service time, the smallest request comes first")
@@ -141,13 +172,13 @@ struct UploadTests {
         var upload = try upload()
         _ = upload.schedule(request(1 << 21, of: 1, at: start), now: start)
         #expect(upload.status.heldBack.answersLimited == 1)
-        upload.finishResponse(reserved: rate, now: start)
+        upload.finish(rate, now: start)
         #expect(upload.admit(message(30_000, .serving), to: peer, now: start) == true)
         guard case .serve(_, bytes: 70_000)? = upload.schedule(request(70_000, of: 1, at: start), now: start) else {
             Issue.record("70,000 bytes are left")
             return
         }
-        upload.finishResponse(reserved: 70_000, now: start)
+        upload.finish(70_000, now: start)
         #expect(upload.admit(message(170_000, .serving), to: peer, now: start) == true)
         #expect(upload.schedule(request(10, of: 1, at: start), now: start) == nil)
         #expect(upload.deadline == start + .nanoseconds(1_000_100_000))
@@ -236,7 +267,7 @@ struct UploadTests {
                 guard case .serve(_, let bytes)? = upload.schedule(request(64_000, of: 1, at: now), now: now) else {
                     break
                 }
-                upload.finishResponse(reserved: bytes, now: now)
+                upload.finish(bytes, now: now)
                 guard bytes > 0 else { continue }
                 _ = upload.admit(message(64_000, .serving), to: peer, now: now)
                 sent += 64_000
@@ -266,6 +297,18 @@ struct UploadTests {
         while backlog.popFirst() != nil {}
         #expect([gossip, response].map { backlog.append($0, to: peer) } == [true, true])
     }
+}
+
+extension Upload {
+    fileprivate mutating func finish(_ bytes: Int, of peer: UInt64 = 1, after time: Duration = .zero, now: Instant) {
+        let connection = ConnectionID(rawValue: peer)
+        finishResponse(
+            PendingResponse(connection: connection, reservedBytes: bytes, startedAt: now + (.zero - time)), now: now)
+    }
+}
+
+extension ServingQueue {
+    fileprivate mutating func popFirst() -> Entry? { next.flatMap { popFirst(of: $0.job.connection) } }
 }
 
 extension Upload.Release: Equatable {

@@ -241,7 +241,12 @@ struct EthSessions: Capability {
             return false
         }
         let gap = recent.gap
-        node.serve("serve eth", to: peer, bytes: server.largestAnswer(to: message), since: request.at) { bytes in
+        let estimate = server.largestAnswer(to: message)
+        // go-ethereum disconnects a peer that sends fewer headers than requested.
+        let isIndivisible = if case .getBlockHeaders = message { true } else { false }
+        node.serve("serve eth", to: peer, bytes: estimate, since: request.at, isIndivisible: isIndivisible) { granted in
+            // The headers of some chains are larger than the estimate.
+            let bytes = isIndivisible && granted > 0 ? EthLimits.softResponseBytes : granted
             if let known { return JobResult(peer: peer, response: known.message(maxBytes: bytes)) }
             return JobResult(
                 peer: peer, response: server.answer(to: message, version: version, maxBytes: bytes),

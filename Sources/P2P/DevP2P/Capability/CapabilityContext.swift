@@ -149,7 +149,8 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     /// to `jobCompleted`. If the peer disconnects first, `work` may never run.
     ///
     /// `work` receives the response's size limit: `bytes` if upload is unlimited, less if it is limited, and 0 if the
-    /// request has waited too long. With 0, send an empty response rather than none.
+    /// request has waited too long. With 0, send an empty response rather than none. The time that `work` takes is
+    /// charged to the peer, but a job can't be interrupted, so bound its work too.
     ///
     /// - Parameters:
     ///   - bytes: the approximate maximum size of the response, before compression.
@@ -158,7 +159,17 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         _ name: StaticString, to peer: Peer, bytes: Int, since: Instant,
         _ work: @escaping @Sendable (_ bytes: Int) -> C.JobResult
     ) {
-        node.effects.append(.serve(jobs.add(name, to: peer.connection, bytes: bytes, since: since, work)))
+        serve(name, to: peer, bytes: bytes, since: since, isIndivisible: false, work)
+    }
+
+    /// Runs a job that builds a response; see `ServingJob.isIndivisible`.
+    package mutating func serve(
+        _ name: StaticString, to peer: Peer, bytes: Int, since: Instant, isIndivisible: Bool,
+        _ work: @escaping @Sendable (_ bytes: Int) -> C.JobResult
+    ) {
+        var job = jobs.add(name, to: peer.connection, bytes: bytes, since: since, work)
+        job.isIndivisible = isIndivisible
+        node.effects.append(.serve(job))
     }
 
     /// Records that a message was sent to fewer peers than intended because the upload budget was exhausted.

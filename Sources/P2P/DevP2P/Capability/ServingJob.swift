@@ -12,6 +12,8 @@ public struct ServingJob: Sendable {
     public let bytes: Int
     /// When the request arrived.
     public let since: Instant
+    /// Whether the peer accepts only a complete response. An upload limit then delays the response instead of shortening it.
+    package var isIndivisible: Bool = false
     private let work: @Sendable (Int) -> Void
 
     /// Creates a serving job. `work` receives the maximum response size that the upload budget allows, in bytes.
@@ -36,6 +38,8 @@ public struct ServingJob: Sendable {
     /// Returns the same job with another ticket.
     @usableFromInline
     package func renamed(_ ticket: UInt64) -> ServingJob {
-        ServingJob(name: name, ticket: ticket, connection: connection, bytes: bytes, since: since, work: work)
+        var job = ServingJob(name: name, ticket: ticket, connection: connection, bytes: bytes, since: since, work: work)
+        job.isIndivisible = isIndivisible
+        return job
     }
 }

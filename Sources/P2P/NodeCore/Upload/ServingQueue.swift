@@ -5,22 +5,37 @@ import SansIO
 /// A fair queue of peers' requests, FIFO within each peer. The peer with the least service time is next: the time to
 /// build its responses, plus the time to send them at the upload limit. A peer with many large requests therefore can't
 /// delay another peer's single small one.
+///
+/// The queue also keeps each peer's *time budget*: a twentieth of the time of one thread.
 struct ServingQueue: Sendable {
     struct Entry: Sendable {
         let job: ServingJob
         let host: HostID
+
+        /// When the request gets an empty response. Most clients time out after five seconds or more; with an empty
+        /// response they can retry with another peer sooner. An indivisible response is delayed for as long as
+        /// go-ethereum may wait for it.
+        var expiry: Instant { job.since + .seconds(job.isIndivisible ? 60 : 4) }
     }
 
     /// The maximum number of requests per peer. Most capabilities send one at a time here, and queue the others
     /// themselves.
     static let maxPerPeer = 32
+    /// After a response, a peer is over its time budget for this multiple of the time that it took to build.
+    private static let recoveryFactor: Int = 19
+    /// The longest time for which a peer that requests nothing stays over its budget.
+    private static let maxRecovery: Duration = .seconds(60)
 
     private struct Usage {
         /// The peer's service time in nanoseconds. After an idle period it is raised to `virtualTime`, so that no peer
         /// can accumulate credit.
-        var serviceTime: Int64
+        var serviceTime: Int64 = 0
         /// The order in which peers were last served or enqueued, which breaks ties.
-        var sequence: UInt64
+        var sequence: UInt64 = 0
+        /// The number of the peer's responses that are being built.
+        var running: Int = 0
+        /// From when on the peer is within its time budget.
+        var recoveredAt: Instant = .init(nanoseconds: .min)
     }
 
     private var waiting: [ConnectionID: Deque<Entry>] = [:]
@@ -33,22 +48,33 @@ struct ServingQueue: Sendable {
 
     var isEmpty: Bool { waiting.isEmpty }
 
-    /// The maximum size of the next response.
-    var nextBytes: Int? { next.flatMap { waiting[$0]?.first?.job.bytes } }
+    /// The earliest expiry of a request.
+    ///
+    /// - Complexity: O(requests).
+    var nextExpiry: Instant? { waiting.values.lazy.joined().map(\.expiry).min() }
 
-    /// The earliest arrival time among the peers' first requests.
+    /// The next request to serve. Among peers with equal service time, such as new ones, the smallest request wins.
     ///
     /// - Complexity: O(peers).
-    var oldest: Instant? { waiting.values.compactMap { $0.first?.job.since }.min() }
-
-    /// The next peer to serve. Among those with equal service time, such as new peers, the smallest request wins.
-    ///
-    /// - Complexity: O(peers).
-    private var next: ConnectionID? {
-        func order(_ peer: ConnectionID, _ entries: Deque<Entry>) -> (Int64, Int, UInt64) {
-            (usage[peer]?.serviceTime ?? 0, entries.first?.job.bytes ?? 0, usage[peer]?.sequence ?? 0)
+    var next: Entry? {
+        func order(_ entry: Entry) -> (Int64, Int, UInt64) {
+            let usage = usage[entry.job.connection] ?? Usage()
+            return (usage.serviceTime, entry.job.bytes, usage.sequence)
         }
-        return waiting.min { order($0.key, $0.value) < order($1.key, $1.value) }?.key
+        return waiting.values.lazy.compactMap(\.first).min { order($0) < order($1) }
+    }
+
+    /// Among the peers for which no response is being built, the request of the first one to be within its time budget,
+    /// and from when on it is.
+    ///
+    /// - Complexity: O(peers).
+    var nextWithinBudget: (entry: Entry, at: Instant)? {
+        let idle = waiting.lazy.compactMap { peer, entries -> (entry: Entry, usage: Usage)? in
+            guard let usage = usage[peer], usage.running == 0, let entry = entries.first else { return nil }
+            return (entry, usage)
+        }
+        return idle.min { ($0.usage.recoveredAt, $0.usage.sequence) < ($1.usage.recoveredAt, $1.usage.sequence) }
+            .map { ($0.entry, $0.usage.recoveredAt) }
     }
 
     /// Appends a request. Returns false if the peer has too many.
@@ -61,11 +87,10 @@ struct ServingQueue: Sendable {
         return true
     }
 
-    /// Removes and returns the next request.
-    mutating func popFirst() -> Entry? {
-        guard let peer = next else { return nil }
+    /// Removes and returns a peer's first request, in order to serve it.
+    mutating func popFirst(of peer: ConnectionID) -> Entry? {
         recordServed(peer)
-        return pop(of: peer)
+        return remove(at: 0, of: peer)
     }
 
     /// Records that a peer's request is being served, whether or not it was queued.
@@ -74,11 +99,24 @@ struct ServingQueue: Sendable {
         virtualTime = max(virtualTime, usage[peer]?.serviceTime ?? 0)
     }
 
-    /// Removes and returns a request that arrived at `cutoff` or before.
-    mutating func popOverdue(since cutoff: Instant) -> Entry? {
-        waiting.keys.sorted().first { waiting[$0]?.first.map { $0.job.since <= cutoff } == true }.flatMap {
-            pop(of: $0)
+    /// Removes and returns a request that has expired.
+    mutating func popExpired(now: Instant) -> Entry? {
+        for peer in waiting.keys.sorted() {
+            if let index = waiting[peer]?.firstIndex(where: { $0.expiry <= now }) { return remove(at: index, of: peer) }
         }
+        return nil
+    }
+
+    /// Records that a response is being built for a peer.
+    mutating func jobStarted(for peer: ConnectionID) { usage[peer]?.running += 1 }
+
+    /// Charges the time that a response took to build to the peer's service time and to its time budget.
+    mutating func jobEnded(for peer: ConnectionID, after time: Duration, now: Instant) {
+        guard var entry = usage[peer] else { return }
+        entry.running -= 1
+        entry.recoveredAt = min(max(entry.recoveredAt, now) + time * Self.recoveryFactor, now + Self.maxRecovery)
+        usage[peer] = entry
+        charge(time, to: peer)
     }
 
     /// Adds to a peer's service time.
@@ -95,11 +133,14 @@ struct ServingQueue: Sendable {
 
     private mutating func activate(_ peer: ConnectionID) {
         lastSequence += 1
-        usage[peer] = Usage(serviceTime: max(virtualTime, usage[peer]?.serviceTime ?? 0), sequence: lastSequence)
+        var entry = usage[peer] ?? Usage()
+        entry.serviceTime = max(virtualTime, entry.serviceTime)
+        entry.sequence = lastSequence
+        usage[peer] = entry
     }
 
-    private mutating func pop(of peer: ConnectionID) -> Entry? {
-        guard let entry = waiting[peer]?.popFirst() else { return nil }
+    private mutating func remove(at index: Int, of peer: ConnectionID) -> Entry? {
+        guard let entry = waiting[peer]?.remove(at: index) else { return nil }
         if waiting[peer]?.isEmpty ?? false { waiting[peer] = nil }
         count -= 1
         return entry

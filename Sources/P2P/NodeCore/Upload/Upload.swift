@@ -4,6 +4,9 @@ import StarlingSockets
 
 /// The upload scheduler. It counts bytes by traffic class, and queues the messages and requests that exceed the upload
 /// limits. It also limits concurrent responses, so that peers' requests never occupy all worker threads.
+///
+/// All peers share `maxServing` threads, in the order of `ServingQueue`. One more thread is reserved for peers within their
+/// time budget, so that their requests don't wait for the expensive jobs of others.
 struct Upload: Sendable {
     /// A message or request that may proceed now.
     enum Release: Sendable {
@@ -14,18 +17,16 @@ struct Upload: Sendable {
         case grant(bytes: Int)
     }
 
-    /// A request that has waited for this long gets an empty response. Most clients time out after five seconds or
-    /// more; with an empty response they can retry with another peer sooner.
-    static let maxQueueTime = Duration.seconds(4)
-
     /// The connections whose peers read more slowly than this node sends.
     var congested: Set<ConnectionID> = []
     private var budget: UploadBudget
     private var backlog: RelayBacklog
     private var requests = ServingQueue()
     private var bulk = BulkUpload()
-    /// The number of responses that are being built. Empty ones don't count.
+    /// The number of responses that are being built on the shared threads. Empty ones don't count.
     private var activeResponses = 0
+    /// The peer whose response is being built on the reserved thread.
+    private var reservedThreadUser: ConnectionID?
     private let maxServing: Int
     private var counters: UploadStatus
 
@@ -100,7 +101,7 @@ struct Upload: Sendable {
 
     /// Admits a request, or queues it and returns nil. If the queue is full, the request gets an empty response.
     mutating func schedule(_ entry: ServingQueue.Entry, now: Instant) -> Release? {
-        if requests.isEmpty, let bytes = reserve(entry.job.bytes, now: now) {
+        if requests.isEmpty, activeResponses < maxServing, let bytes = reserve(for: entry.job, now: now) {
             requests.recordServed(entry.job.connection)
             return startResponse(entry, bytes)
         }
@@ -110,27 +111,37 @@ struct Upload: Sendable {
     }
 
     private mutating func startResponse(_ entry: ServingQueue.Entry, _ bytes: Int) -> Release {
-        if bytes > 0 { activeResponses += 1 }
-        requests.charge(budget.transmissionTime(for: bytes), to: entry.job.connection)
+        let peer = entry.job.connection
+        guard bytes > 0 else { return .serve(entry, bytes: 0) }
+        if activeResponses < maxServing { activeResponses += 1 } else { reservedThreadUser = peer }
+        requests.jobStarted(for: peer)
+        requests.charge(budget.transmissionTime(for: bytes), to: peer)
         return .serve(entry, bytes: bytes)
     }
 
-    /// Refunds the reservation of a response that has been built. Its actual size is charged when it is sent.
-    mutating func finishResponse(reserved bytes: Int, now: Instant) {
-        if bytes > 0 { activeResponses -= 1 }
-        budget.refund(bytes, now: now)
+    /// Charges the peer for the time that a response took to build, and refunds its reservation. Its actual size is charged
+    /// when it is sent.
+    mutating func finishResponse(_ response: PendingResponse, now: Instant) {
+        guard response.reservedBytes > 0 else { return }
+        if reservedThreadUser == response.connection { reservedThreadUser = nil } else { activeResponses -= 1 }
+        requests.jobEnded(for: response.connection, after: now - response.startedAt, now: now)
+        budget.refund(response.reservedBytes, now: now)
     }
 
-    /// Adds the time spent on building a response to the peer's service time, which lowers its priority.
-    mutating func charge(_ time: Duration, to connection: ConnectionID) { requests.charge(time, to: connection) }
+    /// The next request for which a thread is free, and from when on its peer may use that thread.
+    private var nextRequest: (entry: ServingQueue.Entry, at: Instant)? {
+        if activeResponses < maxServing { return requests.next.map { ($0, Instant(nanoseconds: .min)) } }
+        return reservedThreadUser == nil ? requests.nextWithinBudget : nil
+    }
 
     /// When to call `release` next.
     var deadline: Instant? {
         let relay = backlog.nextBytes.flatMap { budget.sendTime(for: $0, .relay) }
-        let next = activeResponses < maxServing ? requests.nextBytes : nil
-        let response = next.flatMap { budget.sendTime(for: min($0, budget.maxResponseBytes), .serving) }
-        let bulkOrTimeout = requests.isEmpty ? bulk.deadline(budget) : requests.oldest.map { $0 + Self.maxQueueTime }
-        return [relay, response, bulkOrTimeout].compactMap { $0 }.min()
+        guard !requests.isEmpty else { return .earliest(relay, bulk.deadline(budget)) }
+        let response = nextRequest.map { next in
+            max(next.at, budget.sendTime(for: min(next.entry.job.bytes, budget.maxResponseBytes), .serving) ?? next.at)
+        }
+        return .earliest(relay, response, requests.nextExpiry)
     }
 
     /// The next queued message or request that the limits allow now. Call this until it is nil.
@@ -140,10 +151,12 @@ struct Upload: Sendable {
             return .send(next.connection, next.message)
         }
         guard !requests.isEmpty else { return bulk.grant(from: &budget, now: now).map { .grant(bytes: $0) } }
-        if let bytes = requests.nextBytes, let granted = reserve(bytes, now: now), let entry = requests.popFirst() {
+        if let next = nextRequest, next.at <= now, let granted = reserve(for: next.entry.job, now: now),
+            let entry = requests.popFirst(of: next.entry.job.connection)
+        {
             return startResponse(entry, granted)
         }
-        return requests.popOverdue(since: now + (.zero - Self.maxQueueTime)).map { emptyResponse($0) }
+        return requests.popExpired(now: now).map { emptyResponse($0) }
     }
 
     /// Removes everything that is queued for a closed connection.
@@ -154,12 +167,12 @@ struct Upload: Sendable {
     }
 
     /// Reserves the bytes for a response; nil if it must wait.
-    private mutating func reserve(_ wanted: Int, now: Instant) -> Int? {
-        guard activeResponses < maxServing else { return nil }
-        let bytes = min(wanted, budget.maxResponseBytes)
+    private mutating func reserve(for job: ServingJob, now: Instant) -> Int? {
+        // More than a burst is admitted when the budget is full, and delays later responses.
+        let bytes = job.isIndivisible ? job.bytes : min(job.bytes, budget.maxResponseBytes)
         guard budget.admits(bytes, .serving, now: now) else { return nil }
         budget.charge(bytes, .serving, now: now)
-        if bytes < wanted { counters.heldBack.answersLimited &+= 1 }
+        if bytes < job.bytes { counters.heldBack.answersLimited &+= 1 }
         return bytes
     }
 

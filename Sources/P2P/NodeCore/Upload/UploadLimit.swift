@@ -1,7 +1,8 @@
 /// A limit on the upload of a node: the sum of all connections and datagrams, in bytes on the wire.
 ///
 /// In any interval, the node sends at most the interval's share of the limit plus twice `burst`, one for relaying and
-/// one for serving. So a daily limit is spread over the day.
+/// one for serving. So a daily limit is spread over the day. A response that can't be shortened, such as one with block
+/// headers, may exceed that, and then delays later ones.
 public struct UploadLimit: Hashable, Sendable {
     /// The number of bytes per `period`.
     public let bytes: Int64

@@ -188,7 +188,8 @@ public actor NodeService {
 
     private func makeDriver(_ listener: Listener, udpPort: UInt16?) throws(NodeServiceError) -> NodeDriver {
         let node = configuration.node(boundTo: listener, udpPort: udpPort)
-        let jobThreads = min(max(1, configuration.jobThreads), 256) + node.maxServing
+        // Serving has one more thread for peers within their time budget.
+        let jobThreads = min(max(1, configuration.jobThreads), 256) + node.maxServing + 1
         let clock = configuration.faults.map { board in NodeClock { board.wallTime } } ?? NodeClock()
         let core: NodeCore
         do {
