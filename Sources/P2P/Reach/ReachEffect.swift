@@ -46,6 +46,8 @@ package enum ReachEvent: Hashable, Sendable, CustomStringConvertible {
     case judged(Reachability)
     case forwarded(Forwarding)
     case notForwarded(String)
+    /// The node advertises another discovery endpoint, because other nodes see it there.
+    case endpointChanged(from: Endpoint?, to: Endpoint)
     case met(NodeID, Way)
     /// A connection can't be made; the text has the cause and the remedy.
     case cannotConnect(String)
@@ -63,6 +65,8 @@ package enum ReachEvent: Hashable, Sendable, CustomStringConvertible {
         case .judged(let reachability): reachability.description
         case .forwarded(let forwarding): forwarding.description
         case .notForwarded(let why), .cannotConnect(let why): why
+        case .endpointChanged(let former, let current):
+            "the advertised address changed\(former.map { " from \($0)" } ?? "") to \(current), as reported by other nodes"
         case .met(let id, let way):
             "peer \(id.short) is connected through \(way == .relay ? "a relay" : "hole punching")"
         case .networkChanged(let change): "\(change.rawValue); reconnecting"

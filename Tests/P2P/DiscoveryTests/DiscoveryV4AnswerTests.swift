@@ -101,7 +101,8 @@ struct DiscoveryV4AnswerTests {
         func isLearned(_ ip: IPAddress, _ learned: AddressFamilies) -> Bool {
             var endpoint = LocalEndpoint(addresses: [], learning: learned, udpPort: 30303, tcpPort: 30303)
             return (0..<12 as Range<UInt32>).contains { host in
-                endpoint.stated(Endpoint(ip: ip, port: 30303), by: .v4(0x0a00_0001 + host), now: now)
+                let voter = ip.isV4 ? IPAddress.v4(0x0909_0001 + host << 8) : .v6(0xfd00 << 48, UInt64(2 + host))
+                return endpoint.stated(Endpoint(ip: ip, port: 30303), by: voter, isVote: true, now: now)
             }
         }
         #expect(isLearned(.v4(0x0808_0808), .all) && !isLearned(.v4(0x0808_0808), .v6))

@@ -198,27 +198,6 @@ import Testing
         #expect(!bonds.isProved(to: peer, now: now))
     }
 
-    @Test func tenHostsTellOurAddress() {
-        var predictor = EndpointPredictor()
-        let us = Endpoint(ip: .v4(0x0505_0505), port: 30303)
-        let wrong = Endpoint(ip: .v4(0x0606_0606), port: 30303)
-        for host in 0..<9 as Range<UInt32> { predictor.add(us, by: .v4(0x0808_0000 + host), now: now) }
-        // One host has one vote, and the last one counts.
-        for _ in 0..<20 { predictor.add(us, by: .v4(0x0808_0000), now: now) }
-        #expect(predictor.prediction(isV4: true) == nil)
-        // Nobody is believed about addresses that cannot be.
-        predictor.add(Endpoint(ip: .loopback, port: 1), by: .v4(0x0808_0100), now: now)
-        predictor.add(Endpoint(ip: us.ip, port: 0), by: .v4(0x0808_0101), now: now)
-        #expect(predictor.prediction(isV4: true) == nil)
-        predictor.add(us, by: .v4(0x0808_0009), now: now)
-        #expect(predictor.prediction(isV4: true) == us)
-        #expect(predictor.prediction(isV4: false) == nil)
-        for host in 0..<11 as Range<UInt32> { predictor.add(wrong, by: .v4(0x0808_1000 + host), now: now) }
-        #expect(predictor.prediction(isV4: true) == wrong, "the majority")
-        predictor.add(us, by: .v4(0x0808_0009), now: now + .seconds(301))
-        #expect(predictor.prediction(isV4: true) == nil, "old statements don't count")
-    }
-
     @Test(arguments: [
         ("8.8.8.8", "9.9.9.9", true), ("8.8.8.8", "127.0.0.1", false), ("8.8.8.8", "10.1.1.1", false),
         ("10.0.0.1", "10.1.1.1", true), ("10.0.0.1", "127.0.0.1", false), ("127.0.0.1", "127.0.0.2", true),
@@ -233,35 +212,5 @@ import Testing
     func relayRules(_ sender: String, _ ip: String, _ isAllowed: Bool) throws {
         #expect(
             try RelayRules.mayRelay(#require(IPAddress(ip)), from: #require(IPAddress(sender))) == isAllowed)
-    }
-
-    /// Without an address given by the owner, the record takes the one that peers name.
-    @Test func theRecordLearnsItsAddress() throws {
-        var node = try NodeDiscovery(
-            key: Sample.key(1), ip: nil, udpPort: 30303, tcpPort: 30303, bootnodes: [], random: NodeRandom(seed: 1),
-            now: now)
-        node.deadlineReached(now: now)
-        #expect(node.localRecord.endpoint == nil)
-        let seq = node.localRecord.seq
-        for number in 0..<10 as Range<UInt64> {
-            let key = Sample.key(number + 300)
-            let source = Endpoint(ip: .v4(0x0808_0001 + UInt32(number) << 8), port: 30303)
-            let ping = PacketV4.Ping(
-                from: Self.somewhere, to: Self.somewhere, expiration: now.unixSeconds + 20, enrSeq: nil)
-            node.receive(EnvelopeV4.seal(.ping(ping), by: key).datagram[...], from: source, now: now)
-            for effect in node.takeEffects() {
-                guard case .send(let datagram, _) = effect else { continue }
-                let envelope = try EnvelopeV4(datagram: datagram[...])
-                guard case .ping = envelope.packet else { continue }
-                let pong = PacketV4.Pong(
-                    to: EndpointV4(ip: .v4(0x0505_0505), udpPort: 40404, tcpPort: 0), pingHash: envelope.hash,
-                    expiration: now.unixSeconds + 20, enrSeq: nil)
-                node.receive(EnvelopeV4.seal(.pong(pong), by: key).datagram[...], from: source, now: now)
-            }
-        }
-        #expect(node.localRecord.seq == seq + 1)
-        #expect(node.localRecord.ip == .v4(0x0505_0505))
-        #expect(node.localRecord.udp == 40404)
-        #expect(node.localRecord.tcp == 30303)
     }
 }

@@ -104,7 +104,7 @@ struct VirtualNetwork {
     private mutating func collect(_ index: Int) {
         for effect in nodes[index].takeEffects() {
             switch effect {
-            case .entryPointSilent: break
+            case .entryPointSilent, .endpointChanged: break
             case .send(let bytes, let endpoint):
                 let datagram = Datagram(bytes: bytes, from: contacts[index].udpEndpoint, to: endpoint)
                 trace.update("\(now.nanoseconds) \(datagram.from) \(datagram.to) ".utf8)

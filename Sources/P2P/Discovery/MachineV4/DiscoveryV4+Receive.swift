@@ -144,7 +144,8 @@ extension DiscoveryV4 {
         bonds.pongReceived(from: sender.address, now: now)
         if let owed = ping.owed { answer(owed, of: sender.address, at: sender.endpoint, as: local, now: now) }
         if let ip = pong.to.ip {
-            outcomes.append(.endpointStated(Endpoint(ip: ip, port: pong.to.udpPort), by: sender.endpoint.ip))
+            let endpoint = Endpoint(ip: ip, port: pong.to.udpPort)
+            outcomes.append(.endpointStated(endpoint, by: ping.contact, isInbound: ping.isReturn))
         }
         pongArrived(from: sender.address, as: local, now: now)
         outcomes.append(.verified(ping.contact, seq: pong.enrSeq, isInbound: ping.isReturn))

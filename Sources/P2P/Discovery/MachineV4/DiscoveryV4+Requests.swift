@@ -19,7 +19,7 @@ extension DiscoveryV4 {
             if !isReturn { pings.join(peer) }
             return true
         }
-        guard pings.count < pings.capacity, local.canReach(contact) else { return false }
+        guard pings.hasCapacity(isReturn: isReturn), local.canReach(contact) else { return false }
         // A ping to a stranger has only the mandatory fields, so that it is no larger than the stranger's own ping.
         let isStranger = !contact.ip.isLAN && !bonds.hasProof(of: peer, now: now)
         let packet = PacketV4.Ping(
@@ -46,7 +46,7 @@ extension DiscoveryV4 {
 
     /// Handles a ping timeout: reports the node as unreachable, and fails the queries that wait for its pong.
     mutating func pingFailed(_ ping: PendingPings.Ping) {
-        outcomes.append(.unreachable(ping.contact))
+        outcomes.append(.unreachable(ping.contact, isInbound: ping.isReturn))
         let peer = PeerAddress(ping.contact)
         while let index = queries.firstIndex(where: { $0.phase == .bonding && $0.peer == peer }) { endQuery(index) }
     }

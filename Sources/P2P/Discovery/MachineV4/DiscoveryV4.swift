@@ -13,8 +13,8 @@ import SansIO
 struct DiscoveryV4: Sendable {
     /// The seconds for which a sent packet is valid.
     static let expiration: UInt64 = 20
-    /// The maximum number of pending pings; further ones aren't sent. It covers the pings from strangers that the rate
-    /// limit admits within `replyTimeout`, so that a flood of them doesn't crowd out other pings.
+    /// The maximum number of pending return pings, and also that of other pings; further ones aren't sent. It covers the
+    /// pings from strangers that the rate limit admits within `replyTimeout`.
     static let maxPings = 1024
     static let maxExpirations = 16
 
@@ -46,8 +46,6 @@ struct DiscoveryV4: Sendable {
     var retryDelay: Duration { replyTimeout * 2 / 5 }
     /// How long to wait for more packets of a response after one that may be the last.
     var lastPacketGrace: Duration { replyTimeout / 10 }
-
-    var pendingPingCount: Int { pings.count }
 
     var pendingRecordQueryCount: Int { queries.count { !$0.isForNodes } }
 

@@ -29,7 +29,9 @@ struct PendingPings: Sendable {
     /// with its hash.
     static let maxOpened = 8
 
-    let capacity: Int
+    /// The maximum number of return pings, and also that of other pings.
+    private let capacity: Int
+    private var returnCount: Int = 0
     private var pings: [PeerAddress: (serial: UInt64, ping: Ping)] = [:]
     private var peers: [UInt64: PeerAddress] = [:]
     private var hashes: [Hash32: PeerAddress] = [:]
@@ -42,6 +44,10 @@ struct PendingPings: Sendable {
     init(capacity: Int) { self.capacity = capacity }
 
     var count: Int { pings.count }
+    /// The number of pings, other than return pings.
+    var ownCount: Int { count - returnCount }
+
+    func hasCapacity(isReturn: Bool) -> Bool { (isReturn ? returnCount : ownCount) < capacity }
 
     subscript(_ peer: PeerAddress) -> Ping? { pings[peer]?.ping }
 
@@ -55,7 +61,11 @@ struct PendingPings: Sendable {
     }
 
     /// Turns a pending return ping into a regular one, because this node now has its own reason to ping the peer.
-    mutating func join(_ peer: PeerAddress) { pings[peer]?.ping.isReturn = false }
+    mutating func join(_ peer: PeerAddress) {
+        guard pings[peer]?.ping.isReturn == true else { return }
+        pings[peer]?.ping.isReturn = false
+        returnCount -= 1
+    }
 
     /// Stores the peer's ping, to answer it after the peer's pong. It replaces an earlier stored ping.
     mutating func owe(_ peer: PeerAddress, _ owed: Owed) { pings[peer]?.ping.owed = owed }
@@ -64,6 +74,7 @@ struct PendingPings: Sendable {
         let peer = PeerAddress(ping.contact)
         if let serial = pings[peer]?.serial { forget(serial) }
         pings[peer] = (nextSerial, ping)
+        if ping.isReturn { returnCount += 1 }
         peers[nextSerial] = peer
         hashes[ping.hash] = peer
         deadlines.set(nextSerial, to: deadline)
@@ -116,6 +127,7 @@ struct PendingPings: Sendable {
     private mutating func forget(_ serial: UInt64) {
         if let peer = peers.removeValue(forKey: serial), let ping = pings.removeValue(forKey: peer)?.ping {
             hashes[ping.hash] = nil
+            if ping.isReturn { returnCount -= 1 }
         }
         deadlines.set(serial, to: nil)
         // Dictionaries don't release their storage after a burst.

@@ -15,12 +15,14 @@ struct CallTableV5: Sendable {
     /// wait.
     private var waiting: [PeerV5: [UInt64]] = [:]
     private(set) var recordQueryCount = 0
+    private(set) var returnPingCount: Int = 0
     /// When the last request to each endpoint that timed out was sent. On a slow link its response is still on the way.
     private var overdue: BoundedMap<Endpoint, Instant> = BoundedMap(capacity: 128)
     var times: ResponseTimes = ResponseTimes()
 
     var count: Int { calls.count }
-    var pingCount: Int { pings.count }
+    /// The number of pings, other than return pings.
+    var ownPingCount: Int { pings.count - returnPingCount }
     var deadline: Instant? { deadlines.next }
     /// The timeout for each packet of a response, and for the WHOAREYOU packet before it: go-ethereum's
     /// `respTimeoutV5`, or more on a slow link.
@@ -31,11 +33,16 @@ struct CallTableV5: Sendable {
     func hasPing(to peer: PeerV5) -> Bool { pings[peer] != nil }
 
     /// Turns a pending return ping into a regular one, because this node now has its own reason to ping the peer.
-    mutating func joinPing(to peer: PeerV5) { if let id = pings[peer] { calls[id]?.isReturn = false } }
+    mutating func joinPing(to peer: PeerV5) {
+        guard let id = pings[peer], calls[id]?.isReturn == true else { return }
+        calls[id]?.isReturn = false
+        returnPingCount -= 1
+    }
 
     mutating func insert(_ call: CallV5, id: UInt64) {
         calls[id] = call
         if call.isPing { pings[call.peer] = id }
+        if call.isReturn { returnPingCount += 1 }
         if call.isForRecord { recordQueryCount += 1 }
     }
 
@@ -91,6 +98,7 @@ struct CallTableV5: Sendable {
         deadlines.set(id, to: nil)
         nonces[call.nonce] = nil
         if call.isPing { pings[call.peer] = nil }
+        if call.isReturn { returnPingCount -= 1 }
         if call.isForRecord { recordQueryCount -= 1 }
         return call
     }

@@ -155,7 +155,7 @@ extension DiscoveryV5 {
         switch (message.body, call.kind) {
         case (.pong(let seq, let endpoint), .ping):
             _ = calls.remove(id)
-            outcomes.append(.endpointStated(endpoint, by: peer.endpoint.ip))
+            outcomes.append(.endpointStated(endpoint, by: call.contact, isInbound: call.isReturn))
             outcomes.append(.verified(call.contact, seq: seq, isInbound: call.isReturn))
         case (.nodes(let total, let records), .query(let kind, let distances)):
             calls.update(id) { call in

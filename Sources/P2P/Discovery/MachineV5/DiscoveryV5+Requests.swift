@@ -55,7 +55,8 @@ extension DiscoveryV5 {
     ) -> Bool {
         let id = random.next()
         let message = MessageV5(requestID: RequestIDV5(id), body)
-        guard calls.count < Self.maxCalls, local.canReach(contact), message.fitsPacket else { return false }
+        let pending = isReturn ? calls.returnPingCount : calls.count - calls.returnPingCount
+        guard pending < Self.maxCalls, local.canReach(contact), message.fitsPacket else { return false }
         calls.insert(CallV5(contact: contact, kind: kind, message: message, isReturn: isReturn), id: id)
         let peer = PeerV5(contact)
         if calls.waits(id, for: peer) { return true }

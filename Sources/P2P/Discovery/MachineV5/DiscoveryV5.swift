@@ -18,7 +18,8 @@ struct DiscoveryV5: Sendable {
     /// How long the same WHOAREYOU packet is resent. A slow peer can still answer it later, until a new one replaces
     /// it.
     static let handshakeTimeout = Duration.seconds(1)
-    /// The maximum number of pending requests.
+    /// The maximum number of this node's own pending requests, and also that of pending return pings. The limits are
+    /// separate, so that strangers can't crowd out this node's requests.
     static let maxCalls = 1024
     /// The maximum number of NODES packets in a response (go-ethereum's `totalNodesResponseLimit`).
     static let maxNodesPackets = 5
@@ -96,7 +97,7 @@ struct DiscoveryV5: Sendable {
     /// outcomes.
     func outcome(of call: CallV5, failures: UInt8) -> DiscoveryOutcome {
         switch call.kind {
-        case .ping: .unreachable(call.contact)
+        case .ping: .unreachable(call.contact, isInbound: call.isReturn)
         case .query(.nodes, _): .nodeQueryEnded(call.contact, failures: failures)
         case .query(.record, _): .recordQueryEnded(call.contact, nil)
         case .talk(let ticket): .talkEnded(ticket: ticket, response: nil)

@@ -11,6 +11,8 @@ package enum DiscoveryEffect: Hashable, Sendable {
     case returned(NodeID, at: IPAddress)
     /// A bootnode or seed hasn't answered a ping. It may still accept TCP connections.
     case entryPointSilent(NodeContact)
+    /// Other nodes' statements have changed the endpoint that this node advertises in one address family.
+    case endpointChanged(from: Endpoint?, to: Endpoint)
     /// A node has sent a TALKREQ. Answer it with `NodeDiscovery.respond`, with an empty message if the protocol is
     /// unknown.
     case talkRequested(TalkRequestV5)

@@ -15,8 +15,8 @@ enum DiscoveryOutcome: Sendable {
     /// `seq` is the sequence number of its record, if the pong had one. `isInbound` means that the node was pinged only
     /// because it had contacted us.
     case verified(NodeContact, seq: UInt64?, isInbound: Bool)
-    /// A node hasn't answered at this endpoint.
-    case unreachable(NodeContact)
+    /// A node hasn't answered at this endpoint. `isInbound` is as in `verified`.
+    case unreachable(NodeContact, isInbound: Bool)
     /// A node with an endpoint proof has pinged us from this endpoint. The port may differ from the proved one.
     case contacted(NodeContact, seq: UInt64?)
     /// The peer at an address has relayed nodes in response to a query. They aren't verified yet.
@@ -26,8 +26,8 @@ enum DiscoveryOutcome: Sendable {
     case nodeQueryEnded(NodeContact, failures: UInt8)
     /// A query for a node's record has ended; nil without a response. The record is the node's own.
     case recordQueryEnded(NodeContact, NodeRecord?)
-    /// A host has reported this as our external endpoint, in a pong.
-    case endpointStated(Endpoint, by: IPAddress)
+    /// A node has reported this as our external endpoint, in a pong. `isInbound` is as in `verified`.
+    case endpointStated(Endpoint, by: NodeContact, isInbound: Bool)
     /// A peer with a proved endpoint requests the nodes nearest to a target (discv4).
     case nodesRequested(near: NodeID, by: Endpoint)
     /// A peer requests the records of nodes at some distances (discv5).

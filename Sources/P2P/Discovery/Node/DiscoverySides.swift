@@ -5,6 +5,9 @@ import SansIO
 
 /// The state machines, or *sides*, of the protocol versions that a node runs on one port.
 struct DiscoverySides: Sendable {
+    /// Nodes relayed by others are pinged while fewer pings than this are pending.
+    private static let maxVerificationPings: Int = 32
+
     let versions: DiscoveryVersions
     var v4: DiscoveryV4
     /// Nil unless the node speaks discv5.
@@ -63,7 +66,8 @@ struct DiscoverySides: Sendable {
         return min(v4.deadline ?? .distantFuture, v5)
     }
 
-    var pendingPingCount: Int { v4.pendingPingCount + (v5?.calls.pingCount ?? 0) }
+    /// Whether another relayed node may be pinged. Return pings don't count, because strangers can cause them at will.
+    var canVerify: Bool { v4.pings.ownCount + (v5?.calls.ownPingCount ?? 0) < Self.maxVerificationPings }
 
     var pendingRecordQueryCount: Int { v4.pendingRecordQueryCount + (v5?.calls.recordQueryCount ?? 0) }
 

@@ -5,14 +5,16 @@ import SansIO
 /// Learns this node's external endpoint from *statements*: the endpoints that peers report in their pongs
 /// (go-ethereum's `netutil.IPTracker`).
 ///
-/// Each host has one vote, and at least ten votes within five minutes must agree.
+/// Each `Subnet` has one vote, for an address of its own family, and at least ten votes within five minutes must agree.
+/// Each local host has one vote for a local address, because its network may have only one subnet.
 struct EndpointPredictor: Sendable {
     static let window = Duration.seconds(300)
     static let minStatements = 10
     static let maxStatements = 256
 
     private struct Statement: Sendable {
-        let host: IPAddress
+        /// The local host, or the first address of the subnet.
+        let voter: IPAddress
         let endpoint: Endpoint
         let at: Instant
     }
@@ -22,10 +24,13 @@ struct EndpointPredictor: Sendable {
 
     /// Adds the statement of `host` that our endpoint is `endpoint`.
     mutating func add(_ endpoint: Endpoint, by host: IPAddress, now: Instant) {
-        guard RelayRules.mayRelay(endpoint.ip, from: host), endpoint.port != 0 else { return }
-        statements.removeAll { $0.host == host || now - $0.at > Self.window }
+        guard endpoint.ip.isV4 == host.isV4, RelayRules.mayRelay(endpoint.ip, from: host), endpoint.port != 0 else {
+            return
+        }
+        let voter = endpoint.ip.isLAN ? host : Subnet(host).first
+        statements.removeAll { $0.voter == voter || now - $0.at > Self.window }
         if statements.count == Self.maxStatements { statements.removeFirst() }
-        statements.append(Statement(host: host, endpoint: endpoint, at: now))
+        statements.append(Statement(voter: voter, endpoint: endpoint, at: now))
     }
 
     /// The endpoint with the most votes; nil if it has fewer than ten. In a tie, the first to reach that count wins.

@@ -49,6 +49,9 @@ package struct LocalEndpoint: Sendable {
     /// The advertised discovery endpoint, preferably IPv4; nil if no address is known.
     var endpoint: Endpoint? { endpointV4 ?? endpointV6 }
 
+    /// The advertised discovery endpoint of one address family.
+    func endpoint(isV4: Bool) -> Endpoint? { isV4 ? endpointV4 : endpointV6 }
+
     /// Advertises the external endpoint of a port mapping, regardless of peers' statements.
     package mutating func setForwarded(udp: Endpoint, tcpPort: UInt16) {
         setForwarded(Forwarded(udp: udp, tcpPort: tcpPort), in: AddressFamilies(of: udp.ip))
@@ -91,16 +94,18 @@ package struct LocalEndpoint: Sendable {
     }
 
     /// Handles a peer's statement of our endpoint. Returns whether a learned or provisional address changed.
-    mutating func stated(_ stated: Endpoint, by host: IPAddress, now: Instant) -> Bool {
+    ///
+    /// - Parameter isVote: false if the statement can only confirm the address of an interface.
+    mutating func stated(_ stated: Endpoint, by host: IPAddress, isVote: Bool, now: Instant) -> Bool {
         // A link-local IPv6 address is unusable without its zone, which a record can't contain.
         guard learned.contains(stated.ip), stated.ip.isV4 || !stated.ip.isLinkLocal else { return false }
-        predictor.add(stated, by: host, now: now)
+        if isVote { predictor.add(stated, by: host, now: now) }
         let isNew =
             interfaces.contains(stated.ip) && RelayRules.mayRelay(stated.ip, from: host) && reached(at: stated.ip)
-        let v4 = predictor.prediction(isV4: true) ?? learnedV4
-        let v6 = predictor.prediction(isV4: false) ?? learnedV6
-        guard v4 != learnedV4 || v6 != learnedV6 else { return isNew }
-        (learnedV4, learnedV6) = (v4, v6)
+        let isV4 = stated.ip.isV4
+        guard isVote, let predicted = predictor.prediction(isV4: isV4), predicted != (isV4 ? learnedV4 : learnedV6)
+        else { return isNew }
+        if isV4 { learnedV4 = predicted } else { learnedV6 = predicted }
         return true
     }
 

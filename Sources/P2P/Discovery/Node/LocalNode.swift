@@ -7,6 +7,7 @@ import SansIO
 struct LocalNode: Sendable {
     private var signed: LocalNodeRecord
     private(set) var endpoint: LocalEndpoint
+    private var voters: BoundedMap<NodeID, Bool> = .init(capacity: 1024)
     /// The difference between this node's time and Unix time.
     var wall = WallClock()
     /// The families of addresses that this machine can reach.
@@ -37,12 +38,24 @@ struct LocalNode: Sendable {
         endpoint = changed
     }
 
-    /// Handles a peer's statement of our endpoint.
-    mutating func endpointStated(_ stated: Endpoint, by host: IPAddress, now: Instant) {
-        guard endpoint.stated(stated, by: host, now: now) else { return }
+    /// Lets a node vote on this node's endpoint, because it was relayed or is an entry point.
+    mutating func addVoter(_ id: NodeID) { voters[id] = true }
+
+    /// Handles a node's statement of our endpoint, and returns the change of the advertised endpoint, if any.
+    ///
+    /// The statement is a vote only if this node has found that node and has chosen to ping it. Anyone can send a ping, and
+    /// so cause a return ping or get into the table.
+    mutating func endpointStated(
+        _ stated: Endpoint, by contact: NodeContact, isInbound: Bool, now: Instant
+    ) -> DiscoveryEffect? {
+        let former = endpoint.endpoint(isV4: stated.ip.isV4)
+        let isVote = !isInbound && voters[contact.id] != nil
+        guard endpoint.stated(stated, by: contact.ip, isVote: isVote, now: now) else { return nil }
         let endpoint = endpoint
         // Fails only if the owner's entries leave no room for an address in the record, which then stays unchanged.
         _ = try? signed.update { endpoint.write(to: &$0) }
+        guard let current = endpoint.endpoint(isV4: stated.ip.isV4), current != former else { return nil }
+        return .endpointChanged(from: former, to: current)
     }
 
     /// Whether datagrams can be sent to the contact.

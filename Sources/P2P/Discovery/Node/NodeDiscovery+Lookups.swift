@@ -30,6 +30,7 @@ extension NodeDiscovery {
 
     private mutating func startFromEntryPoints(_ now: Instant) {
         for contact in lookups.entryPoints {
+            local.addVoter(contact.id)
             table.add(contact, from: .found, by: versions, now: now, random: &random)
             let entry = table[contact.id]
             for version in versions.all {
@@ -60,6 +61,7 @@ extension NodeDiscovery {
         var merged: [NodeContact] = []
         for contact in contacts where contact.id != id && local.accepts(contact, from: relay) {
             table.add(contact, from: .found, by: DiscoveryVersions(version), now: now, random: &random)
+            local.addVoter(contact.id)
             if contact.id == lookups.searchedID { lookups.searches.record(contact) }
             // What is known first-hand takes precedence over what a third party says.
             let entry = table[contact.id]
@@ -83,7 +85,7 @@ extension NodeDiscovery {
     }
 
     mutating func beginVerifications(_ now: Instant) {
-        while sides.pendingPingCount < Self.maxVerificationPings, let next = verifications.popFirst() {
+        while sides.canVerify, let next = verifications.popFirst() ?? verifications.popRetry(demand: demand, now: now) {
             guard table[next.contact.id]?.liveVersions.contains(next.version) != true else { continue }
             if next.isEntryPoint || contacts.hasRoom(for: next.contact.udpEndpoint, now: now) {
                 ping(next.contact, by: next.version, now: now)

@@ -31,13 +31,16 @@ extension NodeDiscovery {
         case .verified(let contact, let seq, let isInbound):
             contacts.answered(at: contact.udpEndpoint)
             verified(contact, seq: seq, isInbound: isInbound, by: version, now: now)
-        case .unreachable(let contact): unreachable(contact, by: version, now: now)
+        case .unreachable(let contact, let isInbound): unreachable(contact, isInbound: isInbound, by: version, now: now)
         case .contacted(let contact, let seq): contacted(contact, seq: seq, by: version, now: now)
         case .relayed(let contacts, let relay): learn(contacts, from: relay, by: version, now: now)
         case .nodeQueryEnded(let contact, let failures):
             nodeQueryEnded(contact, failures: failures, by: version, now: now)
         case .recordQueryEnded(let contact, let record): recordQueryEnded(contact, record, by: version)
-        case .endpointStated(let endpoint, let host): local.endpointStated(endpoint, by: host, now: now)
+        case .endpointStated(let endpoint, let contact, let isInbound):
+            if let change = local.endpointStated(endpoint, by: contact, isInbound: isInbound, now: now) {
+                outbox.append(change)
+            }
         case .nodesRequested(let target, let peer):
             let nodes = table.closestLive(to: target, count: KademliaTable.bucketSize)
                 .filter { RelayRules.mayRelay($0.ip, from: peer.ip) }
@@ -82,30 +85,29 @@ extension NodeDiscovery {
         report(table.known(contact), seq: seq, by: version)
     }
 
-    private mutating func unreachable(_ contact: NodeContact, by version: DiscoveryVersion, now: Instant) {
+    private mutating func unreachable(
+        _ contact: NodeContact, isInbound: Bool, by version: DiscoveryVersion, now: Instant
+    ) {
         counters.pingsFailed += 1
         guard !move(awayFrom: contact, now: now) else { return }
         if lookups.needsEntryPoint(contact, table) {
             announced[contact.id] = announced[contact.id] ?? .silent(contact)
             outbox.append(.entryPointSilent(contact))
         }
-        verifications.addOtherFamily(of: contact, local.reachable, lookups, by: version, now: now)
+        // A stranger that ignores its return ping gets no place in the queue.
+        if !isInbound {
+            verifications.addOtherFamily(of: contact, local.reachable, lookups, by: version, now: now)
+            verifications.pingFailed(contact, by: version, now: now)
+        }
         let promoted = table.checkFailed(
             contact.id, at: contact.udpEndpoint, by: version, now: now, random: &random)
-        if let promoted { verify(promoted, now: now) }
+        if let promoted { verifications.addPromoted(promoted, table, versions, now: now) }
         // The owner may give up on the node, so it must be notified if the node returns.
         if table[contact.id]?.isLive != true, let former = announced[contact.id], !former.isSilent,
             former.endpoint == contact.udpEndpoint
         {
             announced[contact.id]?.isSilent = true
             lookups.lost(contact, now: now, random: &random)
-        }
-    }
-
-    /// Queues a ping to a replacement that was just promoted to an entry.
-    private mutating func verify(_ promoted: NodeContact, now: Instant) {
-        for version in table.versions(of: promoted.id).intersection(versions).all {
-            verifications.add(promoted, by: version, now: now)
         }
     }
 
@@ -152,7 +154,7 @@ extension NodeDiscovery {
             table.entryCount(inBucketOf: contact.id) >= KademliaTable.bucketSize / 4,
             let promoted = table.remove(contact.id, now: now, random: &random)
         {
-            verify(promoted, now: now)
+            verifications.addPromoted(promoted, table, versions, now: now)
         }
         lookups.queryEnded(contact.id, by: version)
     }

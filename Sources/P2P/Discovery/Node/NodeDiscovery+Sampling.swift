@@ -8,6 +8,9 @@ extension NodeDiscovery {
     /// The larger of the numbers of live entries and of sampled nodes. Lookups are frequent only while it is small.
     var knownCount: Int { max(table.liveCount, sample?.count ?? 0) }
 
+    /// The number of further dial candidates that the owner needs.
+    var demand: Int { sample?.demand ?? 0 }
+
     /// Adds a node to the sample, unless it was drawn or reported before. Returns whether it has to wait there.
     mutating func enqueueInSample(_ entry: CandidateSample.Entry, isVerified: Bool) -> Bool {
         guard sample?.wasDrawn(entry.contact.id) == false, announced[entry.contact.id] == nil else { return false }
@@ -17,7 +20,7 @@ extension NodeDiscovery {
 
     /// Draws the nodes that are due. Those that are live in the table need no further ping.
     mutating func drawCandidates(_ now: Instant) {
-        while let contact = recordSearch.next(demand: sample?.demand ?? 0, now: now, random: &random) {
+        while let contact = recordSearch.next(demand: demand, now: now, random: &random) {
             // One unwanted node in 12 is still verified and reported, so that the owner notices a fork that it has
             // missed.
             if Int.random(in: 0..<12, using: &random) == 0 { verifications.add(contact, by: .v5, now: now) }

@@ -11,8 +11,6 @@ package import SansIO
 /// `DiscoveryV4` and `DiscoveryV5` hold the state that is specific to one protocol. They are called with the local node
 /// and the time, and produce `DiscoveryOutcome`s, which are handled in order after each call (`handleOutcomes`).
 package struct NodeDiscovery: Sendable {
-    /// Nodes relayed by others are pinged while fewer pings than this are pending.
-    static let maxVerificationPings = 32
     static let maxRecordFetches = 16
 
     /// This node: its record, endpoint and clock.
@@ -199,14 +197,9 @@ package struct NodeDiscovery: Sendable {
     }
 
     mutating func updateDeadline() {
-        var earliest = lookups.deadline
-        if let next = sides.deadline { earliest = min(earliest, next) }
-        if let next = Instant?.earliest(
-            table.deadline, sample?.deadline, recordSearch.deadline(demand: sample?.demand ?? 0))
-        {
-            earliest = min(earliest, next)
-        }
-        if let next = lookups.entryDeadline(liveCount: table.liveCount) { earliest = min(earliest, next) }
-        deadline = earliest
+        let retry = sides.canVerify ? verifications.deadline(demand: demand) : nil
+        deadline = .earliest(
+            .earliest(lookups.deadline, lookups.entryDeadline(liveCount: table.liveCount), sides.deadline),
+            .earliest(table.deadline, sample?.deadline, recordSearch.deadline(demand: demand)), retry)
     }
 }

@@ -160,9 +160,9 @@ package struct NodeSurvey: Sendable {
     private mutating func handle(_ outcome: DiscoveryOutcome, now: Instant) {
         switch outcome {
         case .send(let datagram, let to), .contact(let datagram, let to): outbox.append(.send(datagram, to: to))
-        case .endpointStated(let endpoint, _): stated = endpoint
+        case .endpointStated(let endpoint, _, _): stated = endpoint
         case .verified(let contact, let seq, _): verified(contact, seq: seq, now: now)
-        case .unreachable(let contact): unreachable(contact, now: now)
+        case .unreachable(let contact, _): unreachable(contact, now: now)
         case .recordQueryEnded(let contact, let record):
             if let record {
                 current[contact.id]?.visit.contact.record = record

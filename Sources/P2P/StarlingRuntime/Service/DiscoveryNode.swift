@@ -81,7 +81,7 @@ public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendab
                 case .send(let bytes, let endpoint): socket.send(bytes, to: endpoint)
                 // This node serves no TALK protocol.
                 case .talkRequested(let request): discovery.respond(to: request, with: [], now: clock.now)
-                case .found, .entryPointSilent, .returned, .talkEnded: break
+                case .found, .entryPointSilent, .returned, .endpointChanged, .talkEnded: break
                 }
             }
         }
