@@ -87,12 +87,10 @@ extension PeerBook {
         to id: NodeID, after failure: DialFailure, _ link: ConnectionTable.Link, now: Instant
     ) {
         let wasReached = link.phase != .opening
+        let quickRedials = contacts.contribution(of: id) == .blocks ? PeerLimits.quickRedials : 0
         var readyAt = backoff.recordFailure(
-            failure, of: id, at: link.endpoint, wasReached: wasReached, maxDelay: maxDialDelay, random: &random,
-            now: now)
-        if contacts.contribution(of: id) == .blocks, failure.suggestsRestart(of: link, limits, now: now) {
-            readyAt = min(readyAt, now + limits.restartDelay)
-        }
+            failure, of: id, at: link.endpoint, wasReached: wasReached, maxDelay: maxDialDelay,
+            quickRedials: (quickRedials, limits.restartDelay), random: &random, now: now)
         if let ban = standings.ban(of: id, now: now) { readyAt = max(readyAt, ban.until) }
         let isStatic = isStatic(id)
         let failures = backoff.failures(of: id)
@@ -113,7 +111,7 @@ extension PeerBook {
             candidates.remove(id)
             return emit(.candidateDropped(id, .givenUp(failures: failures)))
         }
-        if failures >= PeerLimits.maxDialFailures { candidates.setUseful(id, false) }
+        if failures >= quickRedials + PeerLimits.maxDialFailures { candidates.setUseful(id, false) }
         candidates.release(id, at: hasMoved || hasUntriedAddress ? nil : readyAt)
     }
 
@@ -125,12 +123,6 @@ extension PeerBook {
 }
 
 extension DialFailure {
-    /// Whether an outbound peer disconnected without a fault. It has probably restarted, and its slots will fill up
-    /// soon. The session must have lasted for `inboundThrottle`, or the node would refuse such an early dial.
-    fileprivate func suggestsRestart(of link: ConnectionTable.Link, _ limits: PeerLimits, now: Instant) -> Bool {
-        self == .closed && !link.isInbound && link.isReady(for: limits.inboundThrottle, now: now)
-    }
-
     /// Whether the backoff applies even if the node isn't a candidate.
     fileprivate var isPersistent: Bool {
         switch self {

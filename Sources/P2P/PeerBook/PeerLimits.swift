@@ -69,7 +69,7 @@ package struct PeerLimits: Hashable, Sendable {
     /// Maximum number of pending dials.
     package var maxActiveDials = 50
 
-    /// Delay before redialing a peer that has delivered blocks and lost its connection.
+    /// The delay before each of the `quickRedials` of a node that has delivered blocks.
     package var restartDelay = Duration.seconds(5)
 
     /// Delay before retrying a dial that failed locally.
@@ -150,7 +150,11 @@ package struct PeerLimits: Hashable, Sendable {
 }
 
 extension PeerLimits {
-    /// After this many consecutive failed dials, a node that has delivered blocks is no longer preferred, and can be
+    /// The number of times that a static node, or one that has delivered blocks, is redialed without backoff. It may be
+    /// restarting, and its slots fill up soon afterwards. The redials outlast its `inboundThrottle`, which a refused dial
+    /// doesn't extend.
+    static let quickRedials: Int = 12
+    /// After this many further failed dials, a node that has delivered blocks is no longer preferred, and can be
     /// evicted.
     static let maxDialFailures: Int = 8
     /// The number of peers to dial first after a restart, in total and per network group.

@@ -21,6 +21,40 @@ import Testing
         #expect(try #require(status.nextDial) >= rounds.now + .seconds(60))
     }
 
+    /// The seconds between the dials to a node whose short session has ended.
+    private func redialDelays(hasDeliveredBlocks: Bool, isInbound: Bool, cause: CloseCause?) throws -> [Int] {
+        var rounds = Rounds()
+        rounds.book.addCandidate(Node(1).contact, now: rounds.now)
+        let dial = isInbound ? nil : rounds.dials().first
+        _ = dial.map { rounds.complete($0) }
+        let connection = dial?.connection ?? rounds.accept(Node(1)).connection
+        if hasDeliveredBlocks { rounds.book.credit(.firstBlock, to: connection, now: rounds.now) }
+        rounds.book.disconnected(connection, .remote(.quitting), now: rounds.now)
+        return try (0..<13).map { _ in
+            var dial: DialTarget?
+            let seconds = (1...100).first { _ in
+                dial = rounds.dials(after: .seconds(1)).first
+                return dial != nil
+            }
+            rounds.book.end(try #require(dial).connection, cause, now: rounds.now)
+            return seconds ?? 0
+        }
+    }
+
+    /// A node that is down is unreachable, and one whose throttle applies closes the connection before the handshake.
+    @Test(arguments: [false, true], [nil, CloseCause.network])
+    func aUsefulPeerIsRedialedSoonForAMinute(isInbound: Bool, cause: CloseCause?) throws {
+        let delays = try redialDelays(hasDeliveredBlocks: true, isInbound: isInbound, cause: cause)
+        #expect(delays.prefix(12).allSatisfy { $0 == 5 })
+        #expect(delays[12] >= 35)
+    }
+
+    @Test func otherPeersAndFullOnesWaitForTheThrottle() throws {
+        #expect(try redialDelays(hasDeliveredBlocks: false, isInbound: false, cause: nil).allSatisfy { $0 >= 35 })
+        let full = try redialDelays(hasDeliveredBlocks: true, isInbound: false, cause: .remote(.tooManyPeers))
+        #expect(full.dropFirst().allSatisfy { $0 >= 35 })
+    }
+
     @Test func eachAddressOfARecordIsTriedOnceBeforeTheBackoff() throws {
         var draft = NodeRecordDraft()
         for ip in [Node(1).contact.ip, .v6(0x2a00 << 48, 1)] { draft.setAddress(ip) }

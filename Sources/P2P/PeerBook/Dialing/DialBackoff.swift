@@ -42,17 +42,20 @@ struct DialBackoff: Sendable {
     /// - Parameters:
     ///   - wasReached: whether the node itself was at the other end.
     ///   - maxDelay: limits the delay after a transient failure.
+    ///   - quickRedials: the number of failures that get at most this delay before the backoff starts, if a restart or an outage
+    ///     can explain them.
     mutating func recordFailure(
         _ failure: DialFailure, of id: NodeID, at endpoint: Endpoint, wasReached: Bool, maxDelay: Duration? = nil,
-        random: inout NodeRandom,
-        now: Instant
+        quickRedials: (count: Int, delay: Duration) = (0, .zero), random: inout NodeRandom, now: Instant
     ) -> Instant {
         let (first, limit) = failure.delay(isLAN: endpoint.ip.isLAN)
         let earlier = entries[id].map { $0.applies(to: endpoint) || wasReached ? $0.failures : 0 } ?? 0
-        let doubled = first * (1 << min(earlier, 20))
+        let quick = failure.mayBeLocalOutage ? quickRedials.count : 0
+        let doubled = first * (1 << min(max(0, earlier - quick), 20))
         let delay = min(doubled, limit, failure.isTransient ? maxDelay ?? limit : limit)
         // Jitter keeps nodes that failed together from being redialed together.
-        let readyAt = now + delay + random.duration(below: delay / 8)
+        var readyAt = now + delay + random.duration(below: delay / 8)
+        if earlier < quick { readyAt = min(readyAt, now + quickRedials.delay) }
         set(
             id,
             Entry(

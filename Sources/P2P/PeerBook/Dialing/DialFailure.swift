@@ -79,7 +79,7 @@ public enum DialFailure: String, CaseIterable, Hashable, Sendable {
     /// occupy no dial slot, or this node has only static peers, like a validator behind sentries.
     func staticDelay(after link: ConnectionTable.Link, _ failures: Int, _ limits: PeerLimits, now: Instant) -> Duration
     {
-        let isEager = failures <= 12 || limits.maxPeers == 0
+        let isEager = failures <= PeerLimits.quickRedials || limits.maxPeers == 0
         let isSoon =
             switch self {
             case .unreachable: isEager || now - link.opened < .seconds(2)
