@@ -135,7 +135,8 @@ extension EthNode {
 
     /// Returns the status of a peer's chain, which is empty if the peer has no open session.
     public func status(of peer: Peer) -> ChainPeerStatus {
-        var status = ChainPeerStatus(head: sync.downloads.blocks.head(of: peer), responses: sync.downloads.responses(of: peer))
+        var status = ChainPeerStatus(
+            head: sync.downloads.blocks.head(of: peer), responses: sync.downloads.responses(of: peer))
         status.downloads = sync.downloads.downloads(of: peer, now: node.now)
         return status
     }

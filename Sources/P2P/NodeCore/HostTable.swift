@@ -31,6 +31,8 @@ struct HostTable: Sendable {
     var roster = HostRoster<HostID, HostEvent>()
     /// The requests between capabilities and nodes over discv5.
     var talks = TalkTable()
+    /// As `HostProgress.withheld`.
+    var withheld: CapabilityName?
 
     /// Consecutive messages for one host, which `deliverMessages` passes to it together.
     private var inbox: Deque<HostCall> = []
@@ -43,6 +45,10 @@ struct HostTable: Sendable {
         if configuration.reach != nil { reach = CapabilityHost(ReachCapability()) }
         gate = configuration.admission.map { CapabilityHost(AdmissionGate($0)) }
         assignIndices()
+    }
+
+    func hello(clientID: String, listenPort: UInt16) -> LocalHello {
+        LocalHello(clientID: clientID, capabilities: roster.descriptors, listenPort: listenPort).withholding(withheld)
     }
 
     mutating func register(_ host: some CapabilityHosting) {

@@ -91,7 +91,9 @@ extension NodeCore {
         case .dropPeer(let id): peers.removeStatic(id, now: now)
         case .heard(let contacts, let id):
             if let peer = connections[id]?.peer { addUnverified(contacts, from: peer) }
-        case .progress(let progress): peers.setProgress(progress, now: now)
+        case .progress(let progress):
+            peers.setProgress(progress, now: now)
+            hosts.withheld = progress.withheld
         case .clockDifference(let id, let difference): recordClockDifference(difference, of: id)
         case .reply(let reply): append(.reply(reply))
         case .event(let event): handle(event, of: host)

@@ -101,9 +101,7 @@ public struct NodeCore: Sendable {
 
     /// The Hello of this node. It is complete once all capabilities are registered.
     public var localHello: LocalHello {
-        LocalHello(
-            clientID: configuration.clientID, capabilities: hosts.roster.descriptors, listenPort: configuration.tcpPort
-        ).withholding(peers.withheldCapability)
+        hosts.hello(clientID: configuration.clientID, listenPort: configuration.tcpPort)
     }
 
     var now: Instant { time.now }

@@ -105,8 +105,6 @@ package struct PeerBook: Sendable {
 
     /// Whether the chain is being synced. While it is, only peers that can't serve the sync are rotated out.
     package var isSyncing: Bool {
-    /// As `HostProgress.withheld`.
-    package private(set) var withheldCapability: CapabilityName?
         get { rotation.isSyncing }
         set { rotation.isSyncing = newValue }
     }
@@ -121,7 +119,6 @@ package struct PeerBook: Sendable {
 
     package mutating func setProgress(_ progress: HostProgress, now: Instant) {
         (isSyncing, rotation.unhelpful) = (progress.isSyncing, progress.unhelpfulPeers)
-        withheldCapability = progress.withheld
         setHeldUp(progress.expectsDeliveries ? progress.isHeldUp : nil, now: now)
     }
 

@@ -53,7 +53,8 @@ struct ChainQueue: Sendable {
         fileprivate var completesOldBlocks: Bool {
             switch self {
             case .closeGap, .state: true
-            case .download, .headers, .trusted, .pushed, .request, .openState, .resetState, .change, .signingWrite: false
+            case .download, .headers, .trusted, .pushed, .request, .openState, .resetState, .change, .signingWrite:
+                false
             }
         }
     }
@@ -152,7 +153,8 @@ struct ChainQueue: Sendable {
             switch work {
             case .request(_, .external(let receiver)): replies.append(receiver.reply(nil))
             case .change(_, let receiver): replies.append(receiver.reply(nil))
-            case .request, .download, .headers, .trusted, .pushed, .state, .openState, .resetState, .closeGap, .signingWrite:
+            case .request, .download, .headers, .trusted, .pushed, .state, .openState, .resetState, .closeGap,
+                .signingWrite:
                 return false
             }
             return true

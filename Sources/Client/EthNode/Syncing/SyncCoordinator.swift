@@ -56,7 +56,9 @@ struct SyncCoordinator: Sendable {
     }
 
     /// When to plan again without any other input.
-    var deadline: Instant? { .earliest(downloads.deadline, .earliest(trustedImport.deadline, clocks.deadline, indexesAt)) }
+    var deadline: Instant? {
+        .earliest(downloads.deadline, .earliest(trustedImport.deadline, clocks.deadline, indexesAt))
+    }
 
     /// The oldest block whose history is wanted. Blocks that the state still needs are kept.
     private func firstWanted(at last: UInt64, _ chain: ChainQueue, _ node: ChainContext)
@@ -170,7 +172,8 @@ struct SyncCoordinator: Sendable {
     /// Queues the indexing of backfilled blocks.
     mutating func index(_ chain: inout ChainQueue, now: Instant) {
         if let indexesAt, indexesAt <= now { self.indexesAt = nil }
-        guard !isIndexing, indexesAt == nil, case let numbers = backfill.downloaded(by: downloads), !numbers.isEmpty else { return }
+        guard !isIndexing, indexesAt == nil, case let numbers = backfill.downloaded(by: downloads), !numbers.isEmpty
+        else { return }
         isIndexing = true
         chain.enqueue(closeGap: numbers)
     }

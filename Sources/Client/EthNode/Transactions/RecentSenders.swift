@@ -43,7 +43,9 @@ struct RecentSenders: Sendable {
         case .request(.judge(let block), _), .request(.commit(let block), _): known(in: block, head: head, pool)
         case .request(.insert(let handed), _): known(in: handed.block, head: head, pool)
         case .pushed(let checked): known(in: checked.block, head: head, pool)
-        case .request, .download, .headers, .trusted, .state, .openState, .resetState, .closeGap, .signingWrite, .change: []
+        case .request, .download, .headers, .trusted, .state, .openState, .resetState, .closeGap, .signingWrite,
+            .change:
+            []
         }
     }
 

@@ -157,7 +157,8 @@ extension BlockDownloader {
     func fasterPeer(than current: DownloadSession, _ now: Instant) -> ConnectionID? {
         guard now - current.startedAt >= limits.headersTimeout * 2 else { return nil }
         func rate(_ peer: Peer) -> Double {
-            scheduler.peers[peer.connection].map { $0[.headers].isUntried ? .infinity : $0[.headers].rate(now: now) } ?? 0
+            scheduler.peers[peer.connection].map { $0[.headers].isUntried ? .infinity : $0[.headers].rate(now: now) }
+                ?? 0
         }
         let best = peers.values.candidates(over: local, limits, now: now).max { rate($0) < rate($1) }
         return best.flatMap { rate($0) > 2 * rate(current.syncPeer) ? $0.connection : nil }
@@ -227,7 +228,9 @@ extension BlockDownloader {
         guard let current = session, case .fetching = current.phase, importing == nil else { return }
         if queue.isEmpty, current.isExhausted, !current.isAwaitingHeaders {
             current.hasQueuedBlocks && !current.isBranch ? succeed(now) : endEmptySession(now)
-        } else if queue.isFirstMissing, queue.inFlightCount == 0, !scheduler.pending.contains(where: { $0.kind == .blocks }) {
+        } else if queue.isFirstMissing, queue.inFlightCount == 0,
+            !scheduler.pending.contains(where: { $0.kind == .blocks })
+        {
             // No peer has the body, not even the one that sent the header. It may have pruned old ones.
             if scheduler.peers[current.syncPeer.connection]?[.blocks].pause?.reason == .empty {
                 outbox.append(.report(.uselessResponse, by: current.syncPeer))

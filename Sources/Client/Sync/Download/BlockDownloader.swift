@@ -261,7 +261,8 @@ public struct BlockDownloader: Sendable {
             headersDecoded(headers, hashes, known: known, request: request, now)
         case (.bodies(let answered, let request, let count, let bytes), .blocks(let blocks, let areAllValid)):
             let share = Double(count) / Double(request.size)
-            bodiesChecked(blocks, answered, request, outcome: areAllValid ? .delivered(bytes: bytes, share: share) : nil)
+            bodiesChecked(
+                blocks, answered, request, outcome: areAllValid ? .delivered(bytes: bytes, share: share) : nil)
         case (.headers, .malformed): penalizeSyncPeer(.malformedMessage, now)
         case (.bodies(let answered, let request, _, _), .malformed):
             queue.markMissing(queue.lacking(answered), of: request.id)

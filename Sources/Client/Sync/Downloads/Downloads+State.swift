@@ -62,7 +62,9 @@ extension Downloads {
         let peers = scheduler.peers.values.compactMap(\.snap)
         guard !peers.contains(where: { $0.hasTrieNodes && scheduler.mayServeState($0.connection) }) else { return nil }
         let older = CapabilityName("snap", version: 1)
-        return peers.filter { !$0.hasTrieNodes && $0.traits.offered.contains(older) }.min { $0.connection < $1.connection }
+        return peers.filter { !$0.hasTrieNodes && $0.traits.offered.contains(older) }.min {
+            $0.connection < $1.connection
+        }
     }
 
     var downgradeDeadline: Instant? { downgradeCandidate.map { _ in nextDowngradeAt } }

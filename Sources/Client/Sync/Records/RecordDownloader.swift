@@ -276,13 +276,16 @@ extension RecordDownloader: Downloader {
         }
         func choose(_ list: Deque<Missing>, upTo last: UInt64) -> [Int] {
             let open = list.indices.lazy.filter { list[$0].request == nil }
-            return Array(open.filter { offer.earliest <= list[$0].block.number && list[$0].block.number <= last }
-                .prefix(offer.size))
+            return Array(
+                open.filter { offer.earliest <= list[$0].block.number && list[$0].block.number <= last }
+                    .prefix(offer.size))
         }
         // A peer may have urgent blocks above the range that it has announced.
         var indices = choose(urgent, upTo: .max)
         let isUrgent = !indices.isEmpty
-        if !isUrgent { indices = choose(missing, upTo: offer.latest.map { $0 + min(Self.rangeLag, .max - $0) } ?? .max) }
+        if !isUrgent {
+            indices = choose(missing, upTo: offer.latest.map { $0 + min(Self.rangeLag, .max - $0) } ?? .max)
+        }
         guard !indices.isEmpty else { return false }
         let id = send(Request(blocks: indices.map { (isUrgent ? urgent : missing)[$0].block }, sentAt: now), offer)
         for index in indices {

@@ -99,7 +99,9 @@ extension NodeMetrics {
             downloads.map { .init($0.bytesPerSecond, $1) })
         text.add(
             .gauge, "starling_sync_peer_paused", "1 while a peer isn't asked for a kind of data, with the reason.",
-            downloads.compactMap { download, labels in download.pause.map { .init(1, labels + [("reason", $0.rawValue)]) } })
+            downloads.compactMap { download, labels in
+                download.pause.map { .init(1, labels + [("reason", $0.rawValue)]) }
+            })
     }
 
     /// Adds the database metrics, and the process metrics under the names that Prometheus' client libraries use.

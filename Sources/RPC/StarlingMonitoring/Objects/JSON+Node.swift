@@ -108,7 +108,7 @@ extension JSON {
 
     private static func download(_ download: PeerDownload) -> JSON {
         [
-            "kind": .string(download.kind), "pending": .int(download.pendingCount),
+            "kind": .string(download.kind), "pending": number(download.pendingCount),
             "bytesPerSecond": .double(download.bytesPerSecond.rounded()),
             "paused": download.pause.map { .string($0.rawValue) } ?? .null,
         ]

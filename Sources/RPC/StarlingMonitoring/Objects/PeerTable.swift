@@ -28,16 +28,15 @@ package enum PeerTable {
 
     /// The table of what the peers are asked for, after an empty line; empty if nothing is being downloaded.
     private static func downloads(_ peers: [JSON]) -> String {
-        let rows = peers.flatMap { peer in
-            (peer["downloads"]?.array ?? []).map { download in
-                [
-                    short(peer["id"]), download["kind"]?.string.map { cut($0, 16) } ?? "-",
-                    digits(download["pending"]) ?? "-",
-                    value(download["bytesPerSecond"]).map { "\(($0 / 100).rounded() / 10) kB/s" } ?? "-",
-                    download["paused"]?.string.map { cut($0, 32) } ?? "-",
-                ]
-            }
+        func row(_ download: JSON, of peer: JSON) -> [String] {
+            let rate = value(download["bytesPerSecond"]).map { ($0 / 100).rounded() / 10 }
+            let kind = download["kind"]?.string.map { cut($0, 16) } ?? "-"
+            let pause = download["paused"]?.string.map { cut($0, 32) } ?? "-"
+            return [
+                short(peer["id"]), kind, digits(download["pending"]) ?? "-", rate.map { "\($0) kB/s" } ?? "-", pause,
+            ]
         }
+        let rows = peers.flatMap { peer in (peer["downloads"]?.array ?? []).map { row($0, of: peer) } }
         return rows.isEmpty ? "" : "\n" + table(["id", "asked for", "pending", "rate", "paused after"], rows)
     }
 

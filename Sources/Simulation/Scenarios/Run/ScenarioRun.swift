@@ -171,7 +171,9 @@ public final class ScenarioRun {
             node.eventLimit = 0
             let client = network.client(index, seed: seed)
             let slowed = isHonest(index) && !scenario.isNewcomer(index) ? obstacles?.honestBehaviour(of: client) : nil
-            if let behaviour = slowed ?? client.map(ClientBehaviour.init) { simulation.setBehaviour(behaviour, of: node) }
+            if let behaviour = slowed ?? client.map(ClientBehaviour.init) {
+                simulation.setBehaviour(behaviour, of: node)
+            }
             if let obstacles, scenario.isNewcomer(index) { apply(obstacles, to: node) }
             if index < ScenarioNetwork.bootnodeCount { simulation.setBehindNAT(false, node) }
         } catch {

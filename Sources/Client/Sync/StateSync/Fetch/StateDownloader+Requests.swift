@@ -60,7 +60,8 @@ extension StateDownloader: Downloader {
         case .valid:
             scheduler.finish(request, .delivered(bytes: result.payloadBytes, share: result.share))
             if !result.isUndersized {
-                outbox.append(.credit(.usefulResponse, to: request.peer, bytes: result.items.count, latency: request.latency))
+                outbox.append(
+                    .credit(.usefulResponse, to: request.peer, bytes: result.items.count, latency: request.latency))
             }
             for other in jobs.end(with: request) { scheduler.finish(other, .surplus) }
             return true

@@ -228,7 +228,9 @@ public struct StateDownloader: Sendable {
         case .completed(let pivot): completed(pivot)
         case .listsMissing(let blocks):
             phase = .comparing(hasBegun: false)
-            if healing.listsMissing(blocks, hasPeers: scheduler.hasStatePeers, now: now) { outbox.append(.fetchLists(blocks)) }
+            if healing.listsMissing(blocks, hasPeers: scheduler.hasStatePeers, now: now) {
+                outbox.append(.fetchLists(blocks))
+            }
         case .listsUnusable(let why):
             phase = .comparing(hasBegun: false)
             healing.listsFailed(why, pivot: pivot)
