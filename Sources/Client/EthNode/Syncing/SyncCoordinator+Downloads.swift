@@ -109,18 +109,7 @@ extension SyncCoordinator {
     ///   aren't downloaded again.
     mutating func follow(_ hash: Hash32, _ payloads: [HandedBlock], _ node: inout ChainContext) {
         guard node.configuration.trust != nil else { return }
-        let store = node.store
-        node.run("keep handed blocks") {
-            var batch = WriteBatch()
-            for item in payloads {
-                let block = item.block
-                batch.put(body: block.body, number: block.number, hash: block.hash)
-                if let list = item.accessList { batch.put(accessList: list, number: block.number, hash: block.hash) }
-            }
-            // If the write fails, the bodies and access lists are downloaded instead.
-            try? store.store.write(batch, durable: false)
-            return .payloadsStored
-        }
+        node.run("keep handed blocks") { [store = node.store] in store.keep(payloads) }
         downloads.trust(hash, headers: payloads.map(\.block.header), now: node.now)
     }
 
@@ -192,5 +181,19 @@ extension SyncCoordinator {
         downloads.pivotChosen(pivot, now: now)
         // Execution waits for the peers' proof.
         if pivot != nil, postponedUntil != nil { postponedUntil = now + Self.downloadPause }
+    }
+}
+
+extension ChainStore {
+    fileprivate func keep(_ payloads: [HandedBlock]) -> EthJobResult {
+        var batch = WriteBatch()
+        for item in payloads {
+            let block = item.block
+            batch.put(body: block.body, number: block.number, hash: block.hash)
+            if let list = item.accessList { batch.put(accessList: list, number: block.number, hash: block.hash) }
+        }
+        // If the write fails, the bodies and access lists are downloaded instead.
+        try? store.write(batch, durable: false)
+        return .payloadsStored
     }
 }

@@ -31,14 +31,19 @@ struct SyncObstacles {
         outageSeconds = random.one(of: 20, 150, outage == .udp ? nil : 300)
         maxItems = random.one(of: nil, nil, 1, 3, 30)
         bandwidth = random.one(of: nil, nil, 16_000, 64_000)
-        usesSnap = Bool.random(using: &random)
-        honestDelay = random.one(of: 0, 0, 1, 4)
-        honestAbsence = random.one(of: 0, 0, 15, 60)
+        usesSnap = random.one(of: true, true, false)
+        let delay: Double = random.one(of: 0, 1, 4)
+        // With slow responses of a few items, no node could keep up with the chain.
+        honestDelay = maxItems ?? 30 < 30 ? 0 : delay
+        honestAbsence = random.one(of: 0, 5, 15, 60)
         servesState = random.one(of: true, true, true, false)
+        // The same for all faulty peers, or one would serve what another withholds.
+        let requests: UnreliableServer.Requests =
+            usesSnap ? random.one(of: .all, .state, .state, .receipts) : random.one(of: .all, .headers, .bodies)
         for node in 0..<scenario.nodes where scenario.mayMisbehave(node) && scenario.adversaries.isEmpty {
             var kind: Scenario.Adversary.Kind? = random.one(of: nil, .silent, .withhold, .stateLiar, .gethlighting)
             if random.one(of: true, true, false) {
-                servers[node] = UnreliableServer(random: &random)
+                servers[node] = UnreliableServer(requests, random: &random)
                 kind = .silent
             }
             if let kind { roles.append((node, Scenario.Adversary(kind: kind, share: 0, at: 0, ranges: nil))) }

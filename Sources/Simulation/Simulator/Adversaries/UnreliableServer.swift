@@ -23,7 +23,8 @@ package struct UnreliableServer: Behaviour, CustomStringConvertible {
         case trickles(Int)
     }
 
-    private enum Requests: CaseIterable {
+    /// The requests that the fault affects.
+    package enum Requests {
         case all, headers, bodies, receipts, state
     }
 
@@ -37,11 +38,11 @@ package struct UnreliableServer: Behaviour, CustomStringConvertible {
     private var tiny: ClientBehaviour = .init(.geth.limited(toItems: 1))
     private var held: HeldResponses = .init()
 
-    /// Draws the fault, the requests that it affects, and how many of them are served first.
-    package init(random: inout NodeRandom) {
+    /// Draws the fault, and how many requests are served first.
+    package init(_ requests: Requests, random: inout NodeRandom) {
         let faults: [Fault] = [.hangs, .hangs, .leaves, .trickles(300), .trickles(1_400), .trickles(4_000)]
         fault = faults.randomElement(using: &random) ?? .hangs
-        requests = (Requests.allCases + [.state]).randomElement(using: &random) ?? .all
+        self.requests = requests
         goodCount = [0, 1, 2, 3, 5, 15].randomElement(using: &random) ?? 0
     }
 
