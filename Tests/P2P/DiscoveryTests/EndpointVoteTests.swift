@@ -72,7 +72,7 @@ import Testing
             network.ping(from: try network.addRemote(at: host(inSubnet: number), observing: external))
         }
         // The table's liveness checks ping the strangers too.
-        network.run(for: .seconds(60))
+        network.run(for: .seconds(600))
         #expect(network.node.table.liveCount == 12)
         #expect(network.node.localRecord.endpoint == nil)
     }
