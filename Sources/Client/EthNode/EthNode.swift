@@ -251,7 +251,7 @@ public struct EthNode: CapabilityHosting {
             isSyncing: isSyncing, isHeldUp: relay.isStale(now: node.now) && sync.downloads.blocks.isInDoubt)
         progress.expectsDeliveries = configuration.trust == nil
         progress.unhelpfulPeers = sync.unhelpfulPeers(node)
-        progress.withheld = sync.downloads.withheldCapability
+        progress.withheld = sync.downloads.withheldCapability(now: node.now)
         if progress != sync.report.reported { node.emit(.progress(progress)) }
         sync.report.reported = progress
     }

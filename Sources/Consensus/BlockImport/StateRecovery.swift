@@ -89,11 +89,16 @@ struct Reexecution {
 }
 
 extension StateRecovery {
-    /// Replaces the stored state, or an unfinished download of one, by the genesis state.
+    /// Gives up a state download. Execution continues from the old state if that is intact, and otherwise from genesis.
     ///
-    /// - Returns: the genesis block; nil if blocks are missing, in which case nothing changes.
+    /// - Returns: the block of the state; nil if blocks are missing, in which case nothing changes.
     package static func resetState(of chain: ChainStore, to genesis: Genesis) throws(StorageError) -> BlockID? {
-        try Reexecution(chain, genesis: genesis).resetStateToGenesis()
+        let incoming = try IncomingState(of: chain)
+        let isIntact = try chain.stateProgress() == nil || incoming != nil
+        guard isIntact, let block = try chain.stateHead()?.block, try chain.canonicalHash(block.number) == block.hash
+        else { return try Reexecution(chain, genesis: genesis).resetStateToGenesis() }
+        try incoming?.discard()
+        return block
     }
 }
 

@@ -6,7 +6,7 @@ import StarlingAdmission
 import Topics
 
 /// Identifies one of a node's hosts. The cases are in the order of their capabilities.
-enum HostID: Equatable, Sendable {
+enum HostID: Hashable, Sendable {
     case reach
     /// An index into `HostTable.registered`.
     case registered(Int)
@@ -31,8 +31,8 @@ struct HostTable: Sendable {
     var roster = HostRoster<HostID, HostEvent>()
     /// The requests between capabilities and nodes over discv5.
     var talks = TalkTable()
-    /// As `HostProgress.withheld`.
-    var withheld: CapabilityName?
+    /// The `HostProgress.withheld` of each host. Only a chain sets it.
+    var withheld: [HostID: CapabilityName] = [:]
 
     /// Consecutive messages for one host, which `deliverMessages` passes to it together.
     private var inbox: Deque<HostCall> = []
@@ -48,7 +48,8 @@ struct HostTable: Sendable {
     }
 
     func hello(clientID: String, listenPort: UInt16) -> LocalHello {
-        LocalHello(clientID: clientID, capabilities: roster.descriptors, listenPort: listenPort).withholding(withheld)
+        LocalHello(clientID: clientID, capabilities: roster.descriptors, listenPort: listenPort).withholding(
+            withheld.values.min())
     }
 
     mutating func register(_ host: some CapabilityHosting) {

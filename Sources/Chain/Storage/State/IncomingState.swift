@@ -22,6 +22,14 @@ package struct IncomingState: Sendable {
         batch.put(.metadata, Schema.outgoingStateKey, [1])
     }
 
+    /// Discards this state and the progress of its download. The stored state remains.
+    package func discard() throws(StorageError) {
+        var batch = WriteBatch()
+        Self.begin(in: &batch)
+        for key in Schema.stateLoadingKeys { batch.delete(.metadata, key) }
+        try store.write(batch, durable: true)
+    }
+
     /// Performs one step of replacing the stored state with this one. It can resume after a crash at any point.
     ///
     /// - Parameter maxBytes: about how much to copy in this step.

@@ -170,7 +170,7 @@ struct ChainJobResult: Sendable {
     var change: Result<DevelopmentResult, ExecutionError>?
     /// The result of `ChainQueue.Work.openState`.
     var opened: StateTask.Result?
-    /// The result of `ChainQueue.Work.resetState`: the genesis block, unless nothing has changed.
+    /// The result of `ChainQueue.Work.resetState`: the block of the state; nil after a failure.
     var resetState: BlockID?
     /// Why the state stopped advancing; nil for other work.
     var stateEnd: StateAdvance.End?

@@ -31,7 +31,7 @@ struct ChainQueue: Sendable {
         case state
         /// Starts a state download, which replaces the current state.
         case openState(StateTask)
-        /// Replaces an unfinished state download by the genesis state.
+        /// Gives up a state download, and returns to the old state or to that of genesis.
         case resetState
         /// A change that the user of a development chain has requested.
         case change(DevelopmentChange, ChangeReceiver)

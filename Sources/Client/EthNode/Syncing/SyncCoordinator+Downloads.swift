@@ -157,12 +157,12 @@ extension SyncCoordinator {
         }
     }
 
-    /// - Parameter genesis: nil if the state couldn't be reset. Then the download resumes.
-    private mutating func stateReset(to genesis: BlockID?, _ chain: inout ChainQueue, _ node: inout ChainContext) {
-        guard let genesis else { return chain.state.isUnfinished = true }
+    /// - Parameter block: nil if the state couldn't be reset. Then the download resumes.
+    private mutating func stateReset(to block: BlockID?, _ chain: inout ChainQueue, _ node: inout ChainContext) {
+        guard let block else { return chain.state.isUnfinished = true }
         hasAbandonedState = true
-        node.emit(.stateStopped("no peer serves a state; executing the chain from genesis instead"))
-        adoptState(after: genesis, &chain)
+        node.emit(.stateStopped("no peer serves a state; executing the chain from block \(block.number) instead"))
+        adoptState(after: block, &chain)
     }
 
     private mutating func choosePivot(head: UInt64, age: Duration, _ node: inout ChainContext) {

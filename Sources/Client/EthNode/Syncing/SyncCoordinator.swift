@@ -17,7 +17,7 @@ struct SyncCoordinator: Sendable {
     var trustedImport = TrustedImport()
     /// Until when the execution of downloaded blocks is postponed.
     var postponedUntil: Instant?
-    /// Whether a state download was given up, and execution has yet to reach the head. Until then no other one begins, or a
+    /// Whether a state download was given up, and execution has neither reached the head nor stalled. Until then no other one begins, or a
     /// peer could keep the node from ever finishing either.
     var hasAbandonedState: Bool = false
     private var history: History
@@ -43,7 +43,7 @@ struct SyncCoordinator: Sendable {
             random: random.fork())
         let blocks = BlockDownloader(
             genesis: genesis, head: head, limits: .standard.scaled(by: timeoutScale), random: random.fork())
-        downloads = Downloads(blocks: blocks, headers: trusted)
+        downloads = Downloads(blocks: blocks, headers: trusted, timeoutScale: timeoutScale)
         history = History(length: configuration.history, start: try store.historyStart())
         // Earlier releases could rewind the head into the pruned range.
         if history.start > head.number + 1 {
@@ -73,7 +73,9 @@ struct SyncCoordinator: Sendable {
     ///
     /// - Returns: whether the ranges to download have changed.
     mutating func replan(_ chain: ChainQueue, _ node: inout ChainContext) -> Bool {
-        if !chain.state.isBehind(chain.head) { hasAbandonedState = false }
+        if !chain.state.isBehind(chain.head) || plan.status.isHeadStalled && plan.status.stage != .state {
+            hasAbandonedState = false
+        }
         let facts = facts(chain, node)
         clocks.update(facts, now: node.now)
         plan = SyncPlan(facts, clocks)

@@ -123,7 +123,7 @@ extension BlockDownloader {
         }
         let patience = limits.patience(limits.headersPatience, upTo: limits.headersTimeout, failures: syncPeerFailures)
         session?.headersCheckAt = waited < patience ? current.requestedAt + patience : nil
-        if maySwitchPeer(after: waited, patience: patience, now) { stopHeaders(now) }
+        if switchesPeer(after: waited, patience: patience, now) { stopHeaders(now) }
     }
 
     /// Switches to another candidate, if there is one, when the queue waits for a body that even the sync peer doesn't
@@ -140,15 +140,16 @@ extension BlockDownloader {
         }
         let patience = limits.patience(limits.stallPatience, upTo: limits.bodiesTimeout, failures: syncPeerFailures)
         session?.stall?.checkAt = waited < patience ? stall.since + patience : nil
-        if maySwitchPeer(after: waited, patience: patience, now) { end(now, backOff: true) }
+        if switchesPeer(after: waited, patience: patience, now) { end(now, backOff: true) }
     }
 
     private var syncPeerFailures: Int { (session?.syncPeer).flatMap { peers[$0.connection]?.failures } ?? 0 }
 
     /// Until when the sync peer keeps the session because a response is arriving; nil if it doesn't.
     private func transferEnd(since: Instant, _ now: Instant) -> Instant? {
-        guard let id = session?.syncPeer.connection,
-            let end = scheduler.transferEnd(of: id, since: since, copies: abandonedTransfers, now: now)
+        guard let peer = session?.syncPeer, !abandonedTransfers.contains(peer.id),
+            let end = scheduler.transferEnd(
+                of: peer.connection, since: since, copies: abandonedTransfers.count, now: now)
         else { return nil }
         return end > now ? end : nil
     }
@@ -162,6 +163,15 @@ extension BlockDownloader {
         }
         let best = peers.values.candidates(over: local, limits, now: now).max { rate($0) < rate($1) }
         return best.flatMap { rate($0) > 2 * rate(current.syncPeer) ? $0.connection : nil }
+    }
+
+    /// Returns whether to leave the sync peer, and records it if that abandons a transfer.
+    private mutating func switchesPeer(after waited: Duration, patience: Duration, _ now: Instant) -> Bool {
+        guard let peer = session?.syncPeer, maySwitchPeer(after: waited, patience: patience, now) else { return false }
+        if scheduler.peers[peer.connection]?.isArriving(now: now) == true, !abandonedTransfers.contains(peer.id) {
+            abandonedTransfers = abandonedTransfers.suffix(3) + [peer.id]
+        }
+        return true
     }
 
     /// Whether another peer can become the sync peer: any candidate once `patience` has elapsed; before that, only one
@@ -214,7 +224,6 @@ extension BlockDownloader {
     mutating func end(_ now: Instant, backOff: Bool) {
         guard let ended = session else { return }
         session = nil
-        if scheduler.peers[ended.syncPeer.connection]?.isArriving(now: now) == true { abandonedTransfers += 1 }
         queue.clear(limits)
         tasks = tasks.filter { if case .bodies = $0.value { true } else { false } }
         // The headers may have been forged, so the peers that lacked their bodies aren't at fault.
@@ -250,7 +259,7 @@ extension BlockDownloader {
             peers[id]?.emptySessions = 0
             if entry.head.hash == current.deliveredHead {
                 markHeadKnown(id)
-                abandonedTransfers = 0
+                abandonedTransfers = []
                 queue = BlockQueue(limits)
             } else {
                 // It has announced more than it has delivered. Other peers come first now, so that a peer can't hold up

@@ -65,9 +65,9 @@ public struct BlockDownloader: Sendable {
     /// The running import, which may outlive its session.
     var importing: Import?
     var pruning: Pruning = Pruning()
-    /// The number of sync peers that were left while a response was arriving, since the last complete download. Either they
+    /// The sync peers that were left while a response was arriving, since the last complete download. Either they
     /// trickled, or this node's link is slow (`DownloadScheduler.transferAllowance`).
-    var abandonedTransfers: Int = 0
+    var abandonedTransfers: [NodeID] = []
     /// The peer to sync from next, because it may be faster than the last one.
     var successor: ConnectionID?
     var lastID: UInt64 = 0

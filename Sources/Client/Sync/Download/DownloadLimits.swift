@@ -19,7 +19,7 @@ public struct DownloadLimits: Sendable, Hashable {
     public var maxQueuedBytes = 64 << 20
     /// The minimum of the estimated size of a body, in bytes.
     public var minBodyEstimate = 1_024
-    /// The maximum number of peers with pending requests for bodies.
+    /// The maximum number of pending requests for bodies, without those that other peers have taken over.
     public var maxBodyRequests = 16
     /// The maximum number of blocks per import.
     public var maxImportBlocks = 64
@@ -31,7 +31,7 @@ public struct DownloadLimits: Sendable, Hashable {
     /// for 115 KB at 1 Mbit/s. It doubles with each consecutive failure of the peer, so that slow links get their turn,
     /// but only after peers with fewer failures.
     public var headersPatience: Duration = .milliseconds(1_500)
-    /// How long the queue may wait for one body before another peer is asked for it too: enough for 2 MiB, the limit of
+    /// The least time for which a request for bodies is awaited before another peer is asked for it too: enough for 2 MiB, the limit of
     /// a response, at 8 Mbit/s.
     public var bodiesPatience: Duration = .seconds(2)
     /// The timeout of a request for bodies.

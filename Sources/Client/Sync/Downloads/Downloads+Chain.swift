@@ -29,6 +29,7 @@ extension Downloads {
         facts.state = state.planned ?? facts.state
         facts.pivot = state.pivot?.block.number
         facts.downloadedEntries = state.progress.map { $0.accounts + $0.slots } ?? 0
+        facts.timeoutScale = timeoutScale
         facts.hasStatePeers = scheduler.hasStatePeers
         facts.isStateOffered = inquiry.isOffered
     }

@@ -6,6 +6,8 @@ package import Storage
 extension Downloads {
     /// The time between two disconnections for the sake of snap/1.
     private static let downgradeInterval: Duration = .seconds(10)
+    /// How long such a peer may take to reconnect.
+    private static let returnTime: Duration = .seconds(120)
 
     /// Whether any peer shares `snap`, and no state is being downloaded.
     package var couldDownloadState: Bool { !state.isActive && scheduler.hasStatePeers }
@@ -53,18 +55,21 @@ extension Downloads {
 
     // MARK: Trie nodes
 
-    /// The capability that new connections must not agree on: snap/2, while healing needs the trie nodes of snap/1.
-    package var withheldCapability: CapabilityName? { state.needsTrieNodes ? SnapSessions.name : nil }
+    /// The capability that new connections must not agree on: snap/2, while a peer that was disconnected for the sake of snap/1
+    /// may come back.
+    package func withheldCapability(now: Instant) -> CapabilityName? {
+        state.needsTrieNodes && now < nextDowngradeAt + Self.returnTime ? SnapSessions.name : nil
+    }
 
-    /// A peer that would serve trie nodes after a reconnection; nil if they aren't needed, or another peer serves them.
+    /// A peer that would serve trie nodes after a reconnection; nil if they aren't needed, or another peer serves them well.
+    /// Outbound peers come first, because they can be dialed again.
     private var downgradeCandidate: Peer? {
         guard state.needsTrieNodes else { return nil }
-        let peers = scheduler.peers.values.compactMap(\.snap)
-        guard !peers.contains(where: { $0.hasTrieNodes && scheduler.mayServeState($0.connection) }) else { return nil }
+        let records = scheduler.peers.values
+        guard !records.contains(where: { $0.snap?.hasTrieNodes == true && $0[.state].isPrompt }) else { return nil }
         let older = CapabilityName("snap", version: 1)
-        return peers.filter { !$0.hasTrieNodes && $0.traits.offered.contains(older) }.min {
-            $0.connection < $1.connection
-        }
+        return records.compactMap(\.snap).filter { !$0.hasTrieNodes && $0.traits.offered.contains(older) }
+            .min { ($0.isInbound ? 1 : 0, $0.connection) < ($1.isInbound ? 1 : 0, $1.connection) }
     }
 
     var downgradeDeadline: Instant? { downgradeCandidate.map { _ in nextDowngradeAt } }

@@ -12,6 +12,7 @@ package struct Downloads: Sendable {
     /// The kinds of the `RecordDownloader`s. Receipts and access lists are idle on a chain that the node executes.
     static let recordKinds: [DownloadKind] = DownloadKind.allCases.filter { $0.records != nil }
 
+    let timeoutScale: Int
     var scheduler = DownloadScheduler()
     var pivots = PivotChoice()
     /// When the next peer may be disconnected for the sake of snap/1.
@@ -23,7 +24,9 @@ package struct Downloads: Sendable {
     private var stateDownloader = StateDownloader()
     private var stateInquiry = StateInquiry()
 
-    package init(blocks: BlockDownloader, headers: TrustedHeaders) {
+    /// - Parameter blocks: its limits for requests are replaced by the standard ones, which follow each peer's timeout scale.
+    package init(blocks: BlockDownloader, headers: TrustedHeaders, timeoutScale: Int = 1) {
+        self.timeoutScale = timeoutScale
         blockDownloader = blocks
         headerDownloader = headers
         recordDownloaders = Self.recordKinds.compactMap { kind in

@@ -27,6 +27,8 @@ package struct SyncFacts: Sendable {
     package var mayDownloadState: Bool = false
     /// Whether the node keeps all states, which a state download would delete.
     package var isArchive: Bool = false
+    /// `NodeConfiguration.timeoutScale`.
+    var timeoutScale: Int = 1
     /// The oldest block whose history is wanted.
     package var historyFloor: UInt64 = 0
 
@@ -103,14 +105,14 @@ package struct SyncFacts: Sendable {
     /// Whether the head or the state needs the bandwidth of history backfill.
     var pausesHistory: Bool { cursor(of: .state) != nil || isCatchingUp }
 
-    /// How long a state download may wait for peers before the node executes the chain from genesis instead; nil if it can't,
-    /// or isn't waiting for them. The wait is a low estimate of what the change costs, so that it never costs much more.
+    /// How long a state download may go without progress before the node executes the chain instead; nil if it can't, or
+    /// peers can't be asked yet. The wait is a low estimate of what the change costs, so that it never costs much more.
     var statePatience: Duration? {
-        guard case .downloading(_, let obstacle) = state, obstacle != .localWork, pivot != nil, !isCatchingUp,
-            isExecuting, keepsBodies, max(historyFloor, historyStart) <= 1, oldestOffered != nil
+        guard pivot != nil, !isCatchingUp, isExecuting, keepsBodies, max(historyFloor, historyStart) <= 1,
+            oldestOffered != nil
         else { return nil }
-        let cost = Double(head) * 10e-3 + Double(downloadedEntries) * 20e-6
-        return .seconds(15) + (mayDownloadState ? .seconds(min(cost, 1e6)) : .zero)
+        let cost = (mayDownloadState ? Double(head) * 10e-3 : 0) + Double(downloadedEntries) * 20e-6
+        return .seconds(15) * timeoutScale + .seconds(min(cost, 1e6))
     }
 
     /// Whether a state is being downloaded, or would be if a peer served one.

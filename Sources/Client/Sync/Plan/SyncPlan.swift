@@ -14,7 +14,7 @@ package struct SyncPlan: Hashable, Sendable {
         /// Download a state. With `keepsState`, the stored state is healed in place, so
         /// only the differences are downloaded.
         case download(keepsState: Bool)
-        /// Give up the download, and execute the stored blocks from genesis.
+        /// Give up the download, and execute the stored blocks.
         case abandon
     }
 

@@ -52,6 +52,7 @@ struct DownloadPolicy: Sendable {
     var patience: Duration = .seconds(2)
     /// The pause after a first failure, counted from the request. It doubles with each further one.
     var backOff: Duration = .milliseconds(250)
+    var maxBackOff: Duration = .seconds(30)
     var maxPerPeer: Int = 1
     /// How many more a peer gets if even the largest requests don't keep its link busy.
     var extraPerFastPeer: Int = 0
@@ -69,6 +70,7 @@ struct DownloadPolicy: Sendable {
             timeout = limits.bodiesTimeout
             patience = limits.bodiesPatience
             backOff = limits.backOff
+            maxBackOff = limits.maxBackOff
             maxCount = limits.maxBodyRequests
         case .trustedHeaders:
             size = RequestSize(16...512, first: 192)

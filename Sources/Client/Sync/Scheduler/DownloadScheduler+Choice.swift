@@ -63,10 +63,14 @@ extension DownloadScheduler {
     /// When a free peer may take a request over: once it would have delivered the work twice itself, and after the patience.
     private func lateTime(of request: DownloadRequest, for offer: DownloadOffer, _ now: Instant) -> Instant? {
         guard request.kind == offer.kind, !request.isReleased, request.peer.connection != offer.peer.connection,
-            let own = peers[offer.peer.connection]?[offer.kind].requestTime
+            let own = peers[offer.peer.connection]?[offer.kind],
+            let holder = peers[request.peer.connection]?[offer.kind]
         else { return nil }
         let since = request.waitingSince
-        let late = since + max(request.peer.scaled(lanes[offer.kind.rawValue].policy.patience), own * 2)
+        let patience = request.peer.scaled(lanes[offer.kind.rawValue].policy.patience)
+        let late = since + max(patience, own.requestTime * 2)
+        // A full link would have slowed both peers.
+        if request.arrivingCopies == 0, holder.slowest.latency > own.slowest.latency * 2 + patience { return late }
         let transfer = transferEnd(of: request.peer.connection, since: since, copies: request.arrivingCopies, now: now)
         return max(late, transfer ?? late)
     }

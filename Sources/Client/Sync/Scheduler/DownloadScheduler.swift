@@ -125,7 +125,7 @@ struct DownloadScheduler: Sendable {
 
     /// Records which peers are sending a large message (`HostContext.transfers`), and postpones timeouts.
     ///
-    /// A request doesn't time out while its peer is sending; other peers take it over instead. A silent peer is excused for a
+    /// A request times out late while its peer is sending; other peers take it over sooner. A silent peer is excused for a
     /// while, because the other transfers may saturate this node's link.
     mutating func transfersProgressed(_ transfers: [ConnectionID: Instant]) {
         guard let latest = transfers.values.max() else { return }
@@ -134,7 +134,9 @@ struct DownloadScheduler: Sendable {
         for index in pending.indices where pending[index].kind != .headPoll {
             let request = pending[index]
             let silentSince = max(request.sentAt, peers[request.peer.connection]?.arrivingUntil ?? request.sentAt)
-            let limit = silentSince + request.timeout * TransferProgress.maxSilenceFactor
+            let limit = min(
+                silentSince + request.timeout * TransferProgress.maxSilenceFactor,
+                request.sentAt + request.peer.scaled(Self.transferAllowance(copies: 1)))
             pending[index].timeoutAt = max(request.timeoutAt, min(latest + TransferProgress.grace, limit))
         }
     }
@@ -207,13 +209,13 @@ struct DownloadScheduler: Sendable {
 
     /// Records the result of checking a response.
     mutating func finish(_ request: DownloadRequest, _ outcome: DownloadOutcome) {
-        let backOff = lanes[request.kind.rawValue].policy.backOff
-        peers[request.peer.connection]?[request.kind].record(outcome, of: request, backOff: backOff)
+        let policy = lanes[request.kind.rawValue].policy
+        peers[request.peer.connection]?[request.kind].record(outcome, of: request, policy)
     }
 
     /// Pauses a peer whose earlier response has turned out to be invalid.
     mutating func pause(_ peer: Peer, for kind: DownloadKind, now: Instant) {
-        peers[peer.connection]?[kind].fail(.invalid, askedAt: now, backOff: lanes[kind.rawValue].policy.backOff)
+        peers[peer.connection]?[kind].fail(.invalid, askedAt: now, lanes[kind.rawValue].policy)
     }
 
     /// Ends the requests that have timed out.

@@ -2,7 +2,8 @@ import SansIO
 
 /// How one peer serves one kind of request.
 struct PeerPerformance: Sendable {
-    private static let maxBackOff: Duration = .seconds(30)
+    /// How long its slowest request is remembered.
+    private static let memory: Duration = .seconds(300)
     /// A peer that needs this long for a whole request is failing.
     private static let failingTime: Duration = .seconds(8)
     private static let fastTime: Duration = .milliseconds(400)
@@ -15,6 +16,8 @@ struct PeerPerformance: Sendable {
     /// How long it takes to deliver a whole request; zero before its first response. It rises at once and falls slowly, so
     /// a peer that sends a little at a time can't look fast.
     private(set) var requestTime: Duration = .zero
+    /// The longest latency of the last minutes.
+    private(set) var slowest: (latency: Duration, at: Instant) = (.zero, Instant(nanoseconds: 0))
     /// The number of failures since its last useful response.
     private(set) var failures: Int = 0
     private(set) var pause: (until: Instant, reason: DownloadFailure)?
@@ -39,6 +42,9 @@ struct PeerPerformance: Sendable {
         let isFast = size.isLargest && requestTime < Self.fastTime
         return pendingCount < policy.maxPerPeer + (isFast ? policy.extraPerFastPeer : 0)
     }
+
+    /// Whether it has delivered its latest requests within a second.
+    var isPrompt: Bool { failures == 0 && bytes > 0 && requestTime <= .seconds(1) }
 
     var isUntried: Bool { askedAt.nanoseconds == .min }
 
@@ -65,25 +71,28 @@ struct PeerPerformance: Sendable {
 
     mutating func answeredAfterTimeout() { timeoutFactor = min(2 * timeoutFactor, Self.maxTimeoutFactor) }
 
-    mutating func record(_ outcome: DownloadOutcome, of request: DownloadRequest, backOff: Duration) {
+    mutating func record(_ outcome: DownloadOutcome, of request: DownloadRequest, _ policy: DownloadPolicy) {
+        if request.latency > slowest.latency || request.sentAt > slowest.at + Self.memory {
+            slowest = (request.latency, request.sentAt)
+        }
         switch outcome {
         case .delivered(let count, let share):
             bytes += Double(count)
             measure(.seconds(min(request.latency.inSeconds / max(share, 1e-6), 3_600)))
-            resume()
+            if pause?.reason != .invalid || !isPaused(now: request.sentAt) { resume() }
         case .surplus: measure(request.latency)
         case .failed(let reason):
             if reason == .timeout {
                 size.timedOut()
                 measure(request.timeout)
             }
-            fail(reason, askedAt: request.sentAt, backOff: backOff)
+            fail(reason, askedAt: request.sentAt, policy)
         }
     }
 
-    mutating func fail(_ reason: DownloadFailure, askedAt: Instant, backOff: Duration) {
-        let limit = max(backOff, Self.maxBackOff)
-        pause = (askedAt + (reason == .invalid ? limit : min(backOff * (1 << min(failures, 8)), limit)), reason)
+    mutating func fail(_ reason: DownloadFailure, askedAt: Instant, _ policy: DownloadPolicy) {
+        let limit = policy.maxBackOff
+        pause = (askedAt + (reason == .invalid ? limit : min(policy.backOff * (1 << min(failures, 8)), limit)), reason)
         failures += 1
     }
 

@@ -34,7 +34,13 @@ struct HeadPoll: Sendable {
     mutating func add(_ hashes: [Hash32], round: UInt64) -> Hash32? {
         guard round == self.round, responses.count < asked else { return nil }
         responses.append(hashes)
-        guard responses.count == asked else { return nil }
+        return responses.count == asked ? winner : nil
+    }
+
+    /// The result of a round that still waits for peers; they count as having no block.
+    var unfinishedWinner: Hash32? { responses.count < asked ? winner : nil }
+
+    private var winner: Hash32? {
         for index in (1..<Int(Self.headersPerPeer)).reversed() {
             var votes: [Hash32: Int] = [:]
             for hashes in responses where index < hashes.count { votes[hashes[index], default: 0] += 1 }
@@ -49,6 +55,8 @@ extension TrustedHeaders {
         guard followsPeers, poll.next <= now, hasPeers else { return }
         var chosen = scheduler.peers.values.compactMap(\.eth).sorted { $0.connection < $1.connection }
         while chosen.count > HeadPoll.maxPeers { chosen.remove(at: Int(random.next() % UInt64(chosen.count))) }
+        let winner = poll.unfinishedWinner
+        defer { if let winner { trust(winner, now: now) } }
         poll.begin(asking: chosen.count, now: now)
         // The claims may be outdated, but by no more than half of the requested range.
         let claims = scheduler.peers.values.compactMap(\.latest).sorted()

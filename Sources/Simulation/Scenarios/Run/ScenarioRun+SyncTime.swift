@@ -2,10 +2,11 @@ import DevP2P
 import EthCrypto
 import EthNode
 import NodeCore
+import Primitives
 import Simulator
 import Storage
 
-/// When a newcomer first had an honest peer, and when it first had the state of the head, in seconds since the start.
+/// When a newcomer first had an honest peer, and when it first had the state of the head and all receipts, in seconds since the start.
 struct SyncTime {
     var connectedAt: Double?
     var syncedAt: Double?
@@ -44,9 +45,16 @@ extension ScenarioRun {
             syncTime.connectedAt = elapsed
         }
         guard let block = node.chain.snapshot.stateBlock, block <= highest, block + 2 >= highest,
-            block == node.chain.status.head.number
+            block == node.chain.status.head.number, hasReceipts(node, upTo: block)
         else { return }
         syncTime.syncedAt = elapsed
+    }
+
+    private func hasReceipts(_ node: SimulatedNode, upTo last: UInt64) -> Bool {
+        let chain = ChainStore(node.store)
+        return stride(from: 1, through: last, by: 1).allSatisfy { number in
+            (try? chain.canonicalHash(number).flatMap { try chain.receipts($0) }) != nil
+        }
     }
 
     /// Runs the seed again without the faulty peers if the result may depend on it, and returns the verdict.
@@ -54,13 +62,14 @@ extension ScenarioRun {
         guard obstacles?.roles.isEmpty == false, scenario.faults.isEmpty else { return nil }
         let seconds = syncTime.seconds(now: elapsed)
         var alone = 0.0
-        var found = "\(Text.short(seconds)) s"
+        var found = syncTime.connectedAt == nil ? "no honest peer was needed" : "\(Text.short(seconds)) s"
         if seconds > Self.allowance {
             let run = try ScenarioRun(scenario, seed: seed, crypto: simulation.crypto)
             run.isForComparison = true
             try run.run()
-            alone = run.syncTime.seconds(now: run.elapsed)
-            found += ", and \(Text.short(alone)) s without them"
+            // A sync that doesn't end even alone excuses nothing.
+            if run.syncTime.syncedAt != nil { alone = run.syncTime.seconds(now: run.elapsed) }
+            found += ", and \(run.syncTime.syncedAt == nil ? "no end" : Text.short(alone) + " s") without them"
         }
         let limit = 2 * alone + Self.allowance
         return Verdict(

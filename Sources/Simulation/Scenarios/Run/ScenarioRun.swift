@@ -189,6 +189,9 @@ public final class ScenarioRun {
         node.outage = obstacles.outage
         if let seconds = obstacles.outageSeconds { agenda.add(.endOutage(node.index), at: elapsed + seconds) }
         if let rate = obstacles.bandwidth { simulation.setLink(of: node, upload: rate, download: rate) }
+        if let index = obstacles.throttled, index < simulation.nodes.count {
+            simulation.setLink(of: simulation.nodes[index], upload: 2_000, download: 1e6)
+        }
         separateNewcomers(areHonestAway: obstacles.honestAbsence > 0)
         if obstacles.honestAbsence > 0 { agenda.add(.endAbsence, at: elapsed + obstacles.honestAbsence) }
     }

@@ -20,6 +20,8 @@ struct SyncObstacles {
     let servesState: Bool
     /// The faulty nodes whose behaviour has no `Scenario.Adversary.Kind`.
     private(set) var servers: [Int: UnreliableServer] = [:]
+    /// A faulty node that sends 2 kB/s once a newcomer has started.
+    private(set) var throttled: Int?
     /// The faulty nodes.
     private(set) var roles: [(Int, Scenario.Adversary)] = []
 
@@ -48,6 +50,7 @@ struct SyncObstacles {
             }
             if let kind { roles.append((node, Scenario.Adversary(kind: kind, share: 0, at: 0, ranges: nil))) }
         }
+        throttled = random.one(of: nil, nil, servers.keys.min())
     }
 
     /// Returns the behaviour of an honest node that imitates a client, or none.
@@ -67,6 +70,7 @@ struct SyncObstacles {
             maxItems.map { "response limit \($0)" }, bandwidth.map { "\(Int($0) / 1_000) kB/s" },
             honestDelay > 0 ? "honest peers take \(Int(honestDelay)) s" : nil,
             honestAbsence > 0 ? "honest peers come after \(Int(honestAbsence)) s" : nil,
+            throttled.map { _ in "one peer sends 2 kB/s" },
             servesState ? nil : "honest peers serve no state",
         ]
         let peers = roles.map { servers[$0.0]?.description ?? "\($0.1.kind.rawValue) peer" }

@@ -40,7 +40,7 @@ package struct UnreliableServer: Behaviour, CustomStringConvertible {
 
     /// Draws the fault, and how many requests are served first.
     package init(_ requests: Requests, random: inout NodeRandom) {
-        let faults: [Fault] = [.hangs, .hangs, .leaves, .trickles(300), .trickles(1_400), .trickles(4_000)]
+        let faults: [Fault] = [.hangs, .hangs, .leaves] + [300, 1_400, 4_000, 12_000].map(Fault.trickles)
         fault = faults.randomElement(using: &random) ?? .hangs
         self.requests = requests
         goodCount = [0, 1, 2, 3, 5, 15].randomElement(using: &random) ?? 0

@@ -24,10 +24,10 @@ import Testing
         return bench.wait(.seconds(1))
     }
 
-    @Test func anArrivingResponseNeverTimesOut() throws {
+    @Test func anArrivingResponseIsAwaitedForMinutes() throws {
         let bench = try fetching()
         _ = bench.leave(.numbered(2))
-        #expect((1...1_000).flatMap { _ in second(bench, arriving: [1]) } == [])
+        #expect((1...250).flatMap { _ in second(bench, arriving: [1]) } == [])
         try #require(bench.answer() == ["decode 7 bodies"])
         #expect(bench.work() == ["import 1...8"])
     }
@@ -46,7 +46,7 @@ import Testing
             }
             copies += actions.filter { $0.hasPrefix("bodies") }.map { _ in number }
         }
-        #expect(copies == [16, 272])
+        #expect(copies.prefix(2) == [16, 256])
     }
 
     @Test func bodiesOutliveTheirSession() throws {

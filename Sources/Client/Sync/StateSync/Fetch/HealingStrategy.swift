@@ -96,7 +96,8 @@ struct HealingStrategy: Sendable {
             guard !peers.isEmpty else { return .wait }
             let start: Instant = stuckSince ?? now
             stuckSince = start
-            return now - start < Self.patience ? .wait : .restart(reason)
+            needsTrieNodes = now - start < Self.patience
+            return needsTrieNodes ? .wait : .restart(reason)
         }
     }
 }

@@ -205,8 +205,9 @@ public struct StateDownloader: Sendable {
     public mutating func taskCompleted(_ result: StateTask.Result, now: Instant) {
         switch result.outcome {
         case .opened(let missing, let progress, let isBuilt):
-            // Each pivot move writes the differences found so far, and reopens the download. Only applied lists are progress.
-            if progress.since != since { steps.advance() }
+            // Each pivot move writes the differences found so far, and reopens the download. That isn't progress.
+            if case .building = phase { steps.advance() }
+            if self.progress == nil || progress.since != since { steps.advance() }
             self.progress = progress
             since = progress.since
             (accountCoverage, parts, changes, missingSlots) = (1, StateParts(), StateChanges(), SlotEstimate())
