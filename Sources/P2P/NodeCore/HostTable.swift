@@ -32,7 +32,7 @@ struct HostTable: Sendable {
     /// The requests between capabilities and nodes over discv5.
     var talks = TalkTable()
     /// The `HostProgress.withheld` of each host. Only a chain sets it.
-    var withheld: [HostID: CapabilityName] = [:]
+    private var withheld: [HostID: CapabilityName] = [:]
 
     /// Consecutive messages for one host, which `deliverMessages` passes to it together.
     private var inbox: Deque<HostCall> = []
@@ -45,6 +45,12 @@ struct HostTable: Sendable {
         if configuration.reach != nil { reach = CapabilityHost(ReachCapability()) }
         gate = configuration.admission.map { CapabilityHost(AdmissionGate($0)) }
         assignIndices()
+    }
+
+    /// Sets the capability that a host withholds, and returns the one that new connections leave out.
+    mutating func withhold(_ name: CapabilityName?, for host: HostID) -> CapabilityName? {
+        withheld[host] = name
+        return withheld.values.min()
     }
 
     func hello(clientID: String, listenPort: UInt16) -> LocalHello {

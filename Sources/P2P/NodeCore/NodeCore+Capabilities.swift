@@ -93,7 +93,7 @@ extension NodeCore {
             if let peer = connections[id]?.peer { addUnverified(contacts, from: peer) }
         case .progress(let progress):
             peers.setProgress(progress, now: now)
-            hosts.withheld[host] = progress.withheld
+            withheldCapability = hosts.withhold(progress.withheld, for: host)
         case .clockDifference(let id, let difference): recordClockDifference(difference, of: id)
         case .reply(let reply): append(.reply(reply))
         case .event(let event): handle(event, of: host)

@@ -32,6 +32,8 @@ public struct NodeCore: Sendable {
     var connections: [ConnectionID: Connection] = [:]
     /// `HostContext.transfers`.
     var transfers: [ConnectionID: Instant] = [:]
+    /// `localHello.withheld`. It is stored, because a driver reads it after each input.
+    package internal(set) var withheldCapability: CapabilityName?
     var dialedCount: UInt64 = 0
     /// `HostContext.violations`, until their offences are handled.
     var violations: [OffenceDetail] = []

@@ -330,11 +330,8 @@ struct RecordDownloaderTests {
 
     @Test func accessListsAreBackfilledInTheWindowAndAgainAfterAStateDownload() throws {
         let records = try Records((1...400).map { _ in [] })
-        let chain = TestChain(length: 0)
         var backfill = Backfill()
-        var downloads = Downloads(
-            blocks: BlockDownloader(genesis: .zero, head: chain.head(0), random: NodeRandom(seed: 1)),
-            headers: TrustedHeaders(TrustedChain(), followsPeers: false, random: NodeRandom(seed: 1)))
+        var downloads = Downloads.idle
         func stored(head: UInt64, floor: UInt64) throws -> [UInt64] {
             _ = backfill.updateLists(head: head, floor: floor, &downloads, now: now)
             #expect(runUntilIdle(&downloads[.oldAccessLists], records).isEmpty)

@@ -41,6 +41,14 @@ struct ConnectionTests {
         #expect(pair.initiatorEvents.messages == [ReceivedMessage(capability: 0, id: 3, payload: [9])])
     }
 
+    @Test func aWithheldVersionIsNotSharedAndOthersKeepTheirIndices() {
+        let (old, new) = (Fixture.descriptor("snap", 1, 8), Fixture.descriptor("snap", 2, 10))
+        var pair = ConnectionPair(Fixture.hello([new, old]).withholding(new.name), Fixture.hello([new, old]))
+        pair.settle()
+        #expect(pair.initiatorEvents.ready?.shared == [1])
+        #expect(pair.recipientEvents.ready?.shared == [1])
+    }
+
     @Test("each end has its own indices for the shared capabilities")
     func indices() throws {
         let eth68 = Fixture.descriptor("eth", 68, 17)

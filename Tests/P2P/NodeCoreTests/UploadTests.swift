@@ -125,17 +125,33 @@ struct UploadTests {
         #expect(upload.release(now: start + .seconds(2)) == .serve(request(10, of: 2, at: start), bytes: 10))
     }
 
-    @Test("an indivisible response is delayed, while others are shortened or emptied")
-    func indivisible() throws {
+    @Test func aRequestThatWaitsForAnIndivisibleResponseIsServedNext() throws {
         var upload = try upload()
         let whole = request(8 * rate, of: 1, at: start, isIndivisible: true)
         #expect(upload.schedule(whole, now: start) == .serve(whole, bytes: 8 * rate))
         upload.finish(8 * rate, now: start)
         _ = upload.admit(message(8 * rate, .serving), to: peer, now: start)
-        for entry in [whole, request(10, of: 1, at: start)] { _ = upload.schedule(entry, now: start) }
-        #expect(upload.release(now: start + .seconds(4)) == .serve(whole, bytes: 0), "the second request has expired")
-        #expect(upload.deadline == start + .seconds(8))
-        #expect(upload.release(now: start + .seconds(8)) == .serve(whole, bytes: 8 * rate))
+        let small = request(10, of: 2, at: start)
+        for entry in [whole, small] { _ = upload.schedule(entry, now: start) }
+        #expect(upload.release(now: start + .seconds(4)) == nil)
+        #expect(upload.release(now: start + .seconds(8)) == .serve(small, bytes: 10))
+        #expect(upload.release(now: start + .seconds(9)) == .serve(whole, bytes: 8 * rate))
+    }
+
+    @Test func aDeadlineWithTwoLimitsReleasesItsRequest() throws {
+        let daily = try #require(UploadLimit(bytesPerDay: Int64(rate) * 4_800))
+        var upload = Upload([try #require(UploadLimit(bytesPerSecond: Int64(rate))), daily], now: start)
+        _ = upload.admit(message(16, .serving), to: peer, now: start)
+        var now = start
+        for _ in 0..<200 {
+            let whole = request(8 * rate, of: 1, at: now, isIndivisible: true)
+            if upload.schedule(whole, now: now) == nil {
+                now = max(now, try #require(upload.deadline))
+                #expect(upload.release(now: now) == .serve(whole, bytes: 8 * rate))
+            }
+            upload.finish(8 * rate, now: now)
+            _ = upload.admit(message(8 * rate, .serving), to: peer, now: now)
+        }
     }
 
     @Test("among peers with equal service time, the smallest request comes first")

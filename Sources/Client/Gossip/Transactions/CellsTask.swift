@@ -12,6 +12,17 @@ public struct CellsTask: Sendable {
     let transactions: [PooledTransaction]
     let cells: CellMask
 
+    /// Keeps the transactions up to the one with which `maxExtendedBlobs` are reached, if the cells need the erasure code.
+    init(requestID: UInt64, transactions: [PooledTransaction], cells: CellMask) {
+        var blobs = 0
+        self.requestID = requestID
+        self.cells = cells
+        self.transactions = transactions.prefix { transaction in
+            defer { blobs += transaction.sidecar?.blobs.count ?? 0 }
+            return cells.isSubset(of: .data) || blobs < Self.maxExtendedBlobs
+        }
+    }
+
     /// The maximum size of the response, in bytes.
     public var bytes: Int {
         let blobs = transactions.reduce(0) { $0 + ($1.sidecar?.blobs.count ?? 0) }
@@ -19,7 +30,7 @@ public struct CellsTask: Sendable {
     }
 
     /// The response. The cells of the first blob come first, as in go-ethereum. Transactions whose cells can't be computed are
-    /// left out. The response ends after the transaction with which 32 blobs have been erasure-coded.
+    /// left out.
     ///
     /// - Parameters:
     ///   - verifier: computes cells; nil only if there are no transactions.
@@ -27,11 +38,9 @@ public struct CellsTask: Sendable {
     public func answer(verifier: (any BlobVerifier)?, maxBytes: Int) -> EthMessage {
         var response: (hashes: [Hash32], groups: [[ArraySlice<UInt8>]]) = ([], [])
         var count = 0
-        var extendedBlobs = 0
         let limit = min(EthLimits.maxCells, maxBytes / BlobSidecar.bytesPerCell)
-        for transaction in transactions where count < limit && extendedBlobs < Self.maxExtendedBlobs {
+        for transaction in transactions where count < limit {
             let blobs = transaction.sidecar?.blobs ?? []
-            if !cells.isSubset(of: .data) { extendedBlobs += blobs.count }
             guard let group = try? group(of: blobs, verifier), !group.isEmpty else { continue }
             response.hashes.append(transaction.hash)
             response.groups.append(group)

@@ -7,7 +7,7 @@ import SansIO
 struct LocalNode: Sendable {
     private var signed: LocalNodeRecord
     private(set) var endpoint: LocalEndpoint
-    private var voters: BoundedMap<NodeID, Bool> = .init(capacity: 1024)
+    private var voters: BoundedMap<IPAddress, Bool> = .init(capacity: 1024)
     /// The difference between this node's time and Unix time.
     var wall = WallClock()
     /// The families of addresses that this machine can reach.
@@ -38,8 +38,10 @@ struct LocalNode: Sendable {
         endpoint = changed
     }
 
-    /// Lets a node vote on this node's endpoint, because it was relayed or is an entry point.
-    mutating func addVoter(_ id: NodeID) { voters[id] = true }
+    /// Lets a host vote on this node's endpoint, because it is an entry point, or a voter has relayed it.
+    mutating func addVoter(_ host: IPAddress) { voters[host] = true }
+
+    func isVoter(_ host: IPAddress) -> Bool { voters[host] != nil }
 
     /// Handles a node's statement of our endpoint, and returns the change of the advertised endpoint, if any.
     ///
@@ -49,7 +51,7 @@ struct LocalNode: Sendable {
         _ stated: Endpoint, by contact: NodeContact, isInbound: Bool, now: Instant
     ) -> DiscoveryEffect? {
         let former = endpoint.endpoint(isV4: stated.ip.isV4)
-        let isVote = !isInbound && voters[contact.id] != nil
+        let isVote = !isInbound && isVoter(contact.ip)
         guard endpoint.stated(stated, by: contact.ip, isVote: isVote, now: now) else { return nil }
         let endpoint = endpoint
         // Fails only if the owner's entries leave no room for an address in the record, which then stays unchanged.

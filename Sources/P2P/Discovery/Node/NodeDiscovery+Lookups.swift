@@ -30,7 +30,7 @@ extension NodeDiscovery {
 
     private mutating func startFromEntryPoints(_ now: Instant) {
         for contact in lookups.entryPoints {
-            local.addVoter(contact.id)
+            local.addVoter(contact.ip)
             table.add(contact, from: .found, by: versions, now: now, random: &random)
             let entry = table[contact.id]
             for version in versions.all {
@@ -59,9 +59,11 @@ extension NodeDiscovery {
         _ contacts: [NodeContact], from relay: IPAddress, by version: DiscoveryVersion, now: Instant
     ) {
         var merged: [NodeContact] = []
+        // A bootnode has only strangers to learn from.
+        let isVouched = local.isVoter(relay) || lookups.entryPoints.isEmpty
         for contact in contacts where contact.id != id && local.accepts(contact, from: relay) {
             table.add(contact, from: .found, by: DiscoveryVersions(version), now: now, random: &random)
-            local.addVoter(contact.id)
+            if isVouched { local.addVoter(contact.ip) }
             if contact.id == lookups.searchedID { lookups.searches.record(contact) }
             // What is known first-hand takes precedence over what a third party says.
             let entry = table[contact.id]

@@ -11,11 +11,6 @@ struct ServingQueue: Sendable {
     struct Entry: Sendable {
         let job: ServingJob
         let host: HostID
-
-        /// When the request gets an empty response. Most clients time out after five seconds or more; with an empty
-        /// response they can retry with another peer sooner. An indivisible response is delayed for as long as
-        /// go-ethereum may wait for it.
-        var expiry: Instant { job.since + .seconds(job.isIndivisible ? 60 : 4) }
     }
 
     /// The maximum number of requests per peer. Most capabilities send one at a time here, and queue the others
@@ -46,12 +41,23 @@ struct ServingQueue: Sendable {
     private var lastSequence: UInt64 = 0
     private(set) var count = 0
 
+    /// When the upload budget has recovered from the last response that exceeded a burst.
+    var blockedUntil: Instant = .init(nanoseconds: .min)
+
     var isEmpty: Bool { waiting.isEmpty }
+
+    /// When a request gets an empty response. Most clients time out after five seconds or more; with an empty response they can
+    /// retry with another peer sooner. An indivisible response has no such substitute. The wait for another peer's doesn't
+    /// count, or that peer could starve all others.
+    private func expiry(of entry: Entry) -> Instant {
+        let latest = entry.job.since + .seconds(60)
+        return entry.job.isIndivisible ? latest : min(max(entry.job.since, blockedUntil) + .seconds(4), latest)
+    }
 
     /// The earliest expiry of a request.
     ///
     /// - Complexity: O(requests).
-    var nextExpiry: Instant? { waiting.values.lazy.joined().map(\.expiry).min() }
+    var nextExpiry: Instant? { waiting.values.lazy.joined().map(expiry).min() }
 
     /// The next request to serve. Among peers with equal service time, such as new ones, the smallest request wins.
     ///
@@ -102,7 +108,9 @@ struct ServingQueue: Sendable {
     /// Removes and returns a request that has expired.
     mutating func popExpired(now: Instant) -> Entry? {
         for peer in waiting.keys.sorted() {
-            if let index = waiting[peer]?.firstIndex(where: { $0.expiry <= now }) { return remove(at: index, of: peer) }
+            if let index = waiting[peer]?.firstIndex(where: { expiry(of: $0) <= now }) {
+                return remove(at: index, of: peer)
+            }
         }
         return nil
     }

@@ -139,7 +139,7 @@ struct Upload: Sendable {
         let relay = backlog.nextBytes.flatMap { budget.sendTime(for: $0, .relay) }
         guard !requests.isEmpty else { return .earliest(relay, bulk.deadline(budget)) }
         let response = nextRequest.map { next in
-            max(next.at, budget.sendTime(for: min(next.entry.job.bytes, budget.maxResponseBytes), .serving) ?? next.at)
+            max(next.at, budget.sendTime(for: reservation(for: next.entry.job), .serving) ?? next.at)
         }
         return .earliest(relay, response, requests.nextExpiry)
     }
@@ -166,12 +166,19 @@ struct Upload: Sendable {
         requests.remove(connection)
     }
 
+    /// More than a burst is admitted when the budget is full, and delays later responses.
+    private func reservation(for job: ServingJob) -> Int {
+        job.isIndivisible ? job.bytes : min(job.bytes, budget.maxResponseBytes)
+    }
+
     /// Reserves the bytes for a response; nil if it must wait.
     private mutating func reserve(for job: ServingJob, now: Instant) -> Int? {
-        // More than a burst is admitted when the budget is full, and delays later responses.
-        let bytes = job.isIndivisible ? job.bytes : min(job.bytes, budget.maxResponseBytes)
+        let bytes = reservation(for: job)
         guard budget.admits(bytes, .serving, now: now) else { return nil }
         budget.charge(bytes, .serving, now: now)
+        if bytes > budget.maxResponseBytes, let end = budget.sendTime(for: budget.maxResponseBytes, .serving) {
+            requests.blockedUntil = end
+        }
         if bytes < job.bytes { counters.heldBack.answersLimited &+= 1 }
         return bytes
     }

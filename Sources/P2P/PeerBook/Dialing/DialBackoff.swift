@@ -11,6 +11,8 @@ import SansIO
 struct DialBackoff: Sendable {
     private struct Entry: Sendable {
         var failures: Int
+        /// Those of `failures` that were followed by a quick redial. They don't lengthen the backoff.
+        var quickFailures: Int
         var readyAt: Instant
         /// The unreachable endpoint; nil if the node was reached, in which case the backoff applies to all its
         /// endpoints.
@@ -50,16 +52,18 @@ struct DialBackoff: Sendable {
     ) -> Instant {
         let (first, limit) = failure.delay(isLAN: endpoint.ip.isLAN)
         let earlier = entries[id].map { $0.applies(to: endpoint) || wasReached ? $0.failures : 0 } ?? 0
-        let quick = failure.mayBeLocalOutage ? quickRedials.count : 0
-        let doubled = first * (1 << min(max(0, earlier - quick), 20))
+        let quick = min(earlier, entries[id]?.quickFailures ?? 0)
+        let isQuick = failure.mayBeLocalOutage && quick < quickRedials.count
+        let doubled = first * (1 << min(earlier - quick, 20))
         let delay = min(doubled, limit, failure.isTransient ? maxDelay ?? limit : limit)
         // Jitter keeps nodes that failed together from being redialed together.
         var readyAt = now + delay + random.duration(below: delay / 8)
-        if earlier < quick { readyAt = min(readyAt, now + quickRedials.delay) }
+        if isQuick { readyAt = min(readyAt, now + quickRedials.delay) }
         set(
             id,
             Entry(
-                failures: earlier + 1, readyAt: readyAt, endpoint: wasReached ? nil : endpoint, failure: failure,
+                failures: earlier + 1, quickFailures: quick + (isQuick ? 1 : 0), readyAt: readyAt,
+                endpoint: wasReached ? nil : endpoint, failure: failure,
                 at: now))
         return readyAt
     }

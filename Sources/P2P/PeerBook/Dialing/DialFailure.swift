@@ -92,7 +92,7 @@ public enum DialFailure: String, CaseIterable, Hashable, Sendable {
 
     /// The initial backoff and its maximum.
     ///
-    /// On the internet no delay is below 35 s: nodes refuse a second connection from an address within 30 s, and
+    /// On the internet no backoff is below 35 s: nodes refuse a second connection from an address within 30 s, and
     /// go-ethereum's dial history adds 5 s. Local addresses are exempt from that throttle, and a local network of a few
     /// nodes should heal within seconds.
     func delay(isLAN: Bool) -> (first: Duration, limit: Duration) {

@@ -25,8 +25,8 @@ struct ConnectionSetup: Sendable {
     /// `IngressLimits`, which bound the events in the connection itself, it limits the memory that a peer can use.
     var maxUnhandledBytes = 1 << 20
 
-    /// Applies the kernel's current Hello to new connections.
-    func update(_ hello: LocalHello) { withheld.capability.withLock { $0 = hello.withheld } }
+    /// Leaves a capability out of the Hello of new connections.
+    func withhold(_ name: CapabilityName?) { withheld.capability.withLock { $0 = name } }
 
     /// - Parameter binding: `TransportStream.channelBinding`; nil for RLPx.
     func makeConnection(as role: ConnectionHandler.Role, boundTo binding: Hash32?, now: Instant) -> PeerConnection {

@@ -163,7 +163,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     func flush() {
         isFlushScheduled = false
         if case let control = setup.bytes.takeControlBytes(), control > 0 { deliver(.controlSent(control)) }
-        setup.update(core.localHello)
+        setup.withhold(core.withheldCapability)
         for effect in recorder?.takeEffects(of: &core) ?? core.takeKernelEffects() { perform(effect) }
         outgoing.flush()
         socket?.flush()

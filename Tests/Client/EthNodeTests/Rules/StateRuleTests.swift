@@ -125,6 +125,24 @@ struct StateRuleTests {
         #expect(node.node.hosts.eth.capability.chain.earliest == 6)
     }
 
+    @Test(arguments: [true, false])
+    func anAbandonedDownloadLeavesTheOldStateIfItIsIntact(isBeside: Bool) throws {
+        let forge = try Forge(Forge.genesis(), blocks: 10)
+        var stage = try behind(forge, blocks: 10)
+        try stage.completeAll()
+        let chain = stage.node.ethNode.chainStore
+        var batch = WriteBatch()
+        if isBeside { IncomingState.begin(in: &batch) } else { batch.deleteState() }
+        batch.put(stateProgress: StateProgress().rlp)
+        try chain.store.write(batch, durable: false)
+        let block = try StateRecovery.resetState(of: chain, to: forge.genesis)
+        #expect(block?.number == (isBeside ? 10 : 0))
+        #expect(try chain.stateHead()?.block == block)
+        #expect(try chain.stateProgress() == nil)
+        #expect(try IncomingState(of: chain) == nil)
+        #expect(try chain.verifyState() != nil)
+    }
+
     @Test("a state from peers is moved on as soon as it is there")
     func arrival() throws {
         let forge = try Forge(Forge.genesis(), blocks: 10)

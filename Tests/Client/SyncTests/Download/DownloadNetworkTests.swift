@@ -271,6 +271,16 @@ struct DownloadNetworkTests {
         try expectSynced(network, to: Self.short)
     }
 
+    @Test func aSyncPeerThatIsJustFastEnoughGivesWayToAFasterOne() throws {
+        var network = try TestNetwork(local: Self.chain, upTo: 0)
+        network.join(try TestPeer(1, chain: Self.chain, latency: .milliseconds(1_400)))
+        network.join(try TestPeer(2, chain: Self.chain))
+        try network.run { $0.downloader.followedPeer == .numbered(2) }
+        #expect(network.downloader.followedPeer == .numbered(2))
+        try network.run()
+        try expectSynced(network, to: Self.chain)
+    }
+
     @Test func aFirstBodyThatNobodyOffersDoesNotLiftTheMemoryLimit() throws {
         var limits = DownloadLimits()
         limits.maxQueuedBytes = 10_000

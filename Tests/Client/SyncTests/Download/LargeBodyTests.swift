@@ -1,3 +1,4 @@
+import Chain
 import DevP2P
 import EthWire
 import Primitives
@@ -47,6 +48,16 @@ import Testing
             copies += actions.filter { $0.hasPrefix("bodies") }.map { _ in number }
         }
         #expect(copies.prefix(2) == [16, 256])
+    }
+
+    @Test func aPeerThatWasFarSlowerThanAnotherGetsNoTimeForItsTransfer() throws {
+        let bench = try fetching()
+        for _ in 1...15 { _ = second(bench, arriving: [1]) }
+        _ = bench.answer(bench.chain.blocks[1...1])
+        _ = bench.work()
+        try #require(bench.requests.first?.peer == .numbered(1))
+        #expect(second(bench, arriving: [1]) == [])
+        #expect(second(bench, arriving: [1]) == ["bodies 1 #2"])
     }
 
     @Test func bodiesOutliveTheirSession() throws {

@@ -171,4 +171,22 @@ struct PivotReorgTests {
         #expect(fixture.network.restarts == ["no peer has the access list of block 50"])
         #expect(try fixture.network.chain.verifyState() != nil)
     }
+
+    @Test func aPeerThatAlsoOffersTrieNodesIsReconnectedWithoutSnap2() throws {
+        var (fixture, fork) = try Fixture.begun(seed: 1)
+        fixture.network.haveLists = false
+        fixture.network.peers[1].traits.offered = [CapabilityName("snap", version: 1), SnapSessions.name]
+        fixture.network.downloader.peerJoined(fixture.network.peers[1], now: fixture.network.now)
+        try fixture.move(to: fork, seed: 2)
+        try fixture.follow()
+        for _ in 0..<5_000 where !fixture.network.downloader.needsTrieNodes { try fixture.run(steps: 1) }
+        let now = fixture.network.now
+        var downloads = Downloads.idle
+        downloads.state = fixture.network.downloader
+        #expect(downloads.withheldCapability(now: now) == nil)
+        #expect(downloads.nextDowngrade(now: now) == fixture.network.peers[1])
+        #expect(downloads.nextDowngrade(now: now + .seconds(1)) == nil)
+        #expect(downloads.withheldCapability(now: now + .seconds(60)) == SnapSessions.name)
+        #expect(downloads.withheldCapability(now: now + .seconds(600)) == nil)
+    }
 }

@@ -15,12 +15,6 @@ struct StatePivotTests {
         return choice.next(after: pivot, head: head, target: target ?? head, age: age)
     }
 
-    private func downloads() -> Downloads {
-        Downloads(
-            blocks: BlockDownloader(genesis: .zero, head: TestChain(length: 0).head(0), random: NodeRandom(seed: 1)),
-            headers: TrustedHeaders(TrustedChain(), followsPeers: false, random: NodeRandom(seed: 1)))
-    }
-
     @Test("the pivot is eight blocks below the head, because peers may lack the newest blocks")
     func distance() {
         #expect(next(after: nil, head: 1_000) == 992)
@@ -60,7 +54,7 @@ struct StatePivotTests {
     }
 
     @Test func theInquiryMovesAtOnceAfterAReorg() {
-        var downloads = downloads()
+        var downloads = Downloads.idle
         func next() -> UInt64? { downloads.nextPivot(inquires: true, head: 1_001, target: 1_001, age: .zero) }
         downloads.pivotChosen(
             StatePivot(block: BlockID(number: 992, hash: .emptyTrieRoot), root: .emptyTrieRoot), now: now)
@@ -70,7 +64,7 @@ struct StatePivotTests {
     }
 
     @Test func noPivotWithoutADownload() {
-        var downloads = downloads()
+        var downloads = Downloads.idle
         #expect(downloads.nextPivot(inquires: false, head: 1_000, target: 1_000, age: .zero) == nil)
     }
 }

@@ -189,4 +189,14 @@ struct TrustedHeadersTests {
         #expect(result([[a, b], [a, c]]) == nil && result([[a], [a], [a]]) == nil)
         #expect(result([[a, b], [], []]) == nil && result([[a, b]]) == b)
     }
+
+    @Test func aPollThatOnePeerNeverAnswersStillHasAResult() {
+        let hashes = [Hash32(filledWith: 1), Hash32(filledWith: 2)]
+        var poll = HeadPoll()
+        poll.begin(asking: 3, now: now)
+        #expect(poll.add(hashes, round: 1) == nil)
+        #expect(poll.unfinishedWinner == nil)
+        #expect(poll.add(hashes, round: 1) == nil)
+        #expect(poll.unfinishedWinner == hashes[1])
+    }
 }

@@ -193,7 +193,7 @@ struct NodeLog {
         case .notForwarded: .unlimited(.warning, "\(event)")
         case .cannotConnect: .limited(.warning, "can't connect", "\(event)")
         case .met(let id, _): .limited(.info, "peer met", about: LogSubject(peer: id), "\(event)")
-        case .endpointChanged: .unlimited(.info, "\(event)")
+        case .endpointChanged: .limited(.info, "address changed", "\(event)")
         case .networkChanged: .limited(.info, "network", "\(event)")
         }
     }
