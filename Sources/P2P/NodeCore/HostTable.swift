@@ -53,8 +53,8 @@ struct HostTable: Sendable {
         return withheld.values.min()
     }
 
-    func hello(clientID: String, listenPort: UInt16) -> LocalHello {
-        LocalHello(clientID: clientID, capabilities: roster.descriptors, listenPort: listenPort).withholding(
+    func hello(_ node: NodeConfiguration) -> LocalHello {
+        LocalHello(clientID: node.clientID, capabilities: roster.descriptors, listenPort: node.tcpPort).withholding(
             withheld.values.min())
     }
 

@@ -102,9 +102,7 @@ public struct NodeCore: Sendable {
     }
 
     /// The Hello of this node. It is complete once all capabilities are registered.
-    public var localHello: LocalHello {
-        hosts.hello(clientID: configuration.clientID, listenPort: configuration.tcpPort)
-    }
+    public var localHello: LocalHello { hosts.hello(configuration) }
 
     var now: Instant { time.now }
     var isStopping: Bool { phase == .stopping }

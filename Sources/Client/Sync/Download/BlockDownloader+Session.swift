@@ -117,42 +117,45 @@ extension BlockDownloader {
         guard let current = session, current.isAwaitingHeaders else { return }
         let waited = now - current.requestedAt
         guard waited >= limits.headersPatience else { return }
-        if let end = transferEnd(since: current.requestedAt, now) {
+        let peer = current.syncPeer
+        let isFirstTime = !abandonedTransfers.contains(peer.id)
+        let end = scheduler.transferEnd(
+            of: peer.connection, since: current.requestedAt, copies: abandonedTransfers.count, now: now)
+        if let end, end > now, isFirstTime {
             session?.headersCheckAt = end
             return
         }
         let patience = limits.patience(limits.headersPatience, upTo: limits.headersTimeout, failures: syncPeerFailures)
         session?.headersCheckAt = waited < patience ? current.requestedAt + patience : nil
-        if switchesPeer(after: waited, patience: patience, now) { stopHeaders(now) }
+        guard maySwitchPeer(after: waited, patience: patience, now) else { return }
+        if scheduler.peers[peer.connection]?.isArriving(now: now) == true, isFirstTime {
+            abandonedTransfers = abandonedTransfers.suffix(3) + [peer.id]
+        }
+        stopHeaders(now)
     }
 
-    /// Switches to another candidate, if there is one, when the queue waits for a body that even the sync peer doesn't
-    /// deliver. It may have forged the header, and each peer asked for the body may use its full timeout. Meanwhile
+    /// Switches to another candidate, if there is one, when the queue waits for a body that no peer
+    /// delivers. The sync peer may have forged the header, and each peer asked for the body may use its full timeout. Meanwhile
     /// gossiped blocks don't connect to the head, and nothing else would fetch the gap. The peer isn't penalized,
     /// because the link may be slow.
     private mutating func switchPeerIfStalled(_ now: Instant) {
         guard let current = session, let stall = current.stall else { return }
         let waited = now - stall.since
         guard waited >= limits.stallPatience else { return }
-        if let end = transferEnd(since: stall.since, now) {
-            session?.stall?.checkAt = end
+        let ends = scheduler.pending.filter { $0.blocks.contains { $0.number == stall.number } }.compactMap {
+            scheduler.transferEnd(of: $0.peer.connection, since: $0.sentAt, copies: $0.arrivingCopies, now: now)
+        }
+        // The body is arriving. If that takes too long, the peer that takes over gets its turn too.
+        if let end = ends.max(), end > now {
+            session?.stall = (stall.number, end, end + limits.stallPatience)
             return
         }
         let patience = limits.patience(limits.stallPatience, upTo: limits.bodiesTimeout, failures: syncPeerFailures)
         session?.stall?.checkAt = waited < patience ? stall.since + patience : nil
-        if switchesPeer(after: waited, patience: patience, now) { end(now, backOff: true) }
+        if maySwitchPeer(after: waited, patience: patience, now) { end(now, backOff: true) }
     }
 
     private var syncPeerFailures: Int { (session?.syncPeer).flatMap { peers[$0.connection]?.failures } ?? 0 }
-
-    /// Until when the sync peer keeps the session because a response is arriving; nil if it doesn't.
-    private func transferEnd(since: Instant, _ now: Instant) -> Instant? {
-        guard let peer = session?.syncPeer, !abandonedTransfers.contains(peer.id),
-            let end = scheduler.transferEnd(
-                of: peer.connection, since: since, copies: abandonedTransfers.count, now: now)
-        else { return nil }
-        return end > now ? end : nil
-    }
 
     /// Returns a candidate that is untried, or has sent headers twice as fast as the sync peer, once that has had its turn.
     func fasterPeer(than current: DownloadSession, _ now: Instant) -> ConnectionID? {
@@ -163,15 +166,6 @@ extension BlockDownloader {
         }
         let best = peers.values.candidates(over: local, limits, now: now).max { rate($0) < rate($1) }
         return best.flatMap { rate($0) > 2 * rate(current.syncPeer) ? $0.connection : nil }
-    }
-
-    /// Returns whether to leave the sync peer, and records it if that abandons a transfer.
-    private mutating func switchesPeer(after waited: Duration, patience: Duration, _ now: Instant) -> Bool {
-        guard let peer = session?.syncPeer, maySwitchPeer(after: waited, patience: patience, now) else { return false }
-        if scheduler.peers[peer.connection]?.isArriving(now: now) == true, !abandonedTransfers.contains(peer.id) {
-            abandonedTransfers = abandonedTransfers.suffix(3) + [peer.id]
-        }
-        return true
     }
 
     /// Whether another peer can become the sync peer: any candidate once `patience` has elapsed; before that, only one

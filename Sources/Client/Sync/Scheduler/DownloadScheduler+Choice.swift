@@ -68,7 +68,8 @@ extension DownloadScheduler {
         else { return nil }
         let since = request.waitingSince
         let patience = request.peer.scaled(lanes[offer.kind.rawValue].policy.patience)
-        let late = since + max(patience, own.requestTime * 2)
+        // A response may be queued behind the copy that is arriving.
+        let late = since + max(patience * (request.arrivingCopies > 0 ? 3 : 1), own.requestTime * 2)
         // A full link would have slowed both peers.
         if request.arrivingCopies == 0, holder.slowest.latency > own.slowest.latency * 2 + patience { return late }
         let transfer = transferEnd(of: request.peer.connection, since: since, copies: request.arrivingCopies, now: now)

@@ -54,16 +54,15 @@ extension NodeDiscovery {
         if lookups.deadline < .distantFuture, sample?.beginRefill() == true { lookups.schedule.hurry(now: now) }
     }
 
-    /// Handles nodes that the peer at `relay` has relayed, except those that `RelayRules` forbids.
+    /// Handles nodes that the peer at `relay` has relayed, except those that `RelayRules` forbids. They may vote on this node's
+    /// address if the relay may, or if there are only strangers to learn from, as for a bootnode.
     mutating func learn(
         _ contacts: [NodeContact], from relay: IPAddress, by version: DiscoveryVersion, now: Instant
     ) {
         var merged: [NodeContact] = []
-        // A bootnode has only strangers to learn from.
-        let isVouched = local.isVoter(relay) || lookups.entryPoints.isEmpty
         for contact in contacts where contact.id != id && local.accepts(contact, from: relay) {
             table.add(contact, from: .found, by: DiscoveryVersions(version), now: now, random: &random)
-            if isVouched { local.addVoter(contact.ip) }
+            if local.isVoter(relay) || lookups.entryPoints.isEmpty { local.addVoter(contact.ip) }
             if contact.id == lookups.searchedID { lookups.searches.record(contact) }
             // What is known first-hand takes precedence over what a third party says.
             let entry = table[contact.id]

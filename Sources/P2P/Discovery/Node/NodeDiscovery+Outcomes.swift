@@ -38,9 +38,8 @@ extension NodeDiscovery {
             nodeQueryEnded(contact, failures: failures, by: version, now: now)
         case .recordQueryEnded(let contact, let record): recordQueryEnded(contact, record, by: version)
         case .endpointStated(let endpoint, let contact, let isInbound):
-            if let change = local.endpointStated(endpoint, by: contact, isInbound: isInbound, now: now) {
-                outbox.append(change)
-            }
+            let change = local.endpointStated(endpoint, by: contact, isInbound: isInbound, now: now)
+            if let change { outbox.append(change) }
         case .nodesRequested(let target, let peer):
             let nodes = table.closestLive(to: target, count: KademliaTable.bucketSize)
                 .filter { RelayRules.mayRelay($0.ip, from: peer.ip) }

@@ -1,3 +1,4 @@
+import BlockImport
 import Chain
 import Consensus
 import DevP2P

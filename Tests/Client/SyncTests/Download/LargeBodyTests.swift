@@ -73,9 +73,15 @@ import Testing
         #expect(bench.work() == ["import 1...8"])
     }
 
-    @Test func onlyTheSyncPeerCanPostponeTheFallback() throws {
-        let bench = try fetching()
-        for _ in 1...4 { _ = second(bench, arriving: [2]) }
-        #expect(bench.downloader.followedPeer == .numbered(2))
+    @Test func onlyAPeerThatWasAskedForTheBodyPostponesTheFallbackAndNotForLong() throws {
+        for (sender, seconds) in [(3, 4), (2, 22)] as [(UInt64, Int)] {
+            let bench = try fetching()
+            _ = bench.join(.numbered(3), at: 0)
+            let switchedAt = (1...60).first { _ in
+                _ = second(bench, arriving: [sender])
+                return bench.downloader.followedPeer == .numbered(2)
+            }
+            #expect(switchedAt == seconds)
+        }
     }
 }
