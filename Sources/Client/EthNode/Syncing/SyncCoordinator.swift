@@ -142,6 +142,9 @@ struct SyncCoordinator: Sendable {
         if !isExecuting { downloads.want(.accessLists, of: wanted, changed: changed, now: now) }
         wanted.skipped = gaps.ranges + [wanted.trusted.clamped(to: 0..<bodiesFrom)].filter { !$0.isEmpty }
         if !isExecuting || trusted != nil { downloads.want(.bodies, of: wanted, changed: changed, now: now) }
+        // A trusted block that joins the chain with its body leaves no gap, so its receipts wait for its import.
+        wanted.skipped = gaps.ranges
+        if bodiesFrom > head + 1 { wanted.last = head }
         // Blocks below a downloaded state aren't executed, so their receipts are downloaded too.
         if !isExecuting || configuration.sync == .snap {
             downloads.want(.receipts, of: wanted, changed: changed, now: now)

@@ -92,7 +92,10 @@ extension BlockDownloader {
             enqueue(headers, hashes[...])
             session?.count(headers, known: known, limits, now: now)
             let isLast = session?.isLast(headers, of: request, head: head(of: current.syncPeer), limits) ?? true
-            if isStarved, !isLast { successor = fasterPeer(than: current, now) }
+            // The import has waited for these headers, and the peer has had its turn.
+            if isStarved, !isLast, now - current.startedAt >= limits.headersTimeout * 2 {
+                successor = fasterPeer(than: current.syncPeer, now)
+            }
             session?.isExhausted = isLast || successor != nil
         }
     }

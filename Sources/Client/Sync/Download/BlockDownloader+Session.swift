@@ -77,8 +77,8 @@ extension BlockDownloader {
         peers[id]?.emptySessions = 0
     }
 
-    /// Starts a session: a probe if one is due (`DownloadLimits.probeInterval`), or else with a random peer, preferring
-    /// those that claim a better chain or have sent an unknown block. The best claim doesn't win: claims are free, and
+    /// Starts a session: a probe if one is due (`DownloadLimits.probeInterval`), or else with the fastest or a random
+    /// peer, preferring those that claim a better chain or have sent an unknown block. The best claim doesn't win: claims are free, and
     /// malicious peers with ever higher claims and late responses could stall a node indefinitely (Gethlighting, Heo et
     /// al., NDSS 2023). If the chosen peer is itself behind, the next session starts once its chain is imported.
     private mutating func start(_ now: Instant) {
@@ -97,7 +97,8 @@ extension BlockDownloader {
         let candidates = peers.values.candidates(over: local, limits, now: now)
         guard !candidates.isEmpty else { return }
         let chosen = successor.take().flatMap { next in candidates.first { $0.connection == next } }
-        let syncPeer = chosen ?? candidates[Int(random.next() % UInt64(candidates.count))]
+        let proven = fastest(candidates.filter { peers[$0.connection]?.failures == 0 }, above: 0, now)
+        let syncPeer = chosen ?? proven ?? candidates[Int(random.next() % UInt64(candidates.count))]
         guard let head = peers[syncPeer.connection]?.head else { return }
         session = DownloadSession(id: nextID(), syncPeer: syncPeer, head: head, local: local, now: now)
         run(.find(head.hash), context: .head)
@@ -127,11 +128,15 @@ extension BlockDownloader {
         }
         let patience = limits.patience(limits.headersPatience, upTo: limits.headersTimeout, failures: syncPeerFailures)
         session?.headersCheckAt = waited < patience ? current.requestedAt + patience : nil
+        let isDelivering = headerRate(of: peer, now) > 0
         guard maySwitchPeer(after: waited, patience: patience, now) else { return }
+        successor = fasterPeer(than: peer, now)
+        guard successor != nil || !isDelivering else { return }
         if scheduler.peers[peer.connection]?.isArriving(now: now) == true, isFirstTime {
             abandonedTransfers = abandonedTransfers.suffix(3) + [peer.id]
         }
-        stopHeaders(now)
+        // A peer that is only slow may well be the best one after all.
+        stopHeaders(now, backOff: !isDelivering)
     }
 
     /// Switches to another candidate, if there is one, when the queue waits for a body that no peer
@@ -142,9 +147,8 @@ extension BlockDownloader {
         guard let current = session, let stall = current.stall else { return }
         let waited = now - stall.since
         guard waited >= limits.stallPatience else { return }
-        let ends = scheduler.pending.filter { $0.blocks.contains { $0.number == stall.number } }.compactMap {
-            scheduler.transferEnd(of: $0.peer.connection, since: $0.sentAt, copies: $0.arrivingCopies, now: now)
-        }
+        let requests = scheduler.pending.filter { $0.blocks.contains { $0.number == stall.number } }
+        let ends = requests.compactMap { scheduler.transferEnd(of: $0, now: now) }
         // The body is arriving. If that takes too long, the peer that takes over gets its turn too.
         if let end = ends.max(), end > now {
             session?.stall = (stall.number, end, end + limits.stallPatience)
@@ -157,15 +161,20 @@ extension BlockDownloader {
 
     private var syncPeerFailures: Int { (session?.syncPeer).flatMap { peers[$0.connection]?.failures } ?? 0 }
 
-    /// Returns a candidate that is untried, or has sent headers twice as fast as the sync peer, once that has had its turn.
-    func fasterPeer(than current: DownloadSession, _ now: Instant) -> ConnectionID? {
-        guard now - current.startedAt >= limits.headersTimeout * 2 else { return nil }
-        func rate(_ peer: Peer) -> Double {
-            scheduler.peers[peer.connection].map { $0[.headers].isUntried ? .infinity : $0[.headers].rate(now: now) }
-                ?? 0
-        }
-        let best = peers.values.candidates(over: local, limits, now: now).max { rate($0) < rate($1) }
-        return best.flatMap { rate($0) > 2 * rate(current.syncPeer) ? $0.connection : nil }
+    /// Returns a candidate that has sent headers twice as fast as the sync peer, or else a random one that is untried.
+    mutating func fasterPeer(than syncPeer: Peer, _ now: Instant) -> ConnectionID? {
+        let others = peers.values.candidates(over: local, limits, now: now).filter { $0 != syncPeer }
+        if let faster = fastest(others, above: 2 * headerRate(of: syncPeer, now), now) { return faster.connection }
+        let untried = others.filter { scheduler.peers[$0.connection]?[.headers].isUntried == true }
+        return untried.randomElement(using: &random)?.connection
+    }
+
+    private func fastest(_ candidates: [Peer], above rate: Double, _ now: Instant) -> Peer? {
+        candidates.filter { headerRate(of: $0, now) > rate }.max { headerRate(of: $0, now) < headerRate(of: $1, now) }
+    }
+
+    private func headerRate(of peer: Peer, _ now: Instant) -> Double {
+        scheduler.peers[peer.connection]?[.headers].rate(now: now) ?? 0
     }
 
     /// Whether another peer can become the sync peer: any candidate once `patience` has elapsed; before that, only one
@@ -195,9 +204,9 @@ extension BlockDownloader {
     }
 
     /// Stops requesting headers from the sync peer for a while. The queued blocks of its chain are still completed.
-    mutating func stopHeaders(_ now: Instant) {
+    mutating func stopHeaders(_ now: Instant, backOff: Bool = true) {
         guard let current = session else { return }
-        peers[current.syncPeer.connection]?.fail(limits, now: now)
+        if backOff { peers[current.syncPeer.connection]?.fail(limits, now: now) }
         session?.isAwaitingHeaders = false
         session?.headersCheckAt = nil
         switch current.phase {

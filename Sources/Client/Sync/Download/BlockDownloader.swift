@@ -8,7 +8,7 @@ public import Storage
 
 /// Downloads the best chain that peers have.
 ///
-/// It syncs from one peer at a time, the *sync peer*, chosen at random among those that claim a better chain. It finds
+/// It syncs from one peer at a time, the *sync peer*, chosen among those that claim a better chain. It finds
 /// the common ancestor (`AncestorSearch`), requests that peer's headers in order, requests the bodies from all peers,
 /// and hands complete blocks over for import. It repeats this until no peer has anything unknown. The same code handles
 /// an initial sync, a branch, and a single block that gossip has missed.

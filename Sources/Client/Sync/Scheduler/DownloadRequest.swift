@@ -26,14 +26,27 @@ struct DownloadRequest: Sendable {
     let sentAt: Instant
     /// Since when its work has waited for this peer.
     let waitingSince: Instant
-    /// The number of responses to the same work that were arriving when it was sent.
-    let arrivingCopies: Int
     let timeout: Duration
     var timeoutAt: Instant
     /// Whether its work is open to other peers. Its response is still used, unless theirs comes first.
     var isReleased: Bool = false
     /// How long the response took; zero before it.
     var latency: Duration = .zero
+
+    /// Whether another request asks for some of the same data.
+    func overlaps(_ other: DownloadRequest) -> Bool { kind == other.kind && span.overlaps(other.span) }
+
+    /// The numbers of its blocks, or else the number of its job or round.
+    private var span: ClosedRange<UInt64> {
+        let ends: (UInt64?, UInt64?) =
+            switch content {
+            case .bodies(let blocks): (blocks.first?.header.number, blocks.last?.header.number)
+            case .records(let request): (request.blocks.first?.number, request.blocks.last?.number)
+            case .trustedHeaders(let request): (request.top, request.top - min(request.top, UInt64(size - 1)))
+            case .headers(_, let number), .poll(let number), .state(_, let number): (number, number)
+            }
+        return min(ends.0 ?? 0, ends.1 ?? 0)...max(ends.0 ?? 0, ends.1 ?? 0)
+    }
 }
 
 /// A peer that can take another request.
@@ -47,8 +60,6 @@ struct DownloadOffer: Sendable {
     /// The first and the last block that it claims to have; `latest` is nil if it claims none.
     let earliest: UInt64
     let latest: UInt64?
-    /// As `DownloadRequest.arrivingCopies`.
-    var arrivingCopies: Int = 0
 }
 
 /// The result of checking a response.

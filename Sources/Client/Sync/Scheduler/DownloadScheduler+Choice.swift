@@ -14,25 +14,35 @@ extension DownloadScheduler {
         guard let record = peers[connection], record[kind].hasRoom(lanes[kind.rawValue].policy),
             let (peer, usesSnap) = record.session(for: kind)
         else { return nil }
+        // Copies of late work may be wasted, so they are small until the peer has shown that it can do better.
+        let deliveredAt = record[kind].deliveredAt
+        let isUnproven = pending.contains { $0.kind == kind && $0.isReleased && $0.sentAt >= deliveredAt }
         return DownloadOffer(
-            kind: kind, peer: peer, usesSnap: usesSnap, size: record[kind].size.count, earliest: record.earliest,
+            kind: kind, peer: peer, usesSnap: usesSnap,
+            size: isUnproven ? record[kind].size.least : record[kind].size.count, earliest: record.earliest,
             latest: record.latest)
     }
 
-    /// The peers that can take a request now: those with the fewest pending ones first, and among them the fastest.
+    /// The peers that can take a request now: first the one that is likely to deliver it soonest.
     ///
     /// - Parameters:
-    ///   - preferred: a peer that comes before all others, unless it has failed.
+    ///   - preferred: a peer that comes before all others, unless it has failed or is slow.
     ///   - isTrial: whether the peer that has waited longest comes first instead.
     func offers(_ kind: DownloadKind, preferring preferred: ConnectionID?, isTrial: Bool, now: Instant)
         -> [DownloadOffer]
     {
-        let ranked = peers.compactMap { connection, record -> (DownloadOffer, (Int, Int, Double, ConnectionID))? in
+        let patience = lanes[kind.rawValue].policy.patience
+        let ranked = peers.compactMap { connection, record -> (DownloadOffer, (Int, Double, Int, ConnectionID))? in
             let performance = record[kind]
             guard !performance.isPaused(now: now), let offer = offer(kind, of: connection) else { return nil }
-            let tier = isTrial ? 0 : connection == preferred && performance.failures == 0 ? -1 : performance.failures
-            let cost = isTrial ? Double(performance.askedAt.nanoseconds) : -performance.rate(now: now)
-            return (offer, (performance.pendingCount, tier, cost, connection))
+            let isPreferred =
+                connection == preferred && performance.failures == 0 && performance.requestTime <= patience
+            let tier = isTrial ? 0 : isPreferred ? -1 : performance.failures
+            let rate = performance.rate(now: now) / Double(performance.pendingCount + 1)
+            return (
+                offer,
+                (tier, isTrial ? Double(performance.askedAt.nanoseconds) : -rate, performance.pendingCount, connection)
+            )
         }
         return ranked.sorted { $0.1 < $1.1 }.map(\.0)
     }
@@ -60,30 +70,40 @@ extension DownloadScheduler {
         return min(record.arrivingUntil, since + peer.scaled(Self.transferAllowance(copies: copies)))
     }
 
-    /// When a free peer may take a request over: once it would have delivered the work twice itself, and after the patience.
+    /// Until when a request's work stays with its peer because a response to it, or to a copy, is arriving; nil if none is.
+    func transferEnd(of request: DownloadRequest, now: Instant) -> Instant? {
+        let senders = pending.filter(request.overlaps)
+            .map(\.peer.connection).filter { peers[$0]?.isArriving(now: now) == true }
+        return senders.compactMap {
+            transferEnd(of: $0, since: request.waitingSince, copies: senders.count - 1, now: now)
+        }
+        .max()
+    }
+
+    /// When a free peer may take a request over: after the patience, and once it would have responded twice itself.
     private func lateTime(of request: DownloadRequest, for offer: DownloadOffer, _ now: Instant) -> Instant? {
         guard request.kind == offer.kind, !request.isReleased, request.peer.connection != offer.peer.connection,
             let own = peers[offer.peer.connection]?[offer.kind],
             let holder = peers[request.peer.connection]?[offer.kind]
         else { return nil }
-        let since = request.waitingSince
         let patience = request.peer.scaled(lanes[offer.kind.rawValue].policy.patience)
-        // A response may be queued behind the copy that is arriving.
-        let late = since + max(patience * (request.arrivingCopies > 0 ? 3 : 1), own.requestTime * 2)
+        // A peer that sends little at a time must not displace one that sends more.
+        let late =
+            request.waitingSince
+            + max(patience, (own.requestTime < holder.requestTime ? own.latency : own.requestTime) * 2)
         // A full link would have slowed both peers.
-        if request.arrivingCopies == 0, holder.slowest.latency > own.slowest.latency * 2 + patience { return late }
-        let transfer = transferEnd(of: request.peer.connection, since: since, copies: request.arrivingCopies, now: now)
-        return max(late, transfer ?? late)
+        if holder.slowest.latency > own.slowest.latency * 2 + patience, pending.count(where: request.overlaps) == 1 {
+            return late
+        }
+        return max(late, transferEnd(of: request, now: now) ?? late)
     }
 
     /// Releases and returns the oldest request that is late by the measure of a free peer.
-    mutating func takeOver(by offer: inout DownloadOffer, now: Instant) -> DownloadRequest? {
+    mutating func takeOver(by offer: DownloadOffer, now: Instant) -> DownloadRequest? {
         guard let index = pending.firstIndex(where: { lateTime(of: $0, for: offer, now) ?? .distantFuture <= now })
         else { return nil }
         let request = pending[index]
         pending[index].isReleased = true
-        let isArriving = peers[request.peer.connection]?.isArriving(now: now) ?? false
-        offer.arrivingCopies = request.arrivingCopies + (isArriving ? 1 : 0)
         return request
     }
 

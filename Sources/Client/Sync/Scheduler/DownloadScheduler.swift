@@ -158,7 +158,7 @@ struct DownloadScheduler: Sendable {
         pending.append(
             DownloadRequest(
                 id: lastID, kind: kind, peer: offer.peer, content: content, size: size, sentAt: now,
-                waitingSince: since ?? now, arrivingCopies: offer.arrivingCopies, timeout: timeout,
+                waitingSince: since ?? now, timeout: timeout,
                 timeoutAt: now + timeout))
         peers[connection]?[kind].asked(now: now)
         if peers[connection]?.responses == nil { peers[connection]?.responses = ResponseRecord() }

@@ -20,10 +20,10 @@ extension Downloader {
     ///
     /// - Parameter preferred: a peer to ask before all others.
     mutating func assign(_ kind: DownloadKind, preferring preferred: ConnectionID? = nil, _ now: Instant) {
-        for var offer in scheduler.offers(kind, preferring: preferred, isTrial: false, now: now) {
-            guard let late = scheduler.takeOver(by: &offer, now: now) else { continue }
+        for offer in scheduler.offers(kind, preferring: preferred, isTrial: false, now: now) {
+            guard let late = scheduler.takeOver(by: offer, now: now) else { continue }
             release(late, now)
-            _ = request(offer, now)
+            if let offer = scheduler.offer(kind, of: offer.peer.connection) { _ = request(offer, now) }
         }
         while true {
             let isTrial = scheduler.isTrialDue(kind, now: now)

@@ -16,6 +16,10 @@ struct PeerPerformance: Sendable {
     /// How long it takes to deliver a whole request; zero before its first response. It rises at once and falls slowly, so
     /// a peer that sends a little at a time can't look fast.
     private(set) var requestTime: Duration = .zero
+    /// When its last useful response came.
+    private(set) var deliveredAt: Instant = .init(nanoseconds: .min)
+    /// The latency of its last response.
+    private(set) var latency: Duration = .zero
     /// The longest latency of the last minutes.
     private(set) var slowest: (latency: Duration, at: Instant) = (.zero, Instant(nanoseconds: 0))
     /// The number of failures since its last useful response.
@@ -72,19 +76,22 @@ struct PeerPerformance: Sendable {
     mutating func answeredAfterTimeout() { timeoutFactor = min(2 * timeoutFactor, Self.maxTimeoutFactor) }
 
     mutating func record(_ outcome: DownloadOutcome, of request: DownloadRequest, _ policy: DownloadPolicy) {
+        latency = request.latency
         if request.latency > slowest.latency || request.sentAt > slowest.at + Self.memory {
             slowest = (request.latency, request.sentAt)
         }
         switch outcome {
         case .delivered(let count, let share):
             bytes += Double(count)
+            deliveredAt = request.sentAt + request.latency
             measure(.seconds(min(request.latency.inSeconds / max(share, 1e-6), 3_600)))
             if pause?.reason != .invalid || !isPaused(now: request.sentAt) { resume() }
         case .surplus: measure(request.latency)
         case .failed(let reason):
             if reason == .timeout {
                 size.timedOut()
-                measure(request.timeout)
+                latency = request.timeout
+                measure(latency)
             }
             fail(reason, askedAt: request.sentAt, policy)
         }

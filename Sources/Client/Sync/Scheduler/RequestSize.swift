@@ -20,6 +20,9 @@ struct RequestSize: Hashable, Sendable {
         count = first
     }
 
+    /// The size of the smallest request.
+    var least: Int { range.lowerBound }
+
     /// Whether requests can't grow any further.
     var isLargest: Bool { count == range.upperBound }
 

@@ -41,7 +41,10 @@ extension ScenarioRun {
             scenario.isNewcomer(node.index), node.isRunning
         else { return }
         let honest = (0..<scenario.nodes).filter(isHonest).map { network.keys[$0].publicKey }
-        if syncTime.connectedAt == nil, node.core.peerStatuses.contains(where: { honest.contains($0.peer.publicKey) }) {
+        // During that outage, a peer is connected for a moment before it refuses.
+        if syncTime.connectedAt == nil, node.outage != .tooManyPeers,
+            node.core.peerStatuses.contains(where: { honest.contains($0.peer.publicKey) })
+        {
             syncTime.connectedAt = elapsed
         }
         guard let block = node.chain.snapshot.stateBlock, block <= highest, block + 2 >= highest,

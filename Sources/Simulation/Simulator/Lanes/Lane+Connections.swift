@@ -1,3 +1,4 @@
+import DequeModule
 import DevP2P
 import Faults
 import Links
@@ -65,14 +66,30 @@ extension Lane {
         let connection = node.connections[id]
         if isPastLink {
             connection?.queuedBytes -= bytes.count
-        } else if case .later(let moment) = simulation.network.receive(
-            bytes.count, at: node.index, isDatagram: false, now: now)
-        {
-            connection?.queuedBytes += bytes.count
-            return schedule(.bytes(id, bytes, from: from, isPastLink: true), at: moment, node)
+            deliver(bytes, of: id, from: from, at: node)
+        } else if let connection {
+            connection.heldSegments.append(bytes)
+        } else {
+            download(bytes, of: id, from: from, at: node)
         }
-        deliver(bytes, of: id, from: from, at: node)
-        if let connection, connection.isRemoteClosed { receiveClose(of: id, at: node) }
+        guard let connection else { return }
+        // TCP's flow control: a connection has about a second of data in the download queue, so that all share a slow link.
+        let window = simulation.network.accessBandwidth(from: Int(from.node), to: node.index)
+        while node.connections[id] != nil, Double(connection.queuedBytes) < window,
+            let segment = connection.heldSegments.popFirst()
+        {
+            download(segment, of: id, from: from, at: node)
+        }
+        if connection.isRemoteClosed { receiveClose(of: id, at: node) }
+    }
+
+    private func download(_ bytes: [UInt8], of id: ConnectionID, from: Remote, at node: SimulatedNode) {
+        guard
+            case .later(let moment) = simulation.network.receive(
+                bytes.count, at: node.index, isDatagram: false, now: now)
+        else { return deliver(bytes, of: id, from: from, at: node) }
+        node.connections[id]?.queuedBytes += bytes.count
+        schedule(.bytes(id, bytes, from: from, isPastLink: true), at: moment, node)
     }
 
     /// Handles the peer's FIN, which can't overtake its last bytes.

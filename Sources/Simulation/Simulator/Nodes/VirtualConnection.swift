@@ -1,3 +1,4 @@
+import DequeModule
 import DevP2P
 import Links
 import SansIO
@@ -21,6 +22,8 @@ final class VirtualConnection {
     var unacknowledged = 0
     /// The number of received bytes that are still in the node's download queue.
     var queuedBytes: Int = 0
+    /// The received bytes that wait for room in that queue.
+    var heldSegments: Deque<[UInt8]> = []
     /// Whether the peer's FIN has arrived. It is handled once `queuedBytes` is 0.
     var isRemoteClosed: Bool = false
 

@@ -4,9 +4,10 @@ import DevP2P
 import Primitives
 import SansIO
 import Storage
-import Sync
 import TestChains
 import Testing
+
+@testable import Sync
 
 /// State sync from peers that serve access lists but no trie nodes (snap/2), while reorgs abandon the pivots.
 @Suite("Healing with access lists, across reorgs")
