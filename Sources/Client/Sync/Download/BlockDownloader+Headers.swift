@@ -88,11 +88,11 @@ extension BlockDownloader {
                 }
                 return
             }
-            let isStarved = queue.isEmpty && importing == nil
+            let isStarved = held.blocks <= limits.maxQueuedBlocks / 4
             enqueue(headers, hashes[...])
             session?.count(headers, known: known, limits, now: now)
             let isLast = session?.isLast(headers, of: request, head: head(of: current.syncPeer), limits) ?? true
-            // The import has waited for these headers, and the peer has had its turn.
+            // The headers don't get ahead of the import, and the peer has had its turn.
             if isStarved, !isLast, now - current.startedAt >= limits.headersTimeout * 2 {
                 successor = fasterPeer(than: current.syncPeer, now)
             }

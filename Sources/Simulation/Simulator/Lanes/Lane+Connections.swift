@@ -72,15 +72,12 @@ extension Lane {
         } else {
             download(bytes, of: id, from: from, at: node)
         }
-        guard let connection else { return }
         // TCP's flow control: a connection has about a second of data in the download queue, so that all share a slow link.
         let window = simulation.network.accessBandwidth(from: Int(from.node), to: node.index)
-        while node.connections[id] != nil, Double(connection.queuedBytes) < window,
-            let segment = connection.heldSegments.popFirst()
-        {
+        while let segment = node.connections[id]?.nextSegment(window: window) {
             download(segment, of: id, from: from, at: node)
         }
-        if connection.isRemoteClosed { receiveClose(of: id, at: node) }
+        if connection?.isRemoteClosed == true { receiveClose(of: id, at: node) }
     }
 
     private func download(_ bytes: [UInt8], of id: ConnectionID, from: Remote, at node: SimulatedNode) {

@@ -32,4 +32,7 @@ final class VirtualConnection {
         self.remote = remote
         self.lastArrival = lastArrival
     }
+
+    /// Removes and returns the next held segment, unless `window` bytes are queued.
+    func nextSegment(window: Double) -> [UInt8]? { Double(queuedBytes) < window ? heldSegments.popFirst() : nil }
 }

@@ -119,7 +119,7 @@ struct BlockDownloaderTests {
             #expect(bench.work() == ["bodies 10 #1"])
             _ = bench.join(b, at: isThereAnother ? 120 : 100)
             let asked = bench.wait(.seconds(2))
-            #expect(asked == (isThereAnother ? ["bodies 10 #2"] : []))
+            #expect(asked == (isThereAnother ? ["bodies 1 #2"] : []))
             if isThereAnother {
                 // It has none of them, as with forged headers.
                 #expect(bench.bodies([], id: bench.requests[1].id, from: b) == [])
@@ -177,7 +177,7 @@ struct BlockDownloaderTests {
             #expect(bench.work() == ["bodies 10 #1"])
             _ = bench.join(b, at: 110)
             #expect(bench.wait(.milliseconds(1_999)) == [])
-            #expect(bench.wait(.milliseconds(1)) == ["bodies 10 #2"])
+            #expect(bench.wait(.milliseconds(1)) == ["bodies 1 #2"])
             if isLate {
                 // The first peer's response is complete, and is used in full.
                 #expect(bench.answer() == ["decode 10 bodies"])

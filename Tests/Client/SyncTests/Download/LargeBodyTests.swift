@@ -33,7 +33,7 @@ import Testing
         #expect(bench.work() == ["import 1...8"])
     }
 
-    @Test func anArrivingResponseIsDuplicatedOnceUntilMinutesHavePassed() throws {
+    @Test func eachFreePeerCopiesOneArrivingBodyUntilMinutesHavePassed() throws {
         let bench = try fetching()
         _ = bench.join(.numbered(3), at: 8)
         var copies: [Int] = []
@@ -45,17 +45,19 @@ import Testing
                 bench.requests.swapAt(0, index)
                 actions += bench.answer() + bench.work()
             }
+            #expect(actions.allSatisfy { !$0.hasPrefix("bodies") || $0.hasPrefix("bodies 1 ") })
             copies += actions.filter { $0.hasPrefix("bodies") }.map { _ in number }
         }
-        #expect(copies.prefix(2) == [16, 256])
+        #expect(copies.prefix(3) == [16, 16, 256])
     }
 
     @Test func aPeerThatWasFarSlowerThanAnotherGetsNoTimeForItsTransfer() throws {
         let bench = try fetching()
+        _ = bench.leave(.numbered(2))
         for _ in 1...15 { _ = second(bench, arriving: [1]) }
-        _ = bench.answer(bench.chain.blocks[1...1])
+        _ = bench.answer(bench.chain.blocks[1...4] + bench.chain.blocks[6...7])
         _ = bench.work()
-        try #require(bench.requests.first?.peer == .numbered(1))
+        #expect(bench.join(.numbered(2), at: 8) == [])
         #expect(second(bench, arriving: [1]) == [])
         #expect(second(bench, arriving: [1]) == ["bodies 1 #2"])
     }
@@ -74,7 +76,7 @@ import Testing
     }
 
     @Test func onlyAPeerThatWasAskedForTheBodyPostponesTheFallbackAndNotForLong() throws {
-        for (sender, seconds) in [(3, 4), (2, 22)] as [(UInt64, Int)] {
+        for (sender, seconds) in [(3, 4), (2, 20)] as [(UInt64, Int)] {
             let bench = try fetching()
             _ = bench.join(.numbered(3), at: 0)
             let switchedAt = (1...60).first { _ in
