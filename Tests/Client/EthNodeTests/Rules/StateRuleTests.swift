@@ -98,6 +98,23 @@ struct StateRuleTests {
         #expect(stage.node.ethNode.sync.downloads.pivot?.block.hash == rival.heads[13].hash)
     }
 
+    @Test func trustedBlocksThatArriveWithTheirBodiesGetTheirReceipts() throws {
+        let forge = try Forge(Forge.genesis(), blocks: 100, transfers: 1)
+        var genesis = forge.genesis
+        genesis.config.clique = nil
+        var stage = try Stage(genesis, store: store([], of: forge.genesis).store) {
+            $0.chain.executor = nil
+            $0.chain.sync = .snap
+            $0.chain.trust = .nobody
+        }
+        let blocks = forge.blocks.map { HandedBlock($0) }
+        stage.handle(.command(EthNode.builtIn[0], EthCommand.follow(forge.heads[99].hash, blocks, ReplyTo { _ in })))
+        stage.run(for: .seconds(1))
+        try #require(stage.head == 100)
+        try stage.join(1, sharing: [Stage.eth69], head: forge.heads.last)
+        #expect(stage.ids(to: 1).contains(.getReceipts))
+    }
+
     @Test(
         "while a state is fetched, history is kept from the first block whose state was: its access lists may be needed"
     )
