@@ -119,22 +119,17 @@ extension BlockDownloader {
         let waited = now - current.requestedAt
         guard waited >= limits.headersPatience else { return }
         let peer = current.syncPeer
-        let isFirstTime = !abandonedTransfers.contains(peer.id)
-        let end = scheduler.transferEnd(
-            of: peer.connection, since: current.requestedAt, copies: abandonedTransfers.count, now: now)
-        if let end, end > now, isFirstTime {
+        let end = scheduler.transferEnd(of: peer.connection, since: current.requestedAt, copies: 0, now: now)
+        if let end, end > now {
             session?.headersCheckAt = end
             return
         }
         let patience = limits.patience(limits.headersPatience, upTo: limits.headersTimeout, failures: syncPeerFailures)
         session?.headersCheckAt = waited < patience ? current.requestedAt + patience : nil
-        let isDelivering = headerRate(of: peer, now) > 0
+        let isDelivering = end != nil || headerRate(of: peer, now) > 0
         guard maySwitchPeer(after: waited, patience: patience, now) else { return }
         successor = fasterPeer(than: peer, now)
         guard successor != nil || !isDelivering else { return }
-        if scheduler.peers[peer.connection]?.isArriving(now: now) == true, isFirstTime {
-            abandonedTransfers = abandonedTransfers.suffix(3) + [peer.id]
-        }
         // A peer that is only slow may well be the best one after all.
         stopHeaders(now, backOff: !isDelivering)
     }
@@ -262,7 +257,6 @@ extension BlockDownloader {
             peers[id]?.emptySessions = 0
             if entry.head.hash == current.deliveredHead {
                 markHeadKnown(id)
-                abandonedTransfers = []
                 queue = BlockQueue(limits)
             } else {
                 // It has announced more than it has delivered. Other peers come first now, so that a peer can't hold up

@@ -65,9 +65,6 @@ public struct BlockDownloader: Sendable {
     /// The running import, which may outlive its session.
     var importing: Import?
     var pruning: Pruning = Pruning()
-    /// The sync peers that were left while their headers were arriving, since the last complete download. Either they
-    /// trickled, or this node's link is slow (`DownloadScheduler.transferAllowance`).
-    var abandonedTransfers: [NodeID] = []
     /// The peer to sync from next, because it may be faster than the last one.
     var successor: ConnectionID?
     var lastID: UInt64 = 0

@@ -99,11 +99,12 @@ struct BlockQueue: Sendable {
         numbers.compactMap { number in index(number).map { (slots[$0].header, slots[$0].hash) } }
     }
 
+    /// Gives the blocks to a request, even if another one has them.
     mutating func markInFlight(_ numbers: [UInt64], by request: UInt64) {
         for index in numbers.compactMap(index) {
-            guard case .missing = slots[index].body else { continue }
+            if case .downloaded = slots[index].body { continue }
+            if case .missing = slots[index].body { inFlightCount += 1 }
             slots[index].body = .inFlight(request)
-            inFlightCount += 1
         }
     }
 

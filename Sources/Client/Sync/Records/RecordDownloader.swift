@@ -155,13 +155,15 @@ public struct RecordDownloader: Sendable {
         guard let request = accept(requestID, from: peer, bytes: records.byteCount, now),
             case .records(let content) = request.content
         else { return }
-        let answered = urgent.isEmpty ? [] : Set(content.blocks)
+        let answered = Set(content.blocks)
         guard records.count > 0, records.count <= content.blocks.count else {
             urgent.removeAll { answered.contains($0.block) }
             return reject(request, as: records.count > 0 ? .protocolBreach : nil, now)
         }
         scheduler.resize(after: request, count: records.count)
         checking.append(peer.connection)
+        // During the check, no peer may take them over from a copy of this request.
+        if request.isReleased { update { if answered.contains($0.block) { $0.request = request.id } } }
         outbox.append(.run(RecordTask(kind: kind, work: .check(records, content, request))))
     }
 
@@ -202,13 +204,13 @@ public struct RecordDownloader: Sendable {
         let stored = Set(content.blocks).subtracting(checked.rest)
         missing.removeAll { stored.contains($0.block) }
         urgent.removeAll { stored.contains($0.block) || $0.request == request.id && $0.block != checked.partial?.block }
+        release(request, now)
         guard checked.isValid, !stored.isEmpty || checked.partial != nil else {
             return reject(request, as: checked.isValid ? nil : .invalidResponse, now)
         }
         let share = Double(max(1, stored.count)) / Double(content.blocks.count)
         scheduler.finish(request, .delivered(bytes: checked.byteCount, share: share))
         outbox.append(.credit(.usefulResponse, to: request.peer, bytes: checked.byteCount, latency: request.latency))
-        release(request, now)
         // Only the same peer can continue partial receipts.
         guard let partial = checked.partial, scheduler.hasRoom(for: lane, besides: checking.count),
             let offer = scheduler.offer(lane, of: request.peer.connection),

@@ -62,6 +62,14 @@ extension DownloadScheduler {
         activeCount(of: kind) + others < lanes[kind.rawValue].policy.maxCount
     }
 
+    /// Whether a response is arriving that another peer is asked for too. The link may be full, so nothing more is requested.
+    func isCopyingTransfer(of kind: DownloadKind, now: Instant) -> Bool {
+        pending.contains { request in
+            request.kind == kind && request.isReleased && peers[request.peer.connection]?.isArriving(now: now) == true
+                && pending.contains { !$0.isReleased && $0.overlaps(request) }
+        }
+    }
+
     /// Until when a request's work stays with its peer because the response is arriving; nil if none is.
     func transferEnd(of connection: ConnectionID, since: Instant, copies: Int, now: Instant) -> Instant? {
         guard let record = peers[connection], record.isArriving(now: now), let peer = record.eth ?? record.snap else {

@@ -28,7 +28,9 @@ extension Downloader {
         while true {
             let isTrial = scheduler.isTrialDue(kind, now: now)
             let free = scheduler.offers(kind, preferring: preferred, isTrial: isTrial, now: now)
-            guard scheduler.hasRoom(for: kind), free.contains(where: { request($0, now) }) else {
+            guard scheduler.hasRoom(for: kind), !scheduler.isCopyingTransfer(of: kind, now: now),
+                free.contains(where: { request($0, now) })
+            else {
                 return scheduler.scheduleWakeUp(of: kind, free: free, now: now)
             }
         }

@@ -33,7 +33,7 @@ import Testing
         #expect(bench.work() == ["import 1...8"])
     }
 
-    @Test func eachFreePeerCopiesOneArrivingBodyUntilMinutesHavePassed() throws {
+    @Test func anArrivingResponseIsCopiedOneBodyAtATime() throws {
         let bench = try fetching()
         _ = bench.join(.numbered(3), at: 8)
         var copies: [Int] = []
@@ -48,7 +48,7 @@ import Testing
             #expect(actions.allSatisfy { !$0.hasPrefix("bodies") || $0.hasPrefix("bodies 1 ") })
             copies += actions.filter { $0.hasPrefix("bodies") }.map { _ in number }
         }
-        #expect(copies.prefix(3) == [16, 16, 256])
+        #expect(copies.prefix(2) == [16, 256])
     }
 
     @Test func aPeerThatWasFarSlowerThanAnotherGetsNoTimeForItsTransfer() throws {
@@ -60,6 +60,16 @@ import Testing
         #expect(bench.join(.numbered(2), at: 8) == [])
         #expect(second(bench, arriving: [1]) == [])
         #expect(second(bench, arriving: [1]) == ["bodies 1 #2"])
+    }
+
+    @Test func aBodyThatIsBeingCheckedIsNotRequestedAgain() throws {
+        let bench = try fetching()
+        try #require(bench.wait(.seconds(2)) == ["bodies 1 #2"])
+        bench.now = bench.now + .milliseconds(1_900)
+        _ = bench.answer()
+        #expect(bench.join(.numbered(3), at: 8) == [])
+        bench.now = bench.now + .milliseconds(100)
+        #expect(bench.join(.numbered(4), at: 8) == [])
     }
 
     @Test func bodiesOutliveTheirSession() throws {
