@@ -2,6 +2,7 @@ import Chain
 import DevP2P
 import EthWire
 import Primitives
+import SansIO
 import Testing
 
 @testable import Sync
