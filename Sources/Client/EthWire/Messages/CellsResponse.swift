@@ -7,7 +7,7 @@ import RLP
 /// `request-id, [hash, …], [[cell, …], …], cells`.
 ///
 /// For a transaction with several blobs, go-ethereum orders the cells by blob, but the specification orders them by
-/// cell index. `BlobSidecar.transposedBlobs` restores blobs that were assembled from the latter order.
+/// cell index.
 public struct CellsResponse: Hashable, Sendable {
     /// The hashes of the transactions.
     public var hashes: [Hash32]

@@ -72,7 +72,7 @@ enum DownloadOutcome: Sendable {
 }
 
 /// Why a peer is paused.
-package enum DownloadFailure: String, Sendable {
+enum DownloadFailure: String, Sendable {
     /// It lacks the data.
     case empty = "empty response"
     case invalid = "invalid response"

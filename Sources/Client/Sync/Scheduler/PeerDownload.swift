@@ -8,8 +8,8 @@ package struct PeerDownload: Hashable, Sendable {
     package var pendingCount: Int = 0
     /// The rate of valid data. It decays while the peer owes a response.
     package var bytesPerSecond: Double = 0
-    /// Why it isn't asked now; nil if it may be.
-    package var pause: DownloadFailure?
+    /// Why it isn't asked now: a `DownloadFailure`, or "late response"; nil if it may be asked.
+    package var pause: String?
 }
 
 extension DownloadScheduler {
@@ -30,7 +30,12 @@ extension DownloadScheduler {
             if index == downloads.count { downloads.append(PeerDownload(kind: kind.name)) }
             downloads[index].pendingCount += performance.pendingCount
             downloads[index].bytesPerSecond += performance.rate(now: now)
-            if isPaused { downloads[index].pause = performance.pause?.reason }
+            let isLate = pending.contains { $0.isReleased && $0.kind == kind && $0.peer.connection == peer.connection }
+            if isPaused {
+                downloads[index].pause = performance.pause?.reason.rawValue
+            } else if isLate, offer(kind, of: peer.connection) == nil {
+                downloads[index].pause = "late response"
+            }
         }
         return downloads
     }

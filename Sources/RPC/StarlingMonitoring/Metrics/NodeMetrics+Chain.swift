@@ -100,7 +100,7 @@ extension NodeMetrics {
         text.add(
             .gauge, "starling_sync_peer_paused", "1 while a peer isn't asked for a kind of data, with the reason.",
             downloads.compactMap { download, labels in
-                download.pause.map { .init(1, labels + [("reason", $0.rawValue)]) }
+                download.pause.map { .init(1, labels + [("reason", $0)]) }
             })
     }
 

@@ -110,7 +110,7 @@ extension JSON {
         [
             "kind": .string(download.kind), "pending": number(download.pendingCount),
             "bytesPerSecond": .double(download.bytesPerSecond.rounded()),
-            "paused": download.pause.map { .string($0.rawValue) } ?? .null,
+            "paused": download.pause.map { .string($0) } ?? .null,
         ]
     }
 

@@ -37,7 +37,7 @@ package enum PeerTable {
             ]
         }
         let rows = peers.flatMap { peer in (peer["downloads"]?.array ?? []).map { row($0, of: peer) } }
-        return rows.isEmpty ? "" : "\n" + table(["id", "asked for", "pending", "rate", "paused after"], rows)
+        return rows.isEmpty ? "" : "\n" + table(["id", "asked for", "pending", "rate", "reason for pause"], rows)
     }
 
     /// The table of a response to starling_peerBans; parameters and errors as for `peers`.

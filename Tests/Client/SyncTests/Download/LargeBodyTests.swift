@@ -9,8 +9,8 @@ import Testing
 
 @Suite("Downloads of large bodies") struct LargeBodyTests {
     /// The first of two peers has been asked for seven bodies.
-    private func fetching() throws -> Bench {
-        let bench = try Bench(TestChain(length: 8), upTo: 0)
+    private func fetching(limits: DownloadLimits = .standard) throws -> Bench {
+        let bench = try Bench(TestChain(length: 8), upTo: 0, limits: limits)
         _ = bench.join(.numbered(1), at: 8)
         _ = bench.work()
         _ = bench.answer()
@@ -63,8 +63,20 @@ import Testing
         #expect(second(bench, arriving: [1]) == ["bodies 1 #2"])
     }
 
-    @Test func aBodyThatIsBeingCheckedIsNotRequestedAgain() throws {
+    @Test func aPeerThatOwesALateResponseIsListedAsPaused() throws {
         let bench = try fetching()
+        func pauses() -> [String] {
+            bench.downloader.scheduler.downloads(of: .numbered(1), now: bench.now).compactMap(\.pause)
+        }
+        #expect(pauses() == [])
+        try #require(bench.wait(.seconds(2)) == ["bodies 1 #2"])
+        #expect(pauses() == ["late response"])
+    }
+
+    @Test func aBodyThatIsBeingCheckedIsNotRequestedAgain() throws {
+        var limits = DownloadLimits.standard
+        limits.stallPatience = .seconds(60)
+        let bench = try fetching(limits: limits)
         try #require(bench.wait(.seconds(2)) == ["bodies 1 #2"])
         bench.now = bench.now + .milliseconds(1_900)
         _ = bench.answer()

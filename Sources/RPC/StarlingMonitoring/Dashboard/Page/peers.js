@@ -15,7 +15,7 @@ const offences = (peer) => (peer.reputation?.offences ?? []).map((part) => `${pa
 
 /** What a peer is asked for, and its rate or why it is paused. */
 const download = ({ kind, pending, bytesPerSecond, paused }) =>
-  `${kind.replace("_", " ")}: ${paused ? `paused after ${paused}` : `${bytes(bytesPerSecond)}/s`}${pending ? `, ${pending} pending` : ""}`;
+  `${kind.replace("_", " ")}: ${paused ? `paused (${paused})` : `${bytes(bytesPerSecond)}/s`}${pending ? `, ${pending} pending` : ""}`;
 
 /** What stands out of a peer, in words. */
 function standing(peer) {
