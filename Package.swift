@@ -329,10 +329,17 @@ let simulation = layer(
         module("Links", "SansIO Faults HeapModule"),
         module("Swarm", "Primitives SansIO EthCrypto NodeRecord DevP2P Discovery Topics PeerBook Gossip Faults Links"),
         module(
+            "StarlingLab",
+            """
+            Primitives SansIO JSONText KeyValue RLP EthCrypto DevP2P Discovery PeerBook Reach StarlingAdmission \
+            Faults NodeCore Curves Chain Storage ConsensusPort Clique QBFT Consensus Gossip EthNode Networks Links \
+            DequeModule
+            """),
+        module(
             "Simulator",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage NodeRecord DevP2P EthWire Discovery \
-            NodeLists Topics PeerBook Reach Gossip Sync Faults NodeCore EthNode Links StarlingSockets DequeModule
+            Primitives SansIO KeyValue RLP EthCrypto NodeRecord DevP2P Discovery NodeLists Topics StarlingSockets \
+            PeerBook Reach Faults NodeCore Chain Trie Storage EthWire Gossip Sync EthNode Links DequeModule
             """),
         .target(name: "CGuard"),
         module(
@@ -344,9 +351,9 @@ let simulation = layer(
         module(
             "Scenarios",
             """
-            Primitives SansIO JSONText KeyValue RLP EthCrypto Curves Chain Storage Execution NodeRecord DevP2P \
-            Discovery Consensus PeerBook Reach Gossip Faults NodeCore EthNode Files StarlingAssets Networks Links \
-            StarlingAdmission Sync Simulator Trials DequeModule
+            Primitives SansIO KeyValue EthCrypto Files NodeRecord DevP2P Discovery PeerBook Reach StarlingAdmission \
+            Faults NodeCore Chain Storage Execution Consensus Gossip Sync EthNode StarlingAssets Networks Links \
+            StarlingLab Simulator Trials
             """),
         module(
             "Recording",
@@ -365,18 +372,18 @@ let cli = layer(
         module(
             "Cluster",
             """
-            Primitives SansIO EthCrypto Chain EVM Applications NodeRecord Discovery Consensus PeerBook Faults NodeCore \
-            Files StarlingAssets Networks NodeNIO StarlingQUIC NodeRPC Links Scenarios \
-            EthNode EthService NIOCore NIOHTTP1 NIOPosix StarlingLibC
+            StarlingLibC Primitives SansIO EthCrypto Files NodeRecord Discovery PeerBook StarlingAdmission Faults \
+            NodeCore Chain EVM Execution Applications Consensus EthNode StarlingAssets Networks NodeNIO EthService \
+            NodeRPC StarlingQUIC Links StarlingLab NIOCore NIOHTTP1 NIOPosix
             """),
         module(
             "Commands",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution Applications NodeRecord DevP2P EthWire \
-            Discovery NodeLists Sidecar Consensus PeerBook Reach Gossip Sync Faults NodeCore EthNode Files \
-            StarlingAssets RocksStore BlockFiles Networks StarlingRuntime NodeNIO EthService Recording NodeRPC Links \
-            StarlingAdmission Swarm Simulator Trials Scenarios Cluster CAllocator ArgumentParser Logging \
-            StarlingBrowserPeers StarlingQUIC StarlingBitTorrent StarlingArchives StarlingSnapshots StarlingHistory
+            Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P Discovery NodeLists Sidecar PeerBook \
+            Reach StarlingAdmission Faults NodeCore StarlingRuntime Chain Storage Execution Applications Consensus \
+            EthWire Gossip Sync EthNode RocksStore BlockFiles StarlingSnapshots StarlingAssets Networks NodeNIO \
+            EthService StarlingBrowserPeers NodeRPC StarlingQUIC StarlingBitTorrent StarlingArchives StarlingHistory \
+            Links Swarm StarlingLab Simulator Trials Scenarios Recording CAllocator Cluster ArgumentParser Logging
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
     ])

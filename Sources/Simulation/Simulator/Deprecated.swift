@@ -4,6 +4,8 @@ public import KeyValue
 @_exported public import Links
 public import NodeCore
 
+@_exported public import struct Faults.DiskFaults
+
 // Source compatibility with earlier releases.
 
 /// The capabilities of a simulated node, as earlier releases registered them.

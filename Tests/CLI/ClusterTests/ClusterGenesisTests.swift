@@ -7,6 +7,7 @@ import Foundation
 import Networks
 import Primitives
 import RLP
+import StarlingLab
 import Testing
 
 @testable import Cluster

@@ -1,5 +1,6 @@
 import Faults
 import Foundation
+import StarlingLab
 import Testing
 
 @testable import Cluster
@@ -19,7 +20,7 @@ struct ClusterHealthTests {
     /// Assesses four validators some seconds after block 8. A node without a height is stopped.
     private func assess(
         _ consensus: ConsensusName = .qbft, after seconds: Double, heights: [UInt64?] = [8, 8, 8, 8],
-        peers: [Int] = [3, 3, 3, 3], links: Reachability = Reachability(), quorum: ValidatorQuorum? = nil,
+        peers: [Int] = [3, 3, 3, 3], links: Connectivity = Connectivity(), quorum: ValidatorQuorum? = nil,
         absence: StatusTable.Row.Level = .away
     ) -> ClusterHealth.Assessment {
         var health = ClusterHealth(consensus: consensus, blockTime: 2, addresses: Self.addresses)
@@ -34,7 +35,7 @@ struct ClusterHealthTests {
     }
 
     @Test func aPartitionWithoutQuorumIsAStallAndNoNodeIsUp() {
-        let found = assess(after: 70, links: Reachability(faults: [Self.partition]))
+        let found = assess(after: 70, links: Connectivity(faults: [Self.partition]))
         let cause =
             "QBFT needs 3 of 4 validators, but only 2 can reach each other (\(Self.partition.text(Roster(nodes: 4, signers: 4))))"
         #expect(found.stall == ChainStall(height: 8, seconds: 70, cause: cause))
@@ -43,7 +44,7 @@ struct ClusterHealthTests {
     }
 
     @Test func theTerminalLeadsWithTheStall() {
-        let found = assess(after: 70, links: Reachability(faults: [Self.partition]))
+        let found = assess(after: 70, links: Connectivity(faults: [Self.partition]))
         for height in [2, 4, 8, 24] {
             let table = StatusTable(rows: found.rows, size: .init(width: 80, height: height), stall: found.stall)
             #expect(table.lines[0].hasPrefix("Chain stalled at block 8 for 70 s: QBFT needs 3 of 4 validators"))
@@ -82,7 +83,7 @@ struct ClusterHealthTests {
         #expect(
             assess(after: 1, heights: [8, 6, 5, 8], peers: [2, 2, 2, 0]).rows.map(\.label)
                 == ["up", "up", "behind", "no peers"])
-        let isolated = Reachability(faults: [Disruption("alone", .isolate, [[0]], isOneWay: true)])
+        let isolated = Connectivity(faults: [Disruption("alone", .isolate, [[0]], isOneWay: true)])
         #expect(assess(after: 1, links: isolated).rows.map(\.label) == ["cut off", "up", "up", "up"])
     }
 
@@ -91,7 +92,7 @@ struct ClusterHealthTests {
         #expect(
             assess(after: 1, heights: [8, 9, 9, 9], peers: [0, 1, 2, 2], quorum: onlyFirst).rows.map(\.label)
                 == ["no peers", "up", "up", "up"])
-        let line = Reachability(topology: [[1], [0, 2], [1, 3], [2]])
+        let line = Connectivity(topology: [[1], [0, 2], [1, 3], [2]])
         #expect(
             assess(after: 1, peers: [1, 0, 2, 1], links: line).rows.map(\.label) == ["up", "no peers", "up", "up"])
         for (absence, label) in [(StatusTable.Row.Level.starting, "up"), (.away, "cut off")] {
@@ -101,7 +102,7 @@ struct ClusterHealthTests {
     }
 
     @Test func stoppedNodesSplitARing() {
-        let ring = Reachability(topology: [[1, 3], [0, 2], [1, 3], [0, 2]])
+        let ring = Connectivity(topology: [[1, 3], [0, 2], [1, 3], [0, 2]])
         #expect(ring.components(of: [0, 1, 2]) == [[0, 1, 2]])
         #expect(ring.components(of: [0, 2]) == [[0], [2]])
     }

@@ -2,6 +2,7 @@ import Files
 import Foundation
 import NodeRecord
 import Primitives
+import StarlingLab
 import Testing
 
 @testable import Cluster
@@ -26,7 +27,7 @@ struct ClusterLayoutTests {
         /// The folder is free again when this returns.
         func state(_ options: ClusterOptions) throws -> (record: ClusterRecord, genesis: String, nodes: [String]) {
             let layout = try options.layout()
-            let nodes = layout.nodes.map { "\($0.rpcURL) \($0.enode) \($0.neighbours ?? [])" }
+            let nodes = layout.nodes.map { "\($0.rpcURL) \($0.enode) \($0.wiring.neighbours ?? [])" }
             return (layout.record, try String(contentsOfFile: layout.genesisPath, encoding: .utf8), nodes)
         }
         try Self.inFolder { folder in

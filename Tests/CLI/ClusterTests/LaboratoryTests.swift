@@ -10,6 +10,7 @@ import Testing
 @testable import Cluster
 @testable import Commands
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite("The laboratory of a cluster; Tests/Interop/laboratory.py has its commands on processes")
 struct LaboratoryTests {
@@ -89,6 +90,5 @@ struct LaboratoryTests {
         let scenario = try ScenarioFile.parse(Array(text.utf8), file: "test")
         let error = #expect(throws: ClusterError.self) { try PlaybookRun(scenario, ClusterOptions(executable: "")) }
         #expect(error?.description.contains("has network.nat_share, the fault 'power',") == true)
-        #expect(scenario.limitsOfSimulator == ["limits.reorg_blocks"])
     }
 }

@@ -144,7 +144,25 @@ struct LoadTests {
         #expect(report.inclusion?.p50 == 2 && report.inclusion?.p99 == 7)
     }
 
+    @Test func onlyFailuresInTheFinalChainCount() {
+        var ledger = LoadLedger()
+        ledger.needsReceipts = true
+        ledger.sending([Self.hash("x")], to: 0, at: 1)
+        ledger.received([.accepted], for: [Self.hash("x")])
+        ledger.saw([Self.block("a", "x")], at: 0, time: 2)
+        #expect(!ledger.isComplete)
+        #expect(ledger.report.unchecked == 1)
+        ledger.checked(Self.hash("a"), failed: 1)
+        #expect(ledger.isComplete)
+        #expect(ledger.report.failed == 1)
+        ledger.saw([Self.block("b", "x")], at: 0, time: 3)
+        #expect(ledger.nextUnchecked?.block == Self.hash("b"))
+        #expect(ledger.report.failed == 0)
+    }
+
     @Test func theStatusTellsLossFromRefusal() {
+        #expect(LoadCommand.status(LoadReport(planned: 2, acknowledged: 2, included: 2, failed: 1)) == .failure)
+        #expect(LoadCommand.status(LoadReport(planned: 2, acknowledged: 2, included: 2, unchecked: 1)) == .partial)
         #expect(LoadCommand.status(LoadReport(planned: 2, acknowledged: 2, included: 2)) == .success)
         #expect(LoadCommand.status(LoadReport(planned: 2, acknowledged: 2, included: 1, lost: 1)) == .failure)
         #expect(LoadCommand.status(LoadReport(planned: 2, acknowledged: 1, included: 1)) == .partial)

@@ -1,6 +1,7 @@
 import Consensus
 import Faults
 import Foundation
+import StarlingLab
 import Testing
 
 @testable import Cluster
@@ -47,6 +48,32 @@ extension ClusterControlTests {
             let response = try await client.forward(Data(#"{"jsonrpc":"2.0","id":1,"method":"\#(method)"}"#.utf8))
             #expect(String(decoding: response, as: UTF8.self).contains("-32601") != isServed)
         }
+        #expect(await cluster.end() == nil)
+    }
+
+    @Test func theOnlyCopyOfAFinalizedBlockIsNotRemoved() async throws {
+        let cluster = try await Running(3) {
+            $0.plugins = [ProofOfStake.self]
+            $0.consensus = ProofOfStake.title
+            $0.supportsFaultInjection = true
+        }
+        func wait(until isDone: ([ControlReply.Node]) -> Bool) async throws {
+            for _ in 0..<600 where !isDone(try cluster.nodes) { try await Task.sleep(for: .milliseconds(100)) }
+            try #require(isDone(try cluster.nodes))
+        }
+        _ = try cluster.client.ask(ControlRequest(.replace([Disruption("apart", .partition, [[2]])])))
+        let common = try cluster.nodes[0].height ?? 0
+        try await wait { $0[0].finalized?.number ?? 0 > common + 1 }
+        _ = try cluster.client.ask(ControlRequest(.stop, nodes: ["1", "2"]))
+        let steps = MembershipSteps(cluster: cluster.client, timeout: 2, isInterrupted: { false }, report: { _ in })
+        let top = try steps.highestBlock
+        _ = try cluster.client.ask(ControlRequest(.clear(nil)))
+        try await wait { $0[2].height ?? 0 > top + 1 }
+        let change = MembershipChange(cluster.client, timeout: 2, isInterrupted: { false }, report: { _ in })
+        let error = await #expect(throws: ClusterError.self) {
+            try await change.remove(["node1", "node2"], skipsVote: false)
+        }
+        #expect(error?.description.contains("its finalized block") == true)
         #expect(await cluster.end() == nil)
     }
 }

@@ -1,5 +1,6 @@
 import Faults
 import Foundation
+import StarlingLab
 import Testing
 
 @testable import Cluster
@@ -100,7 +101,7 @@ struct NetworkSnapshotTests {
     func faults() {
         let latest = [["b", "c"], ["a", "c"], ["a", "b"]].map { observation(peers: $0, [:]) }
         var snapshot = NetworkSnapshot(latest.map { _ in row("node", 9) }, latest, ids: Self.ids)
-        let links = Reachability(faults: [
+        let links = Connectivity(faults: [
             Disruption("split", .partition, [[2]]), Disruption("slow", .link(LinkFault(delay: 0.2)), [[0]]),
             Disruption("clock", .skew(-30), [[1]]),
         ])

@@ -40,6 +40,29 @@ struct ValidatorCensusTests {
         #expect(census.summary == "Validators: node1-2, and 1 without a node here (QBFT needs 2 of 3)")
         census = ValidatorCensus(status: ControlReply(folder: "", nodes: nodes, consensus: "pos"))
         #expect(census.summary == "Validators: node1-3")
+        census = ValidatorCensus(status: ControlReply(folder: "", nodes: nodes, consensus: "custom"))
+        #expect(census.validatorIndices == nil)
+    }
+
+    @Test func whatAllNodesShareBelongsToTheNetwork() throws {
+        var options = ClusterOptions(executable: "/bin/true")
+        options.nodes = 3
+        var record = try ClusterRecord(options)
+        record[node: 0].isRemoved = true
+        record[node: 1].options = ["--override.amsterdam", "5", "--cache=9"]
+        record[node: 2].options = ["--override.amsterdam=5"]
+        for node in 1...2 { record[node: node].executable = "/bin/false" }
+        var own = NodeSettings()
+        own.options = ["--sync=snap"]
+        let added = record.sharedSettings.applied(to: own)
+        #expect(added.options == ["--override.amsterdam=5", "--sync=snap"])
+        #expect(added.executable == "/bin/false")
+        #expect(record.sharedSettings.notes(for: own).last?.hasPrefix("lacks --cache,") == true)
+        #expect(record.withPresentNodes.nodes == 2)
+        options.nodeOptions = ["--override.amsterdam", "5"]
+        try record.check(options, folder: "")
+        options.nodeOptions = ["--override.amsterdam", "6"]
+        #expect(throws: ClusterError.self) { try record.check(options, folder: "") }
     }
 
     @Test func aResumedClusterRefusesAnExecutableThatNoNodeWouldRun() throws {

@@ -3,6 +3,7 @@ import Faults
 import Testing
 
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite("Assertions")
 struct AssertionTests {
@@ -45,6 +46,15 @@ struct AssertionTests {
         #expect(try Self.verdict("blocks >= 2 within 1s", low, low, high).outcome == .fails)
         #expect(try Self.verdict("blocks == 0 for 2s", low, low, low, high).outcome == .holds)
         #expect(try Self.verdict("blocks == 0 for 2s", low, high, low).outcome == .fails)
+    }
+
+    @Test(arguments: [
+        ("blocks(2) == 0 for 1s", false), ("blocks(2) < 2 for 1s", false), ("!(blocks(2) >= 1) for 1s", false),
+        ("blocks(2) <= 2 for 1s", true), ("blocks(2) >= 1 within 1s", false), ("!(blocks(2) == 0) within 1s", false),
+    ])
+    func aNodeThatIsBehindCannotHideItsGrowth(_ text: String, _ holds: Bool) throws {
+        #expect(
+            try Self.verdict(text, Self.survey([10, 3]), Self.survey([10, 5])).outcome == (holds ? .holds : .fails))
     }
 
     @Test func silenceProvesNothing() throws {

@@ -7,6 +7,7 @@ import SansIO
 import Testing
 
 @testable import Scenarios
+@testable import StarlingLab
 
 /// A `BeaconChain` with one-second slots, whose execution clients respond at once. It checks each call.
 private struct BeaconBench {

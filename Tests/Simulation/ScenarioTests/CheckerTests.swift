@@ -12,6 +12,7 @@ import Storage
 import Testing
 
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite("Checkers of every run: blame, hearsay, agreement, and what is too short to judge")
 struct CheckerTests {
@@ -71,7 +72,7 @@ struct CheckerTests {
     @Test func theVerdictNamesWhoChargesWhom() throws {
         let run = try ScenarioRun(
             try ScenarioFileTests.parse("{ \(ScenarioRunTests.steady) }"), seed: 1, crypto: .plain)
-        run.checks.judge.blame = Self.blame([
+        run.play.watch.judge.blame = Self.blame([
             .offence(Self.id, .protocolBreach, score: 100), .disconnected(Self.id, .local(.subprotocolError)),
         ])
         try run.run()
@@ -150,7 +151,7 @@ struct CheckerTests {
 
     @Test func twoOfFiveSignersInTurnMayUndoFourBlocks() throws {
         let scenario = try ScenarioFileTests.parse("{ nodes: 5 }")
-        var agreement = ScenarioWatch(scenario, scenario.roster).judge.agreement
+        var agreement = ScenarioWatch(scenario, scenario.roster, config: Genesis.devnet().config).judge.agreement
         agreement.compare(0, try Self.chain([9, 1, 2, 3, 4]), head: 4, at: 1)
         agreement.changed(0)
         agreement.compare(0, try Self.chain([9, 5, 6, 7, 8, 10, 11]), head: 6, at: 2)
@@ -217,13 +218,13 @@ struct CheckerTests {
                   faults: [{ kind: "partition", at: 3, share: 0.5 }] }
                 """), seed: 3, crypto: .plain)
         try run.run()
-        #expect((1..<run.scenario.nodes).contains(run.director.disruptions[0].groups[0].count))
+        #expect((1..<run.scenario.nodes).contains(run.play.disruptions[0].groups[0].count))
         for node in run.simulation.nodes {
             for status in node.core.peerStatuses {
                 let other = try #require(
                     run.simulation.nodes.first { $0.configuration.key.publicKey.nodeID == status.peer.id })
                 #expect(
-                    !run.director.disruptions.link(from: node.index, to: other.index).isCut,
+                    !run.play.disruptions.link(from: node.index, to: other.index).isCut,
                     "\(node.index) has \(other.index)")
             }
         }
@@ -234,7 +235,7 @@ struct CheckerTests {
     /// Returns the checks that don't pass after 1,000 s with these heights.
     private static func broken(_ heights: (UInt64) -> [UInt64]) throws -> [String] {
         let scenario = try ScenarioFileTests.parse("{ nodes: 2, seconds: 1000, blocks: { signers: 1, period: 1 } }")
-        var watch = ScenarioWatch(scenario, Roster(nodes: 2, signers: 1))
+        var watch = ScenarioWatch(scenario, Roster(nodes: 2, signers: 1), config: Genesis.devnet().config)
         for second in UInt64(0)...1000 {
             var survey = Survey()
             for (node, height) in heights(second).enumerated() {
@@ -258,7 +259,7 @@ struct CheckerTests {
         #expect(report.verdicts.first { $0.name == "nodes get few duplicate transactions" }?.outcome == .inconclusive)
         let scenario = try ScenarioFileTests.parse(
             "{ nodes: 2, seconds: 60, blocks: { signers: 1 }, transactions: { per_second: 1, from: 1, until: 5 } }")
-        var watch = ScenarioWatch(scenario, Roster(nodes: 2, signers: 1))
+        var watch = ScenarioWatch(scenario, Roster(nodes: 2, signers: 1), config: Genesis.devnet().config)
         #expect(
             watch.inclusion(TransactionAudit()).exitCode == 5
                 && Overtime(scenario)?.verdict(TransactionAudit()).outcome == .fails)

@@ -6,6 +6,7 @@ import Testing
 
 @testable import Scenarios
 @testable import Simulator
+@testable import StarlingLab
 
 @Suite struct ClientProfileTests {
     @Test func responsesHaveEachClientsForm() throws {

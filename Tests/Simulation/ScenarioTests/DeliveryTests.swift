@@ -4,6 +4,7 @@ import Simulator
 import Testing
 
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite("What is delivered, under attack and after crashes")
 struct DeliveryTests {

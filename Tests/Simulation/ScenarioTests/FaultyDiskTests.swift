@@ -7,6 +7,7 @@ import Storage
 import Testing
 
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite("Nodes whose disks fail")
 struct FaultyDiskTests {

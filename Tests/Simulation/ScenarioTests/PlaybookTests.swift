@@ -5,6 +5,7 @@ import Simulator
 import Testing
 
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite("Playbooks in the simulator")
 struct PlaybookTests {

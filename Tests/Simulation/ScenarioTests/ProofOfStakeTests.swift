@@ -1,7 +1,9 @@
+import Chain
 import Simulator
 import Testing
 
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite struct ProofOfStakeTests {
     private func scenario(validators: Int, _ rest: String) throws -> Scenario {
@@ -52,7 +54,7 @@ import Testing
 
     @Test func theJudgeReportsAChainThatGrowsWithoutFinality() throws {
         let scenario = try scenario(validators: 1, "nodes: 1, seconds: 60")
-        var checks = ScenarioWatch(scenario, scenario.roster)
+        var checks = ScenarioWatch(scenario, scenario.roster, config: Genesis.devnet().config)
         for second: UInt64 in [5, 60] {
             var survey = Survey()
             survey.readings[0] = Survey.Reading(height: second, final: 0, peers: 0, pool: 0)

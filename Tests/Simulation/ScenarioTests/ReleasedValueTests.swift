@@ -3,6 +3,7 @@ import Testing
 import Trials
 
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite("Strings that programs match stay as released")
 struct ReleasedValueTests {

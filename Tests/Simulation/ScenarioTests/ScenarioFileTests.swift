@@ -8,6 +8,7 @@ import TestVectors
 import Testing
 
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite("Scenario files")
 struct ScenarioFileTests {

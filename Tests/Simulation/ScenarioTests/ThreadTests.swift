@@ -3,6 +3,7 @@ import Simulator
 import Testing
 
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite("Several threads give the run of one")
 struct ThreadTests {

@@ -5,6 +5,7 @@ import Primitives
 import Testing
 
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite("The audit of accepted transactions")
 struct TransactionAuditTests {
@@ -25,7 +26,9 @@ struct TransactionAuditTests {
     }
 
     private func holds(_ audit: TransactionAudit) -> Bool {
-        ScenarioWatch(scenario, scenario.roster).inclusion(audit).map(\.holds) == [true]
+        ScenarioWatch(scenario, scenario.roster, config: Genesis.devnet().config).inclusion(audit).map(\.holds) == [
+            true
+        ]
     }
 
     @Test func aTransactionThatItsNodeNoLongerKnowsFailsTheRun() {

@@ -9,6 +9,7 @@ import Testing
 import Trials
 
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite("Validators of whom some run twice, while messages are lost", .serialized)
 struct TwinsTests {

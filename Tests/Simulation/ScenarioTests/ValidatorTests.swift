@@ -14,6 +14,7 @@ import Storage
 import Testing
 
 @testable import Scenarios
+@testable import StarlingLab
 
 /// Whole nodes with QBFT, in the situations in which chains of other clients have stood still.
 @Suite("Validators that are whole nodes")

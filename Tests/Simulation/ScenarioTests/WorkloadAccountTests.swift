@@ -5,6 +5,7 @@ import SansIO
 import Testing
 
 @testable import Scenarios
+@testable import StarlingLab
 
 @Suite("A simulated user")
 struct WorkloadAccountTests {

@@ -1,7 +1,7 @@
 import Files
 import Foundation
 import SansIO
-import Scenarios
+import StarlingLab
 
 /// Runs a `BeaconChain` in real time, and writes its log.
 actor BeaconDriver {

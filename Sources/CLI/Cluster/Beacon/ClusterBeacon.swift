@@ -6,7 +6,7 @@ import Foundation
 import Networks
 import NodeRPC
 import Primitives
-import Scenarios
+import StarlingLab
 
 /// Connects a cluster's nodes to the simulated beacon chain.
 ///

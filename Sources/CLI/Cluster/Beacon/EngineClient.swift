@@ -3,7 +3,7 @@ import EthNode
 import Foundation
 import NodeRPC
 import Primitives
-import Scenarios
+import StarlingLab
 
 /// Performs the calls of the simulated beacon chain on one execution client's Engine API.
 struct EngineClient: Sendable {

@@ -7,7 +7,7 @@ import Links
 import Networks
 import NodeRecord
 import Primitives
-import Scenarios
+import StarlingLab
 import StarlingQUIC
 
 /// The nodes of a cluster with their keys, ports and files: a genesis file, and a data directory for each node.
@@ -27,8 +27,7 @@ struct ClusterLayout {
         let httpPort: UInt16
         /// The Unix socket of each capability that an external plugin serves.
         let sidecars: [(capability: String, socket: String)]
-        /// The indices of the nodes that the node is connected to; nil if it chooses its peers by discovery.
-        let neighbours: [Int]?
+        let wiring: Wiring
         /// Whether the node accepts QUIC. The UDP port for QUIC has the same number as the JSON-RPC port.
         var hasQUIC: Bool = false
         /// The TCP and UDP port of BitTorrent and its DHT; nil if the node doesn't use them.
@@ -90,8 +89,6 @@ struct ClusterLayout {
     let isResumed: Bool
     let network: NetworkDefinition
     let mnemonicAccounts: [(address: Address, key: PrivateKey?)]
-    /// Nil unless the topology is `sentries`.
-    let sentryPlan: SentryPlan?
     /// The first JSON-RPC port of the previous run that the cluster had to give up; nil if there is none.
     let lostPort: UInt16?
     let previousRunOptions: [String: String]
@@ -136,10 +133,10 @@ struct ClusterLayout {
             previousRunOptions = record.runOptions ?? [:]
             record.runOptions = options.runOptions
             mnemonicAccounts = record.mnemonicAccounts
-            (self.record, sentryPlan) = (record, try record.sentryPlan())
+            self.record = record
             nodes = try Self.nodes(options, record, ports, folder.path)
             ids = Dictionary(nodes.enumerated().map { ($1.key.publicKey.nodeID.hex, $0) }) { first, _ in first }
-            let signers = nodes.compactMap(\.signerKey?.publicKey.address)
+            let signers = nodes.prefix(record.signerCount).compactMap(\.signerKey?.publicKey.address)
             let genesis =
                 try kept == nil
                 ? record.genesis(options, signers: signers) : ClusterRecord.storedGenesis(in: folder.path)
@@ -220,8 +217,10 @@ struct ClusterLayout {
     private static func nodes(
         _ options: ClusterOptions, _ record: ClusterRecord, _ ports: PortPlan, _ root: String
     ) throws(ClusterError) -> [Node] {
-        let neighbours = try record.wiring.checkedNeighbours(nodes: record.nodes, seed: record.seed ?? 1)
-        let signerKey = try record.plugin(in: options).usesNodeKey ? DevAccounts.nodeKey : DevAccounts.signerKey
+        let wiring = try record.nodeWiring(options.playbook)
+        let plugin = try record.plugin(in: options)
+        let usesNodeKey = options.playbook?.separatesKeys.map(!) ?? plugin.usesNodeKey
+        let signerKey = usesNodeKey ? DevAccounts.nodeKey : DevAccounts.signerKey
         var nodes: [Node] = []
         for index in 0..<record.slotCount {
             let settings = record[node: index]
@@ -243,7 +242,8 @@ struct ClusterLayout {
                     ip: options.hasPublicAddresses
                         ? Scenario.publicAddress(of: index) : options.address ?? record.address,
                     port: ports.p2p[index], httpPort: ports.rpc[index],
-                    sidecars: sidecars, neighbours: neighbours?[index], hasQUIC: options.transport.hasQUIC(index),
+                    sidecars: sidecars, wiring: wiring.dropFirst(index).first ?? Wiring(),
+                    hasQUIC: options.transport.hasQUIC(index) || options.playbook?.members[index]?.hasQUIC == true,
                     torrentPort: ports.torrent?[index], settings: settings, httpHost: options.httpHost,
                     socket: socket(in: datadir, options.nodeOptions + settings.options)))
         }

@@ -3,6 +3,7 @@ public import Consensus
 package import Links
 package import Networks
 package import Primitives
+import StarlingLab
 
 /// The options of `starling cluster`.
 ///
@@ -64,8 +65,8 @@ public struct ClusterOptions: Sendable {
     public var sidecars: [String] = []
     /// Further options of `starling node` for each node.
     public var nodeOptions: [String] = []
-    /// Further options for single nodes, by index.
-    var optionsByNode: [[String]] = []
+    /// The playbook that the cluster runs, which has the settings of single nodes.
+    var playbook: Scenario?
     /// Whether each node has its own public IP address. This requires the network namespace of `PublicAddresses`.
     var hasPublicAddresses: Bool = false
     /// Stop with success as soon as every node has this block with the same hash.

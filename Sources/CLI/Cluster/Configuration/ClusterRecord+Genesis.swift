@@ -4,6 +4,7 @@ import EthCrypto
 import Foundation
 import Networks
 import Primitives
+import StarlingLab
 
 extension ClusterRecord {
     /// Returns a string for each given genesis option, to compare when the cluster resumes. None reveals the mnemonic.
@@ -63,6 +64,7 @@ extension ClusterRecord {
         new.applications = applications ?? []
         var genesis = try new.build()
         if let (next, time) = options.hardFork { genesis.schedule(next, at: time) }
+        options.playbook?.adjust(&genesis)
         return genesis
     }
 

@@ -6,11 +6,12 @@ import Foundation
 import Links
 import Networks
 import Primitives
+import StarlingLab
 
 /// The parameters of a cluster, which are stored as `cluster.json` in its directory so that it can be resumed.
 struct ClusterRecord: Codable, Equatable {
     /// The number of nodes at creation.
-    let nodes: Int
+    private(set) var nodes: Int
     let blockTime: UInt64
     /// The number of validators at genesis. This and the following properties are nil in files of early releases; see
     /// `signerCount` for the default.
@@ -63,6 +64,9 @@ struct ClusterRecord: Codable, Equatable {
         let base = options.fork ?? (options.geth == nil || isProofOfStake ? options.recipe.baseFork : .london)
         fork = (template.map { $0.config.fork(number: 0, time: $0.timestamp) } ?? base).name
         applications = options.applications.isEmpty ? nil : options.applications
+        for node in signers..<nodes where options.playbook?.hasValidatorKey(node) == true {
+            self[node: node] = NodeSettings(isValidator: true)
+        }
     }
 
     /// Reads `cluster.json` from a directory; nil if there is no such file.
@@ -85,6 +89,19 @@ struct ClusterRecord: Codable, Equatable {
         set { members = (members ?? [:]).merging([index: newValue]) { $1 } }
     }
 
+    var sharedSettings: SharedSettings { SharedSettings((0..<slotCount).map { self[node: $0] }) }
+
+    /// Returns the parameters of a new cluster that has as many nodes and validators as this one has now.
+    var withPresentNodes: ClusterRecord {
+        let present = (0..<slotCount).filter { !self[node: $0].isRemoved }
+        var record = self
+        record.nodes = present.count
+        record.signers = present.count { self[node: $0].isValidator }
+        record.weights = weights.map { weights in present.filter(weights.indices.contains).map { weights[$0] } }
+        record.members = nil
+        return record
+    }
+
     var isProofOfStake: Bool { consensusName == NewGenesis.proofOfStake }
     /// The number of validators at genesis.
     var signerCount: Int { signers ?? min(nodes, ClusterOptions.maxSigners) }
@@ -101,6 +118,16 @@ struct ClusterRecord: Codable, Equatable {
         }
     }
 
+    /// The wiring of the nodes that the cluster was created with.
+    func nodeWiring(_ playbook: Scenario?) throws(ClusterError) -> [Wiring] {
+        do {
+            if let playbook, playbook.topology == wiring { return try playbook.wiring(seed: seed ?? 1) }
+            return try [Wiring](wiring, nodes: nodes, validators: signerCount, seed: seed ?? 1)
+        } catch {
+            throw .topology("--topology \(error)")
+        }
+    }
+
     /// The loopback address on which the nodes listen for peers by default.
     var address: IPAddress { isIPv6 == true ? .v6(0, 1) : .loopback }
 
@@ -112,6 +139,14 @@ struct ClusterRecord: Codable, Equatable {
         {
             throw .options(
                 "--executable: each node in \(folder) has a binary of its own; resume without it, and use 'cluster restart all --executable'"
+            )
+        }
+        var given = NodeSettings()
+        given.options = options.nodeOptions
+        let stored = sharedSettings.optionGroups
+        for group in given.optionGroups where stored.last(where: { $0[0] == group[0] }) ?? group != group {
+            throw .options(
+                "\(group[0]): each node in \(folder) has another value; resume without it, and use 'cluster restart all -- \(group[0]) VALUE'"
             )
         }
         var asked: [(option: String, has: String, wanted: String?)] = [

@@ -4,7 +4,7 @@ package import Consensus
 import Foundation
 package import Networks
 package import Primitives
-import Scenarios
+import StarlingLab
 
 /// Builds the genesis of a cluster, an export or `genesis new`: the user's recipe with a consensus and its validators.
 package struct NewGenesis {

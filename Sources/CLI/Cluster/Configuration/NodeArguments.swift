@@ -3,6 +3,7 @@ import Links
 import Networks
 import NodeRecord
 import Primitives
+import StarlingLab
 
 extension ClusterLayout {
     /// The command line arguments of `starling` that run a node.
@@ -15,8 +16,7 @@ extension ClusterLayout {
             "\(node.httpPort)", "--until-stdin-closes",
         ]
         let index = nodes.firstIndex { $0.name == node.name } ?? 0
-        let sentries: [Int]? = sentryPlan?.sentries(of: index)
-        if sentries == nil { arguments += ["--nat", "extip:\(node.ip)"] }
+        if node.wiring.sentries == nil { arguments += ["--nat", "extip:\(node.ip)"] }
         if node.hasQUIC { arguments += ["--quic.port", "\(node.httpPort)"] }
         if node.signerKey != nil, !record.isProofOfStake { arguments += ["--mine", "--miner.key", node.signerKeyPath] }
         for sidecar in node.sidecars { arguments += ["--capability", "\(sidecar.capability)@\(sidecar.socket)"] }
@@ -28,27 +28,15 @@ extension ClusterLayout {
             own.append(("--ipcpath", path))
         }
         if let limit = record.gasLimit { own.append(("--miner.gaslimit", "\(limit)")) }
-        if let hidden = sentryPlan?.validators(behind: index), !hidden.isEmpty {
-            arguments += ["--private-peers", hidden.map { nodes[$0].key.publicKey.hex }.joined(separator: ",")]
-        }
-        if let sentries {
-            arguments += ["--sentries", sentries.map { nodes[$0].reference }.joined(separator: ",")]
-        } else if let neighbours = node.neighbours {
-            // The later node dials the earlier one, which is already running. Both trust each other, and there are no
-            // slots for other peers, so there are no other connections.
-            let dialed = neighbours.filter { $0 < index }.map { nodes[$0].reference }
-            if !dialed.isEmpty { arguments += ["--staticnodes", dialed.joined(separator: ",")] }
-            arguments += ["--nodiscover", "--trustednodes", neighbours.map { nodes[$0].enode }.joined(separator: ",")]
-            own.append(("--maxpeers", "0"))
-        } else {
-            let bootnodes = options.bootnodes + entryNodes(of: index).compactMap { try? nodes[$0].record().description }
-            if !bootnodes.isEmpty { arguments += ["--bootnodes", bootnodes.joined(separator: ",")] }
-            if let maxPeers = options.maxPeers { own.append(("--maxpeers", "\(maxPeers)")) }
+        arguments += peerArguments(of: index, options)
+        // Both ends of a fixed link trust each other, and there are no slots for other peers.
+        if let maxPeers = node.wiring.neighbours == nil ? options.maxPeers : 0, node.wiring.sentries == nil {
+            own.append(("--maxpeers", "\(maxPeers)"))
         }
         let names = options.nodeOptionNames
         for (name, value) in own where !names.contains(name) { arguments += [name, value] }
         if options.metrics, !names.contains("--metrics") { arguments.append("--metrics") }
-        arguments += extra + (options.optionsByNode.dropFirst(index).first ?? []) + options.nodeOptions
+        arguments += extra + (options.playbook.map { self.arguments(of: index, in: $0) } ?? []) + options.nodeOptions
         // These come later, to override the first node's ports in `nodeOptions`.
         for (option, base) in options.countedPorts.sorted(by: <) { arguments += [option, "\(base + index)"] }
         if let port = node.torrentPort {
@@ -59,13 +47,28 @@ extension ClusterLayout {
         return arguments + node.settings.options
     }
 
+    private func peerArguments(of index: Int, _ options: ClusterOptions) -> [String] {
+        let wiring = nodes[index].wiring
+        let entries = (wiring.bootnodes ?? entryNodes(of: index)).compactMap { try? nodes[$0].record().description }
+        let lists: [(option: String, values: [String])] = [
+            ("--private-peers", wiring.privatePeers.map { nodes[$0].key.publicKey.hex }),
+            ("--sentries", wiring.sentries?.map { nodes[$0].reference } ?? []),
+            ("--staticnodes", wiring.staticPeers.map { nodes[$0].reference }),
+            ("--trustednodes", wiring.neighbours?.map { nodes[$0].enode } ?? []),
+            ("--bootnodes", wiring.usesDiscovery ? options.bootnodes + entries : []),
+        ]
+        return lists.filter { !$0.values.isEmpty }.flatMap { [$0.option, $0.values.joined(separator: ",")] }
+            + (wiring.usesDiscovery || wiring.sentries != nil ? [] : ["--nodiscover"])
+    }
+
     /// The indices of a node's bootnodes within the cluster.
     private func entryNodes(of index: Int) -> [Int] {
+        let first = nodes.firstIndex { $0.wiring.sentries == nil } ?? 0
+        guard index >= first else { return [] }
         // After a membership change, any single node may be gone.
-        guard record.members == nil || sentryPlan != nil else {
+        guard record.members == nil || first > 0 else {
             return Array(nodes.indices.filter { $0 != index && !nodes[$0].isRemoved }.prefix(8))
         }
-        let first = sentryPlan?.publicNodes.lowerBound ?? 0
         return Topology.bootnodes(of: index - first, among: nodes.count - first).map { first + $0 }
     }
 }

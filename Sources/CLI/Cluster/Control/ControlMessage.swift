@@ -54,6 +54,10 @@ package struct ControlReply: Codable, Sendable {
         /// The path of its IPC socket.
         var ipc: String?
         var executable: String?
+        /// Its last known finalized block, even if it is down.
+        var finalized: PolledStatus.Checkpoint?
+        /// Its node ID.
+        var id: String?
 
         package var isRemoved: Bool { state == .removed }
         var client: RPCClient? { URL(string: rpc).map { RPCClient(url: $0, socket: ipc) } }

@@ -22,8 +22,13 @@ package struct MembershipChange {
     }
 
     /// Adds a node, and waits until it has caught up and, if it is a validator, has proposed a block.
-    package func add(_ settings: NodeSettings) async throws(ClusterError) {
+    ///
+    /// - Parameter own: its settings, in addition to those that all other nodes share.
+    package func add(_ own: NodeSettings) async throws(ClusterError) {
         try await perform(changingPeers: true) { (steps, before, state) throws(ClusterError) in
+            let shared = SharedSettings(before.status.settings ?? [])
+            let settings = shared.applied(to: own)
+            let plain = shared.applied(to: NodeSettings(isValidator: true))
             let ballot = settings.isValidator ? try Ballot(before.status, remedy: "remove --validator") : nil
             if ballot != nil || settings.isValidator && before.online.isEmpty { try before.checkVote() }
             var request = ControlRequest(.add)
@@ -33,6 +38,7 @@ package struct MembershipChange {
             let reply = try steps.cluster.ask(request)
             let node = reply.nodes[reply.names.ownCount - 1]
             steps.report("\(node.name): added, \(node.rpc)")
+            for line in shared.notes(for: own) { steps.report("\(node.name): \(line)") }
             state = "\(node.name) isn't stored, so the cluster resumes without it"
             var cast: Ballot?
             do throws(ClusterError) {
@@ -42,14 +48,14 @@ package struct MembershipChange {
                 if let ballot {
                     state =
                         "\(node.name) remains in the cluster, and may be a validator; 'cluster remove \(node.name)' removes it"
-                    try steps.configure(node.name, settings, fallback: NodeSettings(isValidator: true))
+                    try steps.configure(node.name, settings, fallback: plain)
                     try await steps.vote(ballot, on: node, adds: true)
                 }
                 if settings.isValidator { try await steps.awaitParticipation(of: node) }
                 try steps.configure(node.name, settings, fallback: nil)
             } catch {
                 do throws(ClusterError) {
-                    try await withdraw(node, after: cast, steps.undoing)
+                    try await withdraw(node, after: cast, with: plain, steps.undoing)
                     state = "\(node.name) was removed again"
                 } catch {
                     steps.report("the rollback failed: \(error)")
@@ -59,13 +65,14 @@ package struct MembershipChange {
         }
     }
 
-    private func withdraw(_ node: Node, after ballot: Ballot?, _ steps: MembershipSteps) async throws(ClusterError) {
+    private func withdraw(_ node: Node, after ballot: Ballot?, with plain: NodeSettings, _ steps: MembershipSteps)
+        async throws(ClusterError)
+    {
         steps.report("\(node.name): rolling back")
         if let ballot {
             // The node restarts as a validator and is voted out: the quorum may already need it, and a block in flight
             // may still carry the deciding vote.
-            try await steps.restart(
-                node.name, with: NodeSettings(isValidator: true), fallback: NodeSettings(isValidator: true))
+            try await steps.restart(node.name, with: plain, fallback: plain)
             try await steps.awaitParticipation(of: node)
             try await steps.vote(ballot, on: node, adds: false)
         }
@@ -92,7 +99,7 @@ package struct MembershipChange {
                 if before.emptyBlockPeriod == nil {
                     try await steps.awaitBlock(steps.highestBlock + 2, without: names, toBe: "safe to remove")
                 }
-            } else if before.quorum == nil && !validators.isEmpty
+            } else if !before.knowsRules && !validators.isEmpty
                 || validators.contains(where: before.isOnline) && before.emptyBlockPeriod == nil,
                 !Ballot.isUnneeded(before.status)
             {
@@ -101,6 +108,7 @@ package struct MembershipChange {
             let highest = try steps.highestBlock
             try await steps.awaitBlock(
                 highest, without: names, toBe: "safe to remove (no other node has block \(highest))")
+            if !skipsVote { try await steps.awaitFinalized(of: names) }
             state = "The removal was requested, and may have happened; see 'cluster status'"
             _ = try steps.cluster.ask(ControlRequest(.remove, nodes: names))
             for name in names { steps.report("\(name): removed") }

@@ -102,6 +102,24 @@ struct MembershipSteps {
         }
     }
 
+    /// Waits until other online nodes have the last finalized block of each of these nodes. An equal height isn't enough,
+    /// because they may be on another branch.
+    func awaitFinalized(of names: [String]) async throws(ClusterError) {
+        for node in try cluster.ask(ControlRequest(.status)).nodes where names.contains(node.name) {
+            guard let block = node.finalized else { continue }
+            let goal =
+                "safe to remove (no other node has its finalized block \(block.number); start it, or use --force to lose that)"
+            try await wait(on: node.name, toBe: goal, mayBeDead: true) { _, status in
+                for other in ValidatorCensus(status: status).online where !names.contains(other.name) {
+                    let found = try? await other.client?.call(
+                        "eth_getBlockByNumber", json: [.quantity(block.number), false])
+                    if found?.json["hash"]?.string == block.hash { return true }
+                }
+                return false
+            }
+        }
+    }
+
     /// Casts the vote on every running validator, waits until they have the new validator set, and discards the votes.
     func vote(_ ballot: Ballot, on node: ControlReply.Node, adds: Bool) async throws(ClusterError) {
         let address = node.validator?.lowercased() ?? ""

@@ -7,7 +7,7 @@ struct ValidatorCensus {
     typealias Node = ControlReply.Node
 
     let status: ControlReply
-    /// Nil unless the consensus is Clique or QBFT and a node responds.
+    /// Nil unless a node reports the validator set.
     var quorum: ValidatorQuorum?
     /// The seconds between empty blocks; nil if the chain doesn't skip them.
     var emptyBlockPeriod: UInt64?
@@ -23,6 +23,9 @@ struct ValidatorCensus {
         }
     }
 
+    /// Whether the cluster knows the rules of the consensus, and its current quorum.
+    var knowsRules: Bool { quorum != nil && isBuiltIn }
+    private var isBuiltIn: Bool { [.clique, .qbft].contains(consensus) }
     var hasQuorum: Bool { online.count(where: isValidator) >= quorum?.needed ?? 1 }
     var isHalted: Bool { !hasQuorum || status.stall != nil && emptyBlockPeriod == nil }
 
@@ -33,7 +36,7 @@ struct ValidatorCensus {
             return census
         }
         census.quorum = await .request(census.consensus, from: client)
-        guard census.quorum != nil || ![.clique, .qbft].contains(census.consensus) else {
+        guard census.quorum != nil || !census.isBuiltIn else {
             throw .control("\(node.name) doesn't report the validator set; try again")
         }
         census.emptyBlockPeriod = quantity(
@@ -47,7 +50,7 @@ struct ValidatorCensus {
 
     /// The indices of the validator nodes; nil if the consensus elects validators, and no node has reported the set.
     var validatorIndices: Set<Int>? {
-        guard quorum != nil || ![.clique, .qbft].contains(consensus) else { return nil }
+        guard quorum != nil || Ballot.isUnneeded(status) else { return nil }
         // Under proof of stake, go-ethereum proposes blocks without a key.
         let hasGuestProposer = status.consensus == NewGenesis.proofOfStake
         return Set(
@@ -98,13 +101,13 @@ struct ValidatorCensus {
                 "no other node is online, so this may be the only copy of the chain; \(remedy(among: staying))")
         }
         // Without a quorum rule, one node can have extended the chain alone.
-        if quorum == nil, !skipsVote, let unknown = status.unknownHeads?.first(where: names.contains) {
+        if !knowsRules, !skipsVote, let unknown = status.unknownHeads?.first(where: names.contains) {
             throw .control(
                 "\(unknown) hasn't responded yet, and may have blocks that the others lack; start it, or use --force to lose them"
             )
         }
         guard !leaving.isEmpty else { return }
-        if quorum != nil, !skipsVote { try checkVote() }
+        if knowsRules, !skipsVote { try checkVote() }
         let after = quorum.map {
             ValidatorQuorum(consensus, validators: $0.validators.dropLast(skipsVote ? 0 : leaving.count))
         }

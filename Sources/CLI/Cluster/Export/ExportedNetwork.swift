@@ -27,6 +27,7 @@ package struct ExportedNetwork {
     let nodes: [Node]
     let genesis: String
     private let record: ClusterRecord
+    private let shared: SharedSettings
     private let accounts: [PrivateKey]
     private let neighbours: [[Int]]?
     private let sentryPlan: SentryPlan?
@@ -34,9 +35,14 @@ package struct ExportedNetwork {
     /// - Parameter given: the cluster options. If `datadir` holds a cluster, its stored parameters are used.
     package init(_ given: ClusterOptions, _ export: ExportOptions) throws(ClusterError) {
         try export.check()
-        (self.options, self.export) = (given, export)
         var options = given
-        let record = try Self.record(&options)
+        let stored = try Self.record(&options)
+        let record = stored.withPresentNodes
+        shared = stored.sharedSettings
+        var current = given
+        current.nodeOptions += shared.options
+        self.options = current
+        self.export = export
         self.record = record
         neighbours = try record.wiring.checkedNeighbours(nodes: record.nodes, seed: record.seed ?? 1)
         sentryPlan = try record.sentryPlan()
@@ -213,7 +219,10 @@ package struct ExportedNetwork {
         if export.hasTestKeys {
             warnings.append("the keys are public: anyone who can reach this network can control it")
         }
-        if record.members != nil { warnings.append("changes by 'cluster add', 'remove' and 'restart' aren't exported") }
+        if !shared.partial.isEmpty {
+            warnings.append("the nodes differ in \(shared.partial.joined(separator: ", ")), which isn't exported")
+        }
+        if let path = shared.executable { warnings.append("the cluster runs \(path); deploy that version") }
         if export.engine == .kubernetes, quorum == record.signerCount {
             warnings.append(
                 "the quorum needs every validator, so the PodDisruptionBudget blocks draining any host that runs one")

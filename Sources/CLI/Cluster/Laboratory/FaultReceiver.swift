@@ -7,7 +7,7 @@ import Foundation
 package import NodeNIO
 package import PeerBook
 import Primitives
-import Scenarios
+import StarlingLab
 
 /// The node's side of a cluster's fault injection.
 ///

@@ -6,7 +6,7 @@ import Foundation
 import Networks
 import NodeRPC
 import Primitives
-import Scenarios
+import StarlingLab
 import Synchronization
 
 /// A go-ethereum process that runs as a guest of a cluster.
@@ -102,8 +102,8 @@ final class GethNode: Sendable {
 
     private func watch(_ client: RPCClient) async {
         while process.termination == nil {
-            let reading = await client.reading(withFinal: false)
-            let latest = try? await client.call("eth_getBlockByNumber", ["latest"], flag: false).json
+            let result = await client.reading(withFinal: false)
+            let (reading, latest) = (result?.0, result?.head)
             state.withLock {
                 ($0.reading, $0.latest, $0.hasAnswered) = (reading, latest, $0.hasAnswered || reading != nil)
             }

@@ -4,6 +4,7 @@ import Links
 import NodeNIO
 import Primitives
 import SansIO
+import StarlingLab
 
 /// The fault injection of a running cluster: it keeps the active faults, and gives each node and proxy its
 /// `FaultSheet`.
@@ -84,11 +85,8 @@ struct Laboratory {
 
     func shown(at now: Date) -> [ControlReply.Fault] { faults.shown(roster, at: now) }
 
-    var reachability: Reachability {
-        let topology: [[Int]] =
-            layout.sentryPlan.map { layout.nodes.indices.map($0.possiblePeers) }
-            ?? layout.nodes.compactMap(\.neighbours)
-        return Reachability(topology: topology.isEmpty ? nil : topology, faults: faults.disruptions)
+    var reachability: Connectivity {
+        Connectivity(topology: layout.nodes.map(\.wiring).possiblePeers, faults: faults.disruptions)
     }
 
     /// The nodes whose clock is skewed or drifts.

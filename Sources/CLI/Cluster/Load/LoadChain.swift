@@ -3,7 +3,8 @@ import EthCrypto
 import Foundation
 import NodeRPC
 import Primitives
-import Scenarios
+import SansIO
+import StarlingLab
 
 /// The chain parameters and nonces that a load test needs to sign its transactions.
 struct LoadChain: Sendable {
@@ -12,8 +13,10 @@ struct LoadChain: Sendable {
     var baseFee: UInt256?
     /// The blob sidecar version, which is 1 from Osaka on (EIP-7594).
     var sidecarVersion: UInt8 = 1
-    /// Whether new state and calldata have Amsterdam's higher prices (EIP-8037, EIP-7976).
+    /// Whether new state and calldata have, or may get during the test, Amsterdam's higher prices (EIP-8037, EIP-7976).
     var hasStateGas: Bool = false
+    /// Whether the transactions run code, so that they can fail in a block.
+    var runsCode: Bool = false
     /// The number of the highest block that can't contain a transaction of this load test.
     var floor: UInt64 = 0
     /// The next nonce of each sender.
@@ -58,14 +61,22 @@ extension LoadChain {
             )
         }
         self.init(id: best.id, baseFee: best.head["baseFeePerGas"]?.string.flatMap { UInt256($0) })
-        hasStateGas = best.head["blockAccessListHash"]?.string != nil
+        let rules = try? await best.client.call("eth_config").json
+        let end = Date().timeIntervalSince1970 + (plan.duration + plan.wait).inSeconds
+        let mayFork =
+            if case .number(let time)? = rules?["next"]?["activationTime"] { Double(time) ?? 0 <= end } else { false }
+        hasStateGas = mayFork || best.head["blockAccessListHash"]?.string != nil
+        // The senders also receive the transfers, and one may have delegated to a contract (EIP-7702).
+        let codes = try? await best.client.batch("eth_getCode", senders.map { [.data($0), "latest"] })
+        runsCode =
+            plan.mix.turns.contains { $0 == .contract || $0 == .token }
+            || codes?.allSatisfy({ (try? $0?.get())?.string == "0x" }) != true
         // The branch of a node that lags or doesn't respond may still become canonical, so the floor is 64 blocks below
         // the lowest head. A node that is 1024 or more blocks behind is only syncing, and is ignored.
         let lowest: UInt64 = surveys.map(\.height).filter { best.height - $0 < 1_024 }.min() ?? 0
         floor = lowest - min(lowest, 64)
         for (index, sender) in senders.enumerated() { nonces[sender] = surveys.map { $0.nonces[index] }.max() }
         if plan.mix.turns.contains(.blob) {
-            let rules = try? await best.client.call("eth_config").json
             sidecarVersion = rules?["current"]?["precompiles"]?["P256VERIFY"]?.string == nil ? 0 : 1
             try await checkBlobSupport(plan, best)
         }

@@ -1,5 +1,5 @@
 import Primitives
-import Scenarios
+import StarlingLab
 
 /// Tracks the transactions of a load test through the blocks that the nodes have reported, on all branches.
 ///
@@ -14,6 +14,7 @@ struct LoadLedger {
     }
 
     private struct Entry {
+        let hash: Hash32
         let sent: Double
         let node: Int
         var isAcknowledged = false
@@ -36,9 +37,14 @@ struct LoadLedger {
     /// The maximum number of distinct refusal reasons. Nodes choose these strings, so a limit is needed.
     private static let maxReasons = 32
 
+    /// Whether the transactions can fail, so that their receipts are needed.
+    var needsReceipts: Bool = false
     private var entries: [Entry] = []
     private var indices: [Hash32: Int] = [:]
     private var blocks: [Hash32: SeenBlock] = [:]
+    /// The blocks whose receipts are still needed, and the number of failed transactions in the others.
+    private var unchecked: Set<Hash32> = []
+    private var failures: [Hash32: Int] = [:]
     private var heads: [Int: Hash32] = [:]
     private var silent: Set<Int> = []
     private var counts = LoadReport()
@@ -47,7 +53,7 @@ struct LoadLedger {
     mutating func sending(_ hashes: [Hash32], to node: Int, at time: Double) {
         for hash in hashes where indices[hash] == nil {
             indices[hash] = entries.count
-            entries.append(Entry(sent: time, node: node))
+            entries.append(Entry(hash: hash, sent: time, node: node))
         }
     }
 
@@ -81,6 +87,7 @@ struct LoadLedger {
                 parent: block.parent, number: block.number, seen: time, entries: own,
                 total: (parent?.total ?? 0) + own.count,
                 lastLoaded: own.isEmpty ? parent?.lastLoaded : block.hash)
+            if needsReceipts, !own.isEmpty { unchecked.insert(block.hash) }
         }
         heads[node] = branch.first?.hash
         silent.remove(node)
@@ -95,6 +102,21 @@ struct LoadLedger {
     }
 
     mutating func missed(_ node: Int) { silent.insert(node) }
+
+    private var uncheckedBranch: [(hash: Hash32, block: SeenBlock)] {
+        guard let lowest = unchecked.compactMap({ blocks[$0]?.number }).min() else { return [] }
+        return branch(canonicalHead, downTo: lowest).filter { unchecked.contains($0.hash) }
+    }
+
+    /// The oldest canonical block whose receipts are needed, with the load's transactions in it.
+    var nextUnchecked: (block: Hash32, transactions: [Hash32])? {
+        uncheckedBranch.last.map { ($0.hash, $0.block.entries.map { entries[$0].hash }) }
+    }
+
+    mutating func checked(_ block: Hash32, failed: Int) {
+        unchecked.remove(block)
+        if failed > 0 { failures[block] = failed }
+    }
 
     private var respondingHeads: [Hash32] { heads.filter { !silent.contains($0.key) }.map(\.value) }
 
@@ -126,8 +148,8 @@ struct LoadLedger {
     private var isAgreed: Bool { Set(respondingHeads.map { blocks[$0]?.lastLoaded }).count == 1 }
     private var included: Int { canonicalHead.flatMap { blocks[$0]?.total } ?? 0 }
 
-    /// Whether all responding nodes have all acknowledged transactions, in the same blocks.
-    var isComplete: Bool { isAgreed && included >= counts.acknowledged && lost.isEmpty }
+    /// Whether all responding nodes have all acknowledged transactions, in the same blocks, and their results are known.
+    var isComplete: Bool { isAgreed && included >= counts.acknowledged && uncheckedBranch.isEmpty && lost.isEmpty }
 
     /// The acknowledged transactions that aren't in the canonical chain, in the order of sending.
     var lost: [(hash: Hash32, node: Int)] {
@@ -149,6 +171,8 @@ struct LoadLedger {
         let (chain, lost) = (branch(canonicalHead), lost)
         var report = counts
         (report.sent, report.included, report.lost, report.agreed) = (entries.count, included, lost.count, isAgreed)
+        report.failed = chain.reduce(0) { $0 + (failures[$1.hash] ?? 0) }
+        report.unchecked = uncheckedBranch.reduce(0) { $0 + $1.block.entries.count }
         report.lostHashes = lost.prefix(10).map(\.hash.description)
         report.inclusion = LoadReport.Inclusion(
             chain.flatMap { _, block in block.entries.map { block.seen - entries[$0].sent } })

@@ -1,5 +1,5 @@
 import Chain
-import Scenarios
+import StarlingLab
 
 /// The queue of one sender's signed transactions that its node hasn't accepted yet. It performs no I/O.
 struct LoadOutbox {

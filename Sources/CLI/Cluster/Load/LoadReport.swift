@@ -30,6 +30,10 @@ package struct LoadReport: Codable, Sendable, Equatable {
     package var unanswered = 0
     /// The number of transactions in the canonical chain at the end, whether acknowledged or not.
     package var included = 0
+    /// The number of `included` transactions that failed in the EVM.
+    package var failed = 0
+    /// The number of `included` transactions that run code, and whose receipt no node has returned.
+    package var unchecked = 0
     /// The number of acknowledged transactions that aren't in the canonical chain at the end.
     package var lost = 0
     /// The number of `lost` transactions that their node still has. They might be included after a longer wait.

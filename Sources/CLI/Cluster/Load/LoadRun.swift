@@ -2,7 +2,7 @@ import Chain
 import Foundation
 import NodeRPC
 import Primitives
-import Scenarios
+import StarlingLab
 import Synchronization
 
 extension LoadPlan {
@@ -45,9 +45,11 @@ private final class LoadRun: Sendable {
     func run(_ progress: @Sendable (LoadProgress) -> Void) async -> LoadReport {
         let shares = plan.shares
         busy.withLock { $0 = Set(shares.indices) }
+        ledger.withLock { $0.needsReceipts = chain.runsCode }
         let final = await withTaskGroup(of: Void.self, returning: LoadLedger.self) { group in
             for (index, share) in shares.enumerated() { group.addTask { await self.send(share, index) } }
             for node in clients.indices { group.addTask { await self.watch(node) } }
+            if chain.runsCode { group.addTask { await self.readReceipts() } }
             while !Task.isCancelled, now < (plan.duration + plan.wait) / .seconds(1) {
                 try? await Task.sleep(for: .milliseconds(500))
                 progress(ledger.withLock { $0.progress(at: now) })
@@ -153,6 +155,36 @@ private final class LoadRun: Sendable {
         let isNew = !ledger.withLock { $0.knows(own) }
         return LoadLedger.Block(
             hash: own, parent: parent, number: number, transactions: isNew ? transactions.compactMap(hash) : [])
+    }
+
+    /// Counts the failed transactions of each block, at the first node that has it in its chain.
+    private func readReceipts() async {
+        var node = 0
+        while !Task.isCancelled {
+            if let (block, transactions) = ledger.withLock({ $0.nextUnchecked }) {
+                if let failed = await failures(among: transactions, in: block, at: node) {
+                    ledger.withLock { $0.checked(block, failed: failed) }
+                    continue
+                }
+                node = (node + 1) % clients.count
+            }
+            try? await Task.sleep(for: .milliseconds(100))
+        }
+    }
+
+    /// Nil if the node doesn't return all receipts, or has the transactions in another block.
+    private func failures(among transactions: [Hash32], in block: Hash32, at node: Int) async -> Int? {
+        var count = 0
+        for start in stride(from: 0, to: transactions.count, by: 64) {
+            let calls = transactions[start...].prefix(64).map { [JSON.data($0)] }
+            let receipts = (try? await clients[node].batch("eth_getTransactionReceipt", calls))?.compactMap {
+                try? $0?.get()
+            }
+            guard let receipts, receipts.count(where: { $0["blockHash"]?.string == block.description }) == calls.count
+            else { return nil }
+            count += receipts.count { $0["status"]?.string == "0x0" }
+        }
+        return count
     }
 
     /// How many of the transactions their nodes still have.

@@ -2,7 +2,7 @@ import Chain
 import EVM
 import EthCrypto
 import Primitives
-import Scenarios
+import StarlingLab
 
 /// Creates and signs the transactions of one sender, in nonce order.
 struct LoadSigner {

@@ -1,5 +1,6 @@
 import Faults
 import Foundation
+import StarlingLab
 
 /// The cluster as the dashboard shows it: the nodes with their links, the propagation of the newest blocks, forks and
 /// faults. Nodes are identified by their indices.
@@ -116,7 +117,7 @@ struct NetworkSnapshot: Encodable {
     /// Marks the nodes and links that the active faults affect.
     ///
     /// - Parameter components: the groups of nodes that can reach each other, the main one first.
-    mutating func markFaults(_ links: Reachability, components: [Set<Int>]) {
+    mutating func markFaults(_ links: Connectivity, components: [Set<Int>]) {
         guard !links.faults.isEmpty else { return }
         for index in nodes.indices {
             let impaired: [Int] = nodes[index].peers.filter { links.isImpaired(index, $0) }

@@ -15,6 +15,14 @@ struct PolledStatus: Sendable {
     /// Whether the chain has an empty-block period, so that no block is due without transactions.
     var skipsEmptyBlocks: Bool = false
 
+    var finalized: Checkpoint?
+
+    /// The newest finalized block of a node.
+    struct Checkpoint: Codable, Sendable {
+        let number: UInt64
+        let hash: String
+    }
+
     struct Arrival: Sendable {
         let number: UInt64
         /// Milliseconds since the Unix epoch.
@@ -26,7 +34,7 @@ struct PolledStatus: Sendable {
         var source: String?
     }
 
-    /// Requests the status of a node; nil if it doesn't respond. Arrivals are requested only if the head differs from
+    /// Requests the status of a node; nil if it doesn't respond. Arrivals and finality are requested only if the head differs from
     /// that of `last`.
     static func take(_ client: RPCClient, after last: PolledStatus? = nil) async -> PolledStatus? {
         guard let status = try? await client.call("starling_status").json,
@@ -42,13 +50,20 @@ struct PolledStatus: Sendable {
                 number: number, milliseconds: milliseconds, isSealedHere: entry["sealedHere"] == .bool(true),
                 source: entry["from"]?.string)
         }
+        var finalized = last?.finalized
+        // A chain without finality returns an error.
+        if last?.hash != hash, let header = try? await client.call("eth_getHeaderByNumber", ["finalized"]).json,
+            let number = quantity(header["number"]?.string), let hash = header["hash"]?.string
+        {
+            finalized = Checkpoint(number: number, hash: hash)
+        }
         return PolledStatus(
             number: number, hash: hash, peers: Int(quantity(status["peers"]?.string) ?? 0),
             pending: Int(quantity(status["pending"]?.string) ?? 0),
             queued: Int(quantity(status["queued"]?.string) ?? 0),
             isSyncing: status["syncing"] == .bool(true), arrivals: arrivals,
             timestamp: quantity(status["timestamp"]?.string) ?? 0,
-            skipsEmptyBlocks: quantity(status["emptyBlockPeriod"]?.string) != nil
+            skipsEmptyBlocks: quantity(status["emptyBlockPeriod"]?.string) != nil, finalized: finalized
         )
     }
 }

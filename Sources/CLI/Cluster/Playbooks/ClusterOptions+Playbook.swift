@@ -1,30 +1,22 @@
 import Chain
 import Consensus
 import Discovery
+import EthCrypto
+import Execution
+import Files
 import Foundation
 import Links
 import Networks
-package import Scenarios
+import Primitives
+import StarlingAdmission
+package import StarlingLab
 
 extension ClusterOptions {
-    /// The scenario keys that only the simulator supports.
-    private static let simulatedOnly =
-        ["adversaries", "newcomers", "reach", "sponsor_slots"]
-        + ["duplication", "reordering", "upload", "download", "queue_bytes", "nat_share", "nat_kinds", "job_ms"].map {
-            "network." + $0
-        }
-
     /// Sets the options to those of the network that a scenario describes.
     ///
     /// - Throws: if the scenario needs the simulator, is too large, or conflicts with an option.
     mutating func adopt(_ scenario: Scenario) throws(ClusterError) {
-        let kinds = [Scenario.Fault.Kind.power, .writes].filter { kind in scenario.faults.contains { $0.kind == kind } }
-        let refused = Self.simulatedOnly.filter(scenario.given.contains) + kinds.map { "the fault '\($0)'" }
-        guard refused.isEmpty else {
-            throw .options(
-                "\(scenario.name) has \(refused.joined(separator: ", ")), which only the simulator supports; "
-                    + "remove that, or use '\(command) simulate'")
-        }
+        do { try Requirements(of: scenario).check(for: .processes) } catch { throw .options("\(error)") }
         guard scenario.nodes <= Self.maxNodes, scenario.signers <= min(Self.maxSigners, scenario.nodes) else {
             throw .options(
                 "\(scenario.name) has \(scenario.nodes) nodes and \(scenario.signers) signers; a cluster supports up to "
@@ -42,13 +34,14 @@ extension ClusterOptions {
         try adoptChain(of: scenario)
         baseHTTPPort = baseHTTPPort ?? 0
         isQuiet = true
+        playbook = scenario
     }
 
     /// Refuses the options that a playbook would override or never use.
     private func checkConflicts(with scenario: Scenario) throws(ClusterError) {
         let hasForks = scenario.fork != nil || scenario.hardFork != nil
         let conflicts = [
-            ("--topology", shape != nil && scenario.topology != .discovery),
+            ("--topology", shape != nil && (scenario.topology != .discovery || !scenario.members.isEmpty)),
             ("--gas-limit", gasLimit != nil && scenario.given.contains("blocks.gas_limit")),
             ("--fork", fork != nil && scenario.fork != nil), ("--genesis", recipe.template != nil && hasForks),
             ("--schedule-fork", !recipe.forkDelays.isEmpty && hasForks),
@@ -57,7 +50,7 @@ extension ClusterOptions {
             throw .options(
                 "\(option) conflicts with the settings of \(scenario.name); remove the option, or edit the playbook")
         }
-        guard upgrade == nil || scenario.faults.contains(where: { [.crash, .wipe, .churn].contains($0.kind) }) else {
+        guard upgrade == nil || !scenario.faultKinds.isDisjoint(with: [.crash, .wipe, .churn]) else {
             throw .options("--upgrade-to: \(scenario.name) restarts no node; use a playbook such as rolling-restart")
         }
     }
@@ -67,14 +60,10 @@ extension ClusterOptions {
 
     private mutating func adoptChain(of scenario: Scenario) throws(ClusterError) {
         if scenario.topology != .discovery { (shape, maxPeers) = (scenario.topology, nil) }
-        if scenario.given.contains("blocks.gas_limit") { gasLimit = scenario.gasLimit }
+        if scenario.given.contains("blocks.gas_limit") || scenario.isGasFree { gasLimit = scenario.gasLimit }
         fork = scenario.fork ?? fork
         hardFork = scenario.hardFork.map { ($0.fork, UInt64(Date().timeIntervalSince1970 + Self.startSeconds + $0.at)) }
         if scenario.hasBlobs { nodeOptions.append("--miner.blobs") }
-        optionsByNode = (0..<scenario.nodes).map { node in
-            scenario.poolSlots(of: node).map { ["--txpool.globalslots", "\($0)", "--txpool.globalqueue", "\($0 / 8)"] }
-                ?? []
-        }
         hasPublicAddresses = scenario.needsPublicAddresses
         guard !hasPublicAddresses || PublicAddresses.areAvailable else {
             throw .options(
@@ -86,10 +75,38 @@ extension ClusterOptions {
 extension Scenario {
     /// Whether the file asks for public addresses. Without that, processes use the loopback address.
     package var needsPublicAddresses: Bool { hasPublicAddresses && given.contains("addresses") }
+}
 
-    /// The scenario's `limits` keys that only the simulator checks, because they require inspecting every packet.
-    package var limitsOfSimulator: [String] {
-        let judged = ["bans", "lag_blocks", "progress", "lost"].map { "limits." + $0 }
-        return given.filter { $0.hasPrefix("limits.") && !judged.contains($0) }.sorted()
+extension ClusterLayout {
+    private var allowlistPath: String { root + "/allowlist" }
+    private func credentialPath(of index: Int) -> String { nodes[index].datadir + "/credential" }
+
+    /// The options that a playbook gives a node at its first start.
+    func arguments(of index: Int, in playbook: Scenario) -> [String] {
+        let pool = playbook.poolSlots(of: index).map {
+            ["--txpool.globalslots", "\($0)", "--txpool.globalqueue", "\($0 / 8)"]
+        }
+        let admission: [String] =
+            switch playbook.admission {
+            case nil: []
+            case .allowlist: ["--allowlist", allowlistPath]
+            case .invitations:
+                ["--founders", "\(Scenario.founder.publicKey.address)", "--credential", credentialPath(of: index)]
+            }
+        return (pool ?? []) + admission + (playbook.members[index]?.options.arguments ?? [])
+    }
+
+    /// Writes the files that a playbook's admission policy needs.
+    func writeAdmissionFiles(of playbook: Scenario) throws {
+        switch playbook.admission {
+        case nil: break
+        case .allowlist: try AtomicFile.write(nodes.map { $0.enode + "\n" }.joined().utf8, to: allowlistPath)
+        case .invitations:
+            let genesis = try GenesisState.block(of: network.genesis).hash
+            for (index, node) in nodes.enumerated() {
+                let credential = Scenario.invitation(of: node.key.publicKey, genesis: genesis)
+                try AtomicFile.write(Hex.encode(credential?.encoded ?? []).utf8, to: credentialPath(of: index))
+            }
+        }
     }
 }

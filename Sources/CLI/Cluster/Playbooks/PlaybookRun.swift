@@ -1,10 +1,11 @@
 import Chain
+import EthCrypto
 import Faults
 import Files
 import Foundation
 import Networks
 import SansIO
-package import Scenarios
+package import StarlingLab
 import Synchronization
 
 /// One run of a playbook: a scenario that is played on a new cluster instead of in the simulator.
@@ -14,7 +15,7 @@ package final class PlaybookRun: Sendable {
     /// A progress event for the user.
     package enum News: Sendable {
         case started(folder: String, page: String?)
-        /// A fault begins or ends, or an expectation is decided.
+        /// A fault begins or ends, or a step or an expectation is decided.
         case event(String, second: Double)
         case survey(Survey, second: Double)
     }
@@ -58,10 +59,21 @@ package final class PlaybookRun: Sendable {
             throw ClusterError.control(
                 "\(UnixSocket.folder) can't be used; it must be a directory that you own, with mode 0700")
         }
-        let config: ChainConfig = cluster.layout.network.genesis.config
-        let playing = Task {
+        let layout = cluster.layout
+        var roster = cluster.laboratory.roster
+        if options.geth != nil { try roster.add(GethNode.name) }
+        let seed = options.seed ?? 1
+        let engine = Play(
+            Director(scenario, seed: seed), roster, genesis: layout.network.genesis,
+            wiring: layout.nodes.map(\.wiring),
+            validatorAddresses: layout.nodes.map { $0.signerKey?.publicKey.address },
+            seed: seed, driver: .processes)
+        try layout.writeAdmissionFiles(of: scenario)
+        if !engine.disruptions.isEmpty { try cluster.laboratory.apply(.replace(engine.disruptions), at: Date()) }
+        let crew = ProcessCrew(layout, control)
+        let playing = Task { [config = layout.network.genesis.config] in
             defer { isOver.store(true, ordering: .relaxed) }
-            return try await play(control, config: config)
+            return try await play(engine, crew, control, config: config)
         }
         do {
             defer { playing.cancel() }
@@ -80,87 +92,85 @@ package final class PlaybookRun: Sendable {
         return outcome
     }
 
-    private func play(_ control: ControlServer, config: ChainConfig) async throws -> Outcome {
+    private func play(_ engine: Play, _ crew: ProcessCrew, _ control: ControlServer, config: ChainConfig) async throws
+        -> Outcome
+    {
         let status = try await started(control)
         let (start, date) = (ContinuousClock.now, Date())
-        async let conducted: Void = conduct(control, status.names, start)
         let keys = Array(DevAccounts.funded.prefix(scenario.load?.accounts ?? 0))
         let users: PlaybookUsers? = Workload(scenario, seed: options.seed ?? 1, keys: keys, config: config).map {
             PlaybookUsers($0, status, start: start)
         }
-        let sending: Task<Void, Never> = Task { await users?.run() }
-        defer { sending.cancel() }
-        var (checks, failures, audit) = try await watch(control, status, start, users)
-        try await conducted
+        let conductor = Conductor(engine, crew, users, start: start) { [tell] in tell(.event($0, second: $1)) }
+        let helpers = [Task { _ = await users?.run() }, Task { await conductor.run(control, status.names) }]
+        defer { for task in helpers { task.cancel() } }
+        let (deaths, audit) = try await watch(conductor, control, status, start, users)
         let late: Report.Verdict? = try await playOvertime(control, status, start, users)
+        var play = conductor.withPlay { $0 }
         let cases = status.nodes.flatMap { FaultReceiver.cases(in: "\(status.folder)/\($0.name)") }
         for var found in cases.sorted(by: { $0.at < $1.at }) {
             found.at -= date.timeIntervalSince1970
-            checks.judge.blame.add(found)
+            play.watch.judge.blame.add(found)
         }
-        return Outcome(
-            verdicts: checks.safety + [.noFailure(failures)] + checks.liveness + checks.inclusion(audit)
-                + checks.expectations + (late.map { [$0] } ?? []))
+        let failures = deaths + conductor.failures
+        return Outcome(verdicts: play.verdicts(audit, measured: [.noFailure(failures)]) + (late.map { [$0] } ?? []))
     }
 
-    /// Waits until all nodes respond. `LocalCluster` enforces the timeout.
+    /// Waits until all nodes respond, except the late ones. `LocalCluster` enforces the timeout.
     private func started(_ control: ControlServer) async throws -> ControlReply {
         while true {
             try await Task.sleep(for: .milliseconds(100))
             guard let status = try? await control.reply(to: ControlRequest(.status)) else { continue }
             guard status.obituaries.isEmpty else { throw ClusterError.died(status.obituaries) }
-            guard status.nodes.allSatisfy({ $0.height != nil }) else { continue }
+            guard status.nodes.allSatisfy({ $0.height != nil || $0.state == .stopped }) else { continue }
             tell(.started(folder: status.folder, page: status.page))
             return status
         }
     }
 
-    /// Starts and ends the scenario's faults on schedule.
-    private func conduct(_ control: ControlServer, _ roster: Roster, _ start: ContinuousClock.Instant) async throws {
-        var director = Director(scenario, seed: options.seed ?? 1)
-        var agenda = Agenda(director.cues)
-        while let (second, cue) = agenda.next(until: scenario.seconds) {
-            try await Task.sleep(until: start + .seconds(second))
-            let before = director.disruptions
-            let running = (0..<scenario.nodes).map { !before.fault(of: $0).life.isDown }
-            for (at, next) in director.follow(cue, at: second, running: running) { agenda.add(next, at: at) }
-            _ = try await control.reply(to: ControlRequest(.replace(director.disruptions)))
-            for line in director.disruptions.news(since: before, roster) { tell(.event(line, second: second)) }
-        }
-    }
-
-    /// Polls all nodes once a second, and evaluates the scenario's checks on each `Survey`.
+    /// Polls all nodes once a second, and passes each `Survey` to the engine.
     private func watch(
-        _ control: ControlServer, _ first: ControlReply, _ start: ContinuousClock.Instant, _ users: PlaybookUsers?
-    ) async throws -> (ScenarioWatch, failures: [String], TransactionAudit) {
-        var checks = ScenarioWatch(scenario, first.names)
-        let surveyor = Surveyor(first)
-        var (second, failures) = (0.0, [String]())
-        var audit: TransactionAudit = TransactionAudit()
-        while second < scenario.seconds, !checks.isSatisfied || !audit.unmined.isEmpty {
+        _ conductor: Conductor, _ control: ControlServer, _ first: ControlReply, _ start: ContinuousClock.Instant,
+        _ users: PlaybookUsers?
+    ) async throws -> (failures: [String], TransactionAudit) {
+        let surveyor = Surveyor(first, readsDetails: scenario.needsDetails)
+        var logs = scenario.checks.contains(.warnings) ? LogWarnings(first) : nil
+        var failures: [String] = []
+        var second = 0.0
+        while true {
             try await Task.sleep(until: start + .seconds(min(second.rounded(.down) + 1, scenario.seconds)))
             second = (ContinuousClock.now - start).inSeconds
             let status = try await control.reply(to: ControlRequest(.status))
             failures += status.obituaries.filter { !failures.contains($0) }
-            let survey = await surveyor.survey(status)
-            var wanted: [Int: [UInt64]] = [:]
-            for (node, reading) in survey.readings {
-                let heights = checks.judge.agreement.wanted(of: node, head: reading.height, final: reading.final)
-                wanted[node] = Array(heights.prefix(Self.maxCompared))
+            var survey = await surveyor.survey(status)
+            survey.warnings = logs?.take()
+            let wanted = conductor.withPlay { play in
+                survey.readings.reduce(into: [Int: [UInt64]]()) { wanted, entry in
+                    let heights = play.watch.judge.agreement.wanted(
+                        of: entry.key, head: entry.value.height, final: entry.value.final)
+                    wanted[entry.key] = Array(heights.prefix(Self.maxCompared))
+                }
             }
-            for (node, blocks) in await surveyor.hashes(at: wanted).sorted(by: { $0.key < $1.key }) {
-                for (height, hash) in blocks { checks.judge.agreement.note(hash, height: height, of: node, at: second) }
+            let hashes = await surveyor.hashes(at: wanted).sorted { $0.key < $1.key }
+            let (decided, isOver, isSatisfied) = conductor.withPlay { play in
+                for (node, blocks) in hashes {
+                    for (height, hash) in blocks {
+                        play.watch.judge.agreement.note(hash, height: height, of: node, at: second)
+                    }
+                }
+                let before = play.milestones
+                play.observe(survey, at: second)
+                let decided = zip(before, play.milestones).filter { $0.outcome != $1.outcome }.map(\.1)
+                return (decided, play.isOver || second >= scenario.seconds, play.isSatisfied)
             }
-            let before = checks.expectations
-            checks.observe(survey, at: second)
-            for (old, new) in zip(before, checks.expectations) where old.outcome != new.outcome {
-                tell(.event((new.holds ? "holds   " : "BROKEN  ") + new.name, second: second))
+            for verdict in decided {
+                tell(.event((verdict.holds ? "holds   " : "BROKEN  ") + verdict.name, second: second))
             }
             tell(.survey(survey, second: second))
-            guard let users, checks.isSatisfied || second >= scenario.seconds else { continue }
-            audit = await users.audit(survey, isFinal: second >= scenario.seconds)
+            guard isOver || isSatisfied else { continue }
+            let audit = await users?.audit(survey, isFinal: isOver) ?? TransactionAudit()
+            if isOver || audit.unmined.isEmpty { return (failures, audit) }
         }
-        return (checks, failures, audit)
     }
 
     /// Waits for the remaining transactions, and returns the verdict on them; nil if the playbook has no `Overtime`.
@@ -168,7 +178,7 @@ package final class PlaybookRun: Sendable {
         _ control: ControlServer, _ first: ControlReply, _ start: ContinuousClock.Instant, _ users: PlaybookUsers?
     ) async throws -> Report.Verdict? {
         guard var overtime = Overtime(scenario), let users else { return nil }
-        let surveyor: Surveyor = Surveyor(first)
+        let surveyor: Surveyor = Surveyor(first, readsDetails: false)
         while true {
             let survey: Survey = await surveyor.survey(try await control.reply(to: ControlRequest(.status)))
             let audit: TransactionAudit = await users.audit(survey, isFinal: false)

@@ -3,7 +3,7 @@ import Foundation
 import NodeRPC
 import Primitives
 import SansIO
-import Scenarios
+import StarlingLab
 import Synchronization
 
 /// Connects a `Workload` to the JSON-RPC endpoints of a cluster. Each node has a task of its own, so that a silent one
@@ -22,6 +22,8 @@ final class PlaybookUsers: Sendable {
     }
 
     private var now: Double { (ContinuousClock.now - start).inSeconds }
+
+    func endLoad() { workload.withLock { $0.end(at: now) } }
 
     /// Runs until its task is cancelled.
     func run() async {

@@ -1,27 +1,44 @@
+import Chain
 import Consensus
+import Faults
 import Foundation
 import NodeRPC
 import Primitives
-package import Scenarios
+package import StarlingLab
 
 /// Polls the state of all nodes of a cluster, with JSON-RPC methods that every client has.
 package struct Surveyor: Sendable {
     private let clients: [RPCClient]
+    private let readsDetails: Bool
 
-    package init(_ status: ControlReply) {
+    /// - Parameter readsDetails: whether to also read the details of `Survey.Reading`, which only Starling reports.
+    package init(_ status: ControlReply, readsDetails: Bool) {
         clients = status.nodes.compactMap(\.client)
+        self.readsDetails = readsDetails
     }
 
     /// - Parameter status: determines which nodes are expected to respond.
     package func survey(_ status: ControlReply) async -> Survey {
         let asked = zip(clients.indices, status.nodes).filter { !$1.isAway }.map(\.0)
         var survey = Survey()
-        survey.readings = await each(asked) {
-            await clients[$0].reading(
-                withFinal: status.consensus == ProofOfStake.title || status.nodes[$0].name != GethNode.name)
+        survey.readings = await each(asked) { node in
+            let isOwn = node < status.names.ownCount
+            let withFinal = status.consensus == ProofOfStake.title || status.nodes[node].name != GethNode.name
+            guard let (first, head) = await clients[node].reading(withFinal: withFinal) else { return nil }
+            var reading = first
+            guard isOwn else { return reading }
+            reading.bytesSent = quantity(
+                (try? await clients[node].call("starling_bandwidth"))?.json["bytesSent"]?.string)
+            if readsDetails { await clients[node].readDetails(head, status, into: &reading) }
+            return reading
         }
+        survey.paused = Set(status.nodes.indices.filter { status.nodes[$0].state == .paused })
         survey.hasAbsentNodes = status.nodes.contains { $0.isAway && !$0.isRemoved }
         survey.silent = Set(asked).subtracting(survey.readings.keys)
+        if readsDetails {
+            let online = Set(ValidatorCensus(status: status).online.map(\.name))
+            survey.findQuorum(among: [Set(asked.filter { online.contains(status.nodes[$0].name) })])
+        }
         let heights = survey.readings.mapValues { survey.heads(upTo: $0.height) }
         for (node, found) in await hashes(at: heights) {
             survey.readings[node]?.hashes = Dictionary(uniqueKeysWithValues: found)
@@ -55,19 +72,49 @@ package struct Surveyor: Sendable {
 }
 
 extension RPCClient {
-    /// Reads the node's head, finalized block, peer count and pool size; nil if it doesn't respond.
+    /// Reads the node's head block, finalized height, peer count and pool size; nil if it doesn't respond.
     ///
     /// - Parameter withFinal: whether to request the finalized block. Pass false for go-ethereum with Clique, which has
     ///   none, and logs every request for it.
-    func reading(withFinal: Bool) async -> Survey.Reading? {
+    func reading(withFinal: Bool) async -> (Survey.Reading, head: JSON)? {
         guard let pool = try? await call("txpool_status").json,
             let peers = try? await quantity(call("net_peerCount").string),
             // A chain without finality returns an error here, which is ignored.
             case let final = try? await withFinal ? quantity(block("finalized")["number"]?.string) : nil,
-            let height = try? await quantity(call("eth_blockNumber").string)
+            let head = try? await block("latest"), let height = quantity(head["number"]?.string)
         else { return nil }
         let pooled = ["pending", "queued"].compactMap { quantity(pool[$0]?.string) }.reduce(0, &+)
-        return Survey.Reading(height: height, final: final, peers: Int(clamping: peers), pool: Int(clamping: pooled))
+        var reading = Survey.Reading(
+            height: height, final: final, peers: Int(clamping: peers), pool: Int(clamping: pooled))
+        reading.timestamp = quantity(head["timestamp"]?.string) ?? 0
+        reading.hasPendingTransactions = quantity(pool["pending"]?.string) != 0
+        return (reading, head)
+    }
+
+    fileprivate func readDetails(_ head: JSON, _ status: ControlReply, into reading: inout Survey.Reading) async {
+        var header = Header()
+        header.mixHash = head["mixHash"]?.string.flatMap { Hash32(hex: $0) } ?? .zero
+        header.extraData = head["extraData"]?.string.flatMap { [UInt8](hex: $0) } ?? []
+        reading.inspect(header)
+        reading.hash = head["hash"]?.string.flatMap { Hash32(hex: $0) }
+        reading.healthProblems = (try? await call("starling_status"))?.json["problems"]?.array?.compactMap(\.string)
+        if let quorum = await ValidatorQuorum.request(ConsensusName(title: status.consensus ?? ""), from: self) {
+            reading.validators = Survey.Validators(
+                quorum.validators.compactMap { Address(hex: $0) }, needed: quorum.needed ?? 1,
+                among: status.nodes.map { $0.validator.flatMap { Address(hex: $0) } })
+        }
+        if let peers = (try? await call("admin_peers"))?.json.array {
+            let ids = Set(peers.compactMap { $0["id"]?.string.flatMap { NodeID(hex: $0) } })
+            reading.peerNodes = Set(
+                status.nodes.indices.filter {
+                    status.nodes[$0].id.flatMap { NodeID(hex: $0) }.map(ids.contains) ?? false
+                })
+        }
+        let calls: [[JSON]] = Submitter.senders.map { [.string("\($0)"), .quantity(reading.height)] }
+        let nonces = (try? await batch("eth_getTransactionCount", calls))?.compactMap {
+            quantity((try? $0?.get())?.string)
+        }
+        if nonces?.count == calls.count { reading.nonces = nonces }
     }
 
     fileprivate func block(_ tag: String) async throws -> JSON {

@@ -60,8 +60,13 @@ struct ClusterMember {
     /// The node's last reported head, which outlasts its restarts.
     private(set) var lastHeight: UInt64?
 
-    mutating func answered(height: UInt64? = nil) {
-        if counts { lastHeight = height }
+    private(set) var lastFinalized: PolledStatus.Checkpoint?
+
+    mutating func answered(_ status: PolledStatus? = nil) {
+        if counts {
+            lastHeight = status?.number
+            lastFinalized = status?.finalized
+        }
         guard state == .starting else { return }
         state = .running
         hasUntestedSettings = false
@@ -89,7 +94,10 @@ struct ClusterMember {
         }
         await kill()
         (state, retryAt) = (.stopped, nil)
-        if wanted == .wiped { lastHeight = 0 }
+        if wanted == .wiped {
+            lastHeight = 0
+            lastFinalized = nil
+        }
         let paths =
             ["/chain", "/transactions", DataDirectory.databaseMarker].map { datadir + $0 }
             + DataDirectory.signedHeights(in: datadir)

@@ -121,7 +121,9 @@ extension LocalCluster {
                 name: row.name, state: row.state, note: row.note, rpc: row.url, pid: pid, height: row.height,
                 peers: row.height == nil ? nil : row.peers, condition: row.condition?.rawValue,
                 hash: row.hash.isEmpty ? nil : row.hash, validator: node?.signerKey?.publicKey.address.checksummed,
-                ipc: node?.socket, executable: node.map { $0.executable(options) })
+                ipc: node?.socket, executable: node.map { $0.executable(options) },
+                finalized: zip(layout.nodes, members).first { $0.0.name == row.name }?.1.lastFinalized,
+                id: node?.key.publicKey.nodeID.hex)
         }
     }
 }

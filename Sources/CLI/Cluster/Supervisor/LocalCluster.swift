@@ -106,7 +106,7 @@ public struct LocalCluster {
             try await advance(now)
             (latest, enrs) = await observations.all()
             for index in members.indices where latest[index] != nil {
-                members[index].answered(height: latest[index]?.snapshot.number)
+                members[index].answered(latest[index]?.snapshot)
             }
             try introduce(began, now)
             if now.timeIntervalSince(shown) >= 0.5 {

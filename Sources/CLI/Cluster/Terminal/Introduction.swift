@@ -26,6 +26,14 @@ struct Introduction {
             let texts = missing.map { $1.isEmpty ? $0 : "\($0) \($1)" }.joined(separator: ", ")
             lines.append("The previous run had options that this one lacks: \(texts). To apply them, pass them again.")
         }
+        let kept = layout.record.sharedSettings.names
+        if !kept.isEmpty {
+            lines.append("All nodes keep the settings of an earlier restart: \(kept.joined(separator: ", ")).")
+        }
+        for node in nodes {
+            guard let path = node.settings.executable, path != node.executable(options) else { continue }
+            lines.append("\(node.name) ran \(path), which is gone; it now runs \(options.executable).")
+        }
         if let port = layout.lostPort { lines.append("Port \(port) is in use, so JSON-RPC uses different ports.") }
         if options.recipe.template != nil, !layout.isResumed {
             lines.append(

@@ -12,10 +12,13 @@ extension ClusterCommand {
                 Example: 'height >= 20 && agree && peers >= 3 within 30s'
 
                   height, final  number of the head, and of the latest finalized block
-                  blocks         new blocks since the assertion started
+                  blocks         new blocks since the assertion started (for a lower limit, above the highest head)
                   lag            blocks behind the highest head
                   peers, pool    number of peers, and of transactions in the pool
                   up             number of nodes that respond
+                  validators     number of nodes in the validator set
+                  synced         number of nodes that have the state of a recent block
+                  quorum         number of nodes that reach a quorum of validators
                   agree          all nodes have the same block at the lowest head
 
                 A comparison applies to every node that wasn't deliberately stopped or paused, or to the nodes in \
@@ -50,14 +53,16 @@ extension ClusterCommand {
 
         private func judge(_ client: ControlClient) async throws -> [Report.Verdict] {
             var status = try client.ask(ControlRequest(.status))
-            var watches = try assertion.map { text in
+            let assertions = try assertion.map { text in
                 do throws(Misstatement) {
-                    return AssertionWatch(try Assertion(text, status.names), status.names)
+                    return try Assertion(text, status.names)
                 } catch {
                     throw ValidationError("'\(text.prefix(80))': \(error)")
                 }
             }
-            let (surveyor, progress, start) = (Surveyor(status), ProgressLine(), ContinuousClock.now)
+            var watches = assertions.map { AssertionWatch($0, status.names) }
+            let surveyor = Surveyor(status, readsDetails: assertions.contains(where: \.needsDetails))
+            let (progress, start) = (ProgressLine(), ContinuousClock.now)
             let names = status.nodes.map(\.name)
             defer { progress.end() }
             while true {

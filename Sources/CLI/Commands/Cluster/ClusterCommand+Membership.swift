@@ -17,7 +17,8 @@ extension ClusterCommand {
         }
 
         static let configuration: CommandConfiguration = .init(
-            abstract: "Add a node to a running cluster, and wait until it has caught up.", discussion: inheritedHelp)
+            abstract: "Add a node to a running cluster, and wait until it has caught up.",
+            discussion: "The node inherits the binary and the options that all other nodes share. " + inheritedHelp)
 
         @Flag(help: "Make it a validator. With Clique and QBFT, the other validators vote it in.")
         var validator: Bool = false
@@ -62,7 +63,7 @@ extension ClusterCommand {
 
         @Flag(
             help:
-                "Skip the vote, so a validator stays in the set as offline. Also accept the loss of old or unknown blocks."
+                "Skip the vote, so a validator stays in the set as offline. Also accept the loss of old, finalized or unknown blocks."
         )
         var force: Bool = false
 

@@ -9,17 +9,17 @@ import Synchronization
 extension ClusterCommand {
     struct Run: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Run a playbook of faults, load and assertions on a new cluster.",
+            abstract: "Run a playbook of steps, faults, load and assertions on a new cluster.",
             discussion: """
                 '\(StarlingProgram.name) simulate' runs the same file in virtual time. Cluster options such as \
                 --consensus, --seed, --datadir and --with apply.
 
                 Exit codes:
                   0  All checks pass.
-                  1  An assertion in the file failed, or the run failed.
+                  1  A step or an assertion in the file failed, or the run failed.
                   3  Safety violation: conflicting chains, a penalized honest node, a crash.
                   4  Liveness violation: a stall, a lagging node, a lost transaction.
-                  5  Inconclusive: no violation, but the run was too short for a check.
+                  5  Inconclusive: no violation, but a step, fault, fork, limit or check didn't run.
                 """)
 
         @Argument(
@@ -111,9 +111,6 @@ private final class PlaybookView: Sendable {
 
     func show(_ outcome: PlaybookRun.Outcome) {
         var lines = [""] + outcome.verdicts.map { "  " + $0.line } + [""]
-        if !scenario.limitsOfSimulator.isEmpty {
-            lines.append("  checked only in the simulator: " + scenario.limitsOfSimulator.joined(separator: ", "))
-        }
         lines.append("  " + outcome.verdicts.summary + (outcome.keptFolder.map { "; the logs are in \($0)" } ?? ""))
         say(lines.joined(separator: "\n"))
     }

@@ -10,8 +10,8 @@ struct LoadCommand: AsyncParsableCommand {
             The senders are the ten test accounts, unless --key sets others. Each sender uses one node. A \
             transaction is lost if a node acknowledged it, but it isn't mined by the end of --wait.
 
-            Exit codes: 0 if all were mined, 1 if any was lost or none was acknowledged, 2 if the nodes accepted \
-            only some, 130 after Ctrl-C.
+            Exit codes: 0 if all were mined, 1 if any was lost or failed in the EVM, or none was acknowledged, 2 if \
+            the nodes accepted only some, 130 after Ctrl-C.
             """)
 
     @Option(help: ArgumentHelp("Transactions per second.", valueName: "rate"))
@@ -142,8 +142,8 @@ struct LoadCommand: AsyncParsableCommand {
 
     static func status(_ report: LoadReport) -> ExitCode {
         if report.interrupted { return ExitCode.interrupted }
-        if report.lost > 0 || report.acknowledged == 0 { return .failure }
-        return report.included < report.planned ? .partial : .success
+        if report.lost > 0 || report.failed > 0 || report.acknowledged == 0 { return .failure }
+        return report.included - report.unchecked < report.planned ? .partial : .success
     }
 
     private static func rows(_ report: LoadReport) -> [(String, String)] {
@@ -151,6 +151,10 @@ struct LoadCommand: AsyncParsableCommand {
         rows += report.refused.sorted { $0.key < $1.key }.map { ("refused", "\($1): \($0)") }
         if report.unanswered > 0 { rows.append(("unanswered", "\(report.unanswered)")) }
         rows.append(("included", "\(report.included)" + (report.height.map { ", up to block \($0)" } ?? "")))
+        if report.failed > 0 { rows.append(("failed", "\(report.failed) of them reverted or ran out of gas")) }
+        if report.unchecked > 0 {
+            rows.append(("unchecked", "\(report.unchecked) of them have no receipt; try a longer --wait"))
+        }
         if let times = report.inclusion {
             let format = "p50 %.2f s, p95 %.2f s, p99 %.2f s, max %.2f s"
             rows.append(("inclusion", String(format: format, times.p50, times.p95, times.p99, times.max)))

@@ -1,5 +1,6 @@
 import Consensus
 import Scenarios
+import Trials
 
 extension Scenario {
     /// Selects the consensus plugin with this name, or else the one that the scenario file names.
@@ -11,6 +12,13 @@ extension Scenario {
             )
         }
         consensus = plugin
+    }
+
+    /// Connects simulated nodes to the external plugin, and gives them logs if anything reads those.
+    mutating func prepareForSimulator(_ external: ExternalConsensus, printsLogs: Bool = false) {
+        makeEngine = external.contender(consensus).driver
+        guard printsLogs || checks.contains(.warnings) else { return }
+        makeLog = { SimulatedNodeLog($0, $1, $2, $3, isPrinted: printsLogs) }
     }
 
     /// Prints the name and description of each scenario.

@@ -16,10 +16,10 @@ struct SimulateCommand: ParsableCommand {
 
             Exit codes:
               0  All invariant checks pass.
-              1  An assertion in the file failed, the run failed, or a comparison found a difference.
+              1  A step or an assertion in the file failed, the run failed, or a comparison found a difference.
               3  Safety violation: agreement, penalties, bans, limits, discovery tables.
               4  Liveness violation: progress, propagation, lagging nodes.
-              5  Inconclusive: no violation, but the run was too short for a check.
+              5  Inconclusive: no violation, but a step, fault, fork, limit or check didn't run.
             With several seeds, the worst result counts. A failed run is printed with the command that reproduces \
             it.
 
@@ -243,11 +243,10 @@ struct SimulateCommand: ParsableCommand {
         let namesPlugin: Bool = chosen.consensusName.map(ExternalConsensus.isRequired) ?? false
         try chosen.chooseConsensus(consensus ?? (namesPlugin ? nil : external.impliedConsensus))
         try external.check(chosen.consensus.title, inVirtualTime: true)
-        chosen.contender = external.contender(chosen.consensus)
+        chosen.prepareForSimulator(external)
         if let duration { chosen.seconds = duration }
         if let diskFaults { chosen.addDiskFaults(diskFaults) }
-        guard consensusProgram == nil || !chosen.faults.contains(where: { $0.kind == .disk || $0.kind == .writes })
-        else {
+        guard consensusProgram == nil || !chosen.hasDiskFaults else {
             throw ValidationError(
                 "--consensus-program can't be simulated with disk faults, because a simulated node doesn't reconnect to its plugin "
                     + "after a failed write; remove them, or use '\(StarlingProgram.name) cluster run'")

@@ -3,6 +3,7 @@ package import EthCrypto
 package import Execution
 package import KeyValue
 package import Primitives
+package import Storage
 
 /// The properties of a node that don't change while it runs.
 package struct NodeProfile: Sendable {
@@ -21,6 +22,8 @@ package struct NodeProfile: Sendable {
     package var period: UInt64?
     /// Returns the account that receives a block's fees: the signer in Clique, otherwise the beneficiary.
     package var author: @Sendable (Header) -> Address = { $0.beneficiary }
+    /// Returns the validators of the block after a head and their quorum; nil if the consensus doesn't know them.
+    package var validators: @Sendable (ChainHead, ChainStore) -> (all: [Address], needed: Int)? = { _, _ in nil }
     /// The accounts that the node signs for; nil if it signs for none.
     package var accounts: KnownAccounts?
     /// Serializes the transactions that the node signs, over all of its servers.

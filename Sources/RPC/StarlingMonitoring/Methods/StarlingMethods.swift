@@ -53,6 +53,16 @@ extension RPCMethod {
             ]
         },
         RPCMethod(
+            "starling_validators", [],
+            "Returns the `validators` of the next block and the number `needed` online, or null if the consensus names none."
+        ) { (context, _) async throws(RPCError) in
+            try await context.read { [validators = context.node.profile.validators] (chain) throws(RPCError) in
+                .optional(validators(try chain.head(), chain.store)) {
+                    ["validators": .array($0.all.map { .data($0) }), "needed": .quantity($0.needed)]
+                }
+            }
+        },
+        RPCMethod(
             "starling_transactionStatus", ["hash"],
             "Returns a transaction's `status`: pending, queued, parked, mined, replaced, dropped or unknown. "
                 + "`reason`, `blockNumber` and `replacedBy` are null where they don't apply (docs/guides/transactions.md)."

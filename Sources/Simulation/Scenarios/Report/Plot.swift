@@ -1,5 +1,6 @@
 import Foundation
 import Primitives
+import StarlingLab
 
 /// A line plot as inline SVG. Its colours come from `style`, for light and dark mode.
 public struct Plot {

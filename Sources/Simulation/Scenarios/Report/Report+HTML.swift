@@ -1,3 +1,5 @@
+import StarlingLab
+
 extension Report {
     /// The report as a self-contained web page: numbers, verdicts and plots.
     ///

@@ -14,7 +14,7 @@ extension ScenarioRun {
         for item in items(canonical) {
             let sent = (item.sent - start).inSeconds
             guard sent + window <= elapsed else { continue }
-            let (pairs, delivered) = pairs(item, window, upSince: sent - Self.settled) { node, isReached in
+            let (pairs, delivered) = pairs(item, window, upSince: sent - Scenario.settled) { node, isReached in
                 nodes[node].pairs += 1
                 if isReached { nodes[node].delivered += 1 }
             }

@@ -10,20 +10,13 @@ import Simulator
 import Storage
 
 extension ScenarioRun {
-    /// The seconds for which a node must have been up before it is expected to receive new messages.
-    static let settled = 20.0
-    /// How long peers need to find each other after a partition or a burst of loss, in seconds.
-    static let recovery = 40.0
-    /// How long the delivery of a message is observed if the scenario sets no limit, in seconds.
-    static let window = 10.0
-
     /// The report on the run so far.
     ///
     /// - Parameter realSeconds: the duration in real time.
     public func report(realSeconds: Double) -> Report {
         let honest = simulation.nodes.filter { isHonest($0.index) }
         let running = honest.filter(\.isRunning)
-        let window = scenario.limits.reachSeconds ?? Self.window
+        let window = scenario.limits.reachSeconds ?? Scenario.window
         let canonical = self.canonical(running)
         let blocks = spread(self.blocks.items.filter { canonical.contains($0.hash) }.map(\.item), window: window)
         let transactions = spread(self.transactions.items.map(\.item), window: window)
@@ -41,7 +34,7 @@ extension ScenarioRun {
             bans: tally.bans.map { ban in
                 Report.Ban(by: ban.by, of: ban.of, isOfHonest: isHonest(ban.of) && isHonest(ban.by), second: ban.at)
             },
-            offences: tally.offences, offencesAmongHonest: checks.judge.blame.charges, scores: scores(running),
+            offences: tally.offences, offencesAmongHonest: play.watch.judge.blame.charges, scores: scores(running),
             regions: regions(),
             refusedSubmissions: users?.workload.refusals ?? [:], deepestReorganization: tally.deepestReorganization,
             failures: tally.failures, samples: samples, faults: windows(), verdicts: [])
@@ -85,7 +78,7 @@ extension ScenarioRun {
 
     private func isExpected(_ node: Int, _ sent: Double, _ window: Double) -> Bool {
         isHonest(node)
-            && uptimes[node].contains { $0.lowerBound + Self.settled <= sent && sent + window <= $0.upperBound }
+            && uptimes[node].contains { $0.lowerBound + Scenario.settled <= sent && sent + window <= $0.upperBound }
     }
 
     private func isDisturbed(_ time: ClosedRange<Double>) -> Bool {
@@ -111,7 +104,7 @@ extension ScenarioRun {
     }
 
     private func windows() -> [Report.Window] {
-        scenario.windows.filter { $0.time.lowerBound < elapsed }.map { one in
+        play.record.windows.filter { $0.time.lowerBound < elapsed }.map { one in
             Report.Window(
                 name: one.fault.kind.rawValue, from: one.time.lowerBound, to: min(one.time.upperBound, elapsed))
         }
@@ -171,8 +164,6 @@ extension ScenarioRun {
 
 extension Report.Checkpoint {
     init(_ checkpoint: Trace.Checkpoint) {
-        count = checkpoint.count
-        moment = checkpoint.moment.nanoseconds
-        hash = checkpoint.hash.hex
+        self.init(count: checkpoint.count, moment: checkpoint.moment.nanoseconds, hash: checkpoint.hash.hex)
     }
 }

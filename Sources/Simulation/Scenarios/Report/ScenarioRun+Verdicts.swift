@@ -5,6 +5,7 @@ import NodeCore
 import NodeRecord
 import Primitives
 import Simulator
+import StarlingLab
 import Storage
 
 // The built-in invariant checks. They observe the run from outside, without the nodes' knowledge.
@@ -13,13 +14,13 @@ extension ScenarioRun {
 
     func verdicts(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
         let audit = audit()
-        return safety(report, running, accepted: audit.accepted) + liveness(report, running) + checks.inclusion(audit)
-            + checks.expectations
+        let measured = safety(report, running, accepted: audit.accepted) + liveness(report, running)
+        return play.verdicts(audit, measured: measured)
     }
 
     private func safety(_ report: Report, _ running: [SimulatedNode], accepted: Int) -> [Verdict] {
         let limits = scenario.limits
-        var verdicts = checks.safety + [tables(running), hearsay()]
+        var verdicts = [tables(running), hearsay()]
         if let beacon { verdicts.append(.noRejection(beacon.firstRejection)) }
         let overfull = running.filter { $0.core.status.peerCount > scenario.maxPeers }.count
         verdicts.append(
@@ -30,33 +31,30 @@ extension ScenarioRun {
             let depth = report.deepestReorganization
             verdicts.append(
                 .safe(
-                    "reorganizations are short", depth <= limit, depth == 1 ? "1 block" : "\(depth) blocks", "\(limit)")
+                    "reorganizations are short", depth <= limit, depth == 1 ? "1 block" : "\(depth) blocks", "\(limit)"
+                ).enforcing("reorg_blocks")
             )
         }
         if scenario.faults.contains(where: { $0.kind == .writes }) {
             verdicts += disks(running)
-        } else if !scenario.faults.contains(where: { $0.kind == .disk }) {
+        } else if !scenario.hasDiskFaults {
             verdicts.append(.noFailure(report.failures))
         }
-        func atMost(
-            _ name: String, _ found: Double, _ limit: Double?, _ text: (Double) -> String,
-            among samples: (count: Int, name: String)
-        ) {
-            guard let limit else { return }
-            verdicts.append(.safe(name, found <= limit, text(found), text(limit)).needing(samples.count, samples.name))
+        let duplicates: [(subject: String, key: String, found: Double, limit: Double?, count: Int)] = [
+            (
+                "blocks", "block_duplicates", report.blockDuplicates, limits.blockDuplicates,
+                Int(clamping: report.height)
+            ),
+            (
+                "transactions", "transaction_duplicates", report.transactionDuplicates, limits.transactionDuplicates,
+                accepted
+            ),
+        ]
+        for case (let subject, let key, let found, let limit?, let count) in duplicates {
+            verdicts.append(
+                .safe("nodes get few duplicate \(subject)", found <= limit, Text.copies(found), Text.copies(limit))
+                    .needing(count, subject).enforcing(key))
         }
-        atMost(
-            "nodes get few duplicate blocks", report.blockDuplicates, limits.blockDuplicates, Text.copies,
-            among: (Int(clamping: report.height), "blocks"))
-        atMost(
-            "nodes get few duplicate transactions", report.transactionDuplicates, limits.transactionDuplicates,
-            Text.copies, among: (accepted, "transactions"))
-        atMost(
-            "no node exceeds the upload limit", report.bytesPerSecond.most, limits.bytesPerSecond, Text.rate,
-            among: (Int(clamping: report.events), "traffic"))
-        atMost(
-            "no node exceeds the peak upload limit", report.peakBytesPerSecond, limits.peakBytesPerSecond,
-            Text.rate, among: (Int(clamping: report.events), "traffic"))
         return verdicts
     }
 
@@ -75,27 +73,27 @@ extension ScenarioRun {
 
     private func liveness(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
         let limits = scenario.limits
-        var verdicts = checks.liveness
+        var verdicts: [Verdict] = []
         if let limit = limits.blockSeconds {
             let p95 = report.blocks.p95
             verdicts.append(
-                checks.live(
+                play.watch.live(
                     "blocks spread fast", least: scenario.leastForBlocks,
                     found: report.blocks.count > 0 ? "p95 \(Text.short(p95)) s" : nil,
                     limit: "\(Text.short(limit)) s"
-                ) { p95 <= limit })
+                ) { p95 <= limit }.enforcing("block_seconds_p95"))
         }
         if let limit = limits.reachSeconds {
             let (judged, reached) = reach()
             verdicts.append(
-                checks.live(
+                play.watch.live(
                     "transactions reach \(Text.percent(limits.reachShare)) of the nodes in \(Text.short(limit)) s",
                     least: scenario.leastForReach, found: judged > 0 ? "\(reached) of \(judged)" : nil, limit: "all"
                 ) {
                     reached == judged
-                })
+                }.enforcing("reach_seconds", "reach_share"))
         }
-        return verdicts + offline() + newcomers(running) + delivered(report)
+        return verdicts + newcomers(running) + delivered(report)
     }
 
     /// Checks that every newcomer has the state of the head.
@@ -115,24 +113,12 @@ extension ScenarioRun {
             complete += 1
             if state.rowsFrom > 0 { fetched += 1 }
         }
-        let least = max(newcomers.at, scenario.livesFrom) + Self.settled
+        let least = max(newcomers.at, scenario.livesFrom) + Scenario.settled
         let found =
             "\(complete) of \(newcomers.nodes), \(fetched) from peers" + (obstacles.map { " (\($0.summary))" } ?? "")
-        let verdict = checks.live("newcomers have the state of the head", least: least, found: found, limit: "all") {
+        let verdict = play.watch.live("newcomers have the state of the head", least: least, found: found, limit: "all")
+        {
             complete == newcomers.nodes
-        }
-        return [verdict]
-    }
-
-    private func offline() -> [Verdict] {
-        guard let limit = scenario.limits.offlineSeconds else { return [] }
-        let (seconds, node) = tally.longestOffline
-        let found = seconds > 0 ? "\(Roster.name(node)) for \(seconds) s" : "none"
-        let name = "no node is more than \(scenario.limits.lag ?? 2) blocks behind for long"
-        let verdict = checks.live(
-            name, least: scenario.leastForLag + limit, found: found, limit: "\(Text.short(limit)) s"
-        ) {
-            Double(seconds) <= limit
         }
         return [verdict]
     }
@@ -142,26 +128,26 @@ extension ScenarioRun {
         var verdicts: [Verdict] = []
         if let delivery = report.delivery {
             verdicts.append(
-                checks.live(
+                play.watch.live(
                     delivery.checker, least: scenario.leastForDelivery, found: delivery.pairs > 0 ? delivery.text : nil,
                     limit: Text.percent(limits.deliveryShare)
-                ) { delivery.share >= limits.deliveryShare })
+                ) { delivery.share >= limits.deliveryShare }.enforcing("delivery_seconds", "delivery_share"))
         }
         if let flood = report.flood, let limit = limits.includedShare {
             verdicts.append(
-                checks.live(
+                play.watch.live(
                     "users' transactions get into blocks", least: scenario.leastForDelivery,
                     found: flood.users > 0 ? Text.finePercent(flood.includedShare) : nil, limit: Text.percent(limit)
-                ) { flood.includedShare >= limit })
+                ) { flood.includedShare >= limit }.enforcing("included_share"))
         }
         if let recovery = report.recovery, let limit = limits.recoverySeconds {
             let isLong = recovery.pairs > 0 && Double(recovery.longest) >= limit
             verdicts.append(
-                checks.live(
+                play.watch.live(
                     "delivery recovers soon after nodes leave or join", least: scenario.leastForRecovery,
                     found: isLong || Double(recovery.seconds) > limit ? recovery.text : nil,
                     limit: "\(Text.short(limit)) s"
-                ) { Double(recovery.seconds) <= limit })
+                ) { Double(recovery.seconds) <= limit }.enforcing("recovery_seconds"))
         }
         return verdicts
     }

@@ -1,6 +1,7 @@
 import Faults
 import PeerBook
 import Primitives
+import StarlingLab
 
 /// Checks that unverified peer addresses never replace verified ones.
 ///

@@ -80,10 +80,19 @@ final class Ledger: Sendable {
 }
 
 /// Wraps a node's executor, and reports each transaction that the node sees to the `Ledger`.
-struct ObservedExecutor: BlockExecutor {
-    let executor: any BlockExecutor
+struct ObservedExecutor: TimedExecutor {
+    var executor: any BlockExecutor
     let ledger: Ledger
     let node: Int
+
+    func forNewBlock(within time: Duration) -> any BlockExecutor { forNewBlock(within: time, fillTime: time) }
+
+    /// Only a `SlowExecutor` gets time limits, because any other would read a real clock.
+    func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor {
+        var limited = self
+        limited.executor = (executor as? SlowExecutor)?.forNewBlock(within: time, fillTime: fillTime) ?? executor
+        return limited
+    }
 
     private func note(_ transaction: RecoveredTransaction) {
         if let now = Simulation.jobTime.get() { ledger.arrived(transaction.transaction.hash, at: node, now: now) }

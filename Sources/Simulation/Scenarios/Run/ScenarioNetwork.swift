@@ -37,9 +37,11 @@ struct ScenarioNetwork {
     private let spammers: [Int: [PrivateKey]]
     /// The bootnodes of new nodes: the first few, in case some are down.
     private let bootnodes: [NodeContact]
-    /// The fixed peers of each node; nil if nodes use discovery.
-    private let neighbours: [[Int]]?
-    private let sentryPlan: SentryPlan?
+    let wiring: [Wiring]
+    /// Nil for a node without one.
+    let validatorKeys: [PrivateKey?]
+    /// The hash for which invitations are valid; nil without them.
+    private let genesisHash: Hash32?
     private let blobVerifier: SharedBlobVerifier = SharedBlobVerifier()
 
     init(
@@ -50,8 +52,7 @@ struct ScenarioNetwork {
         let endpoints = Self.endpoints(
             scenario.nodes, roles, arePublic: scenario.hasPublicAddresses || scenario.reach != nil)
         do {
-            neighbours = try scenario.topology.neighbours(nodes: scenario.nodes, seed: seed)
-            sentryPlan = try scenario.topology.sentryPlan(nodes: scenario.nodes, validators: scenario.signers)
+            wiring = try scenario.wiring(seed: seed)
         } catch {
             throw ScenarioError("topology \(error)")
         }
@@ -59,7 +60,11 @@ struct ScenarioNetwork {
         var random = NodeRandom(seed: seed, stream: 0x6b65_7973)
         keys = (0..<scenario.nodes).map { _ in PrivateKey.generate(using: &random) }
         accounts = (0..<(scenario.load?.accounts ?? 1)).map { _ in PrivateKey.generate(using: &random) }
-        let signers = keys.prefix(scenario.signers).map(\.publicKey.address)
+        validatorKeys = keys.enumerated().map { node, key in
+            guard scenario.hasValidatorKey(node) else { return nil }
+            return scenario.separatesKeys == true ? PrivateKey.generate(using: &random) : key
+        }
+        let signers = validatorKeys.prefix(scenario.signers).compactMap { $0?.publicKey.address }
         spammers = Self.spammers(roles, seed: seed)
         var genesis = Genesis.devnet(signers: signers, period: UInt64(scenario.period), chainID: Self.chainID)
         scenario.consensus.configure(&genesis, producers: signers.sorted(), period: UInt64(scenario.period))
@@ -76,8 +81,10 @@ struct ScenarioNetwork {
         (genesis.timestamp, genesis.gasLimit) = (start - 10, scenario.gasLimit)
         if let fork = scenario.simulatedFork { genesis.begin(with: fork) }
         if let (fork, second) = scenario.hardFork { genesis.schedule(fork, at: start + UInt64(second)) }
+        scenario.adjust(&genesis)
         self.genesis = genesis
-        let hidden: Int = sentryPlan?.publicNodes.lowerBound ?? 0
+        genesisHash = scenario.admission == .invitations ? try? GenesisState.block(of: genesis).hash : nil
+        let hidden: Int = wiring.firstIndex { $0.sentries == nil } ?? 0
         bootnodes = zip(keys, endpoints).dropFirst(hidden).prefix(Self.bootnodeCount).map(NodeContact.init)
     }
 
@@ -105,7 +112,7 @@ struct ScenarioNetwork {
     /// The client whose responses a node imitates; nil for Starling's own. Newcomers need discovery to find a node that
     /// serves the state, which validators always do.
     func client(_ index: Int, seed: UInt64) -> ClientProfile? {
-        guard scenario.newcomers?.hasOtherClients == true, neighbours == nil, sentryPlan == nil, roles[index] == nil,
+        guard scenario.newcomers?.hasOtherClients == true, scenario.topology == .discovery, roles[index] == nil,
             !scenario.isSigner(index), !scenario.isNewcomer(index)
         else { return nil }
         var random = NodeRandom(seed: seed, stream: 0x636c_0000_0000 + UInt64(index))
@@ -144,12 +151,14 @@ struct ScenarioNetwork {
         }
     }
 
-    func configuration(_ index: Int, executor: any BlockExecutor) -> ChainNodeConfiguration {
-        let key = index < scenario.signers ? keys[index] : nil
-        let contender = scenario.contender ?? Contender(scenario.consensus)
+    /// - Parameter options: nil for those of the file.
+    func configuration(_ index: Int, executor: any BlockExecutor, options: MemberOptions? = nil)
+        -> ChainNodeConfiguration
+    {
+        let makeEngine = scenario.makeEngine ?? Contender(scenario.consensus).driver
         guard
             let consensus = scenario.isProofOfStake
-                ? Follow(genesis: genesis, key: nil) : contender.driver(genesis, key)
+                ? Follow(genesis: genesis, key: nil) : makeEngine(genesis, validatorKeys[index])
         else {
             preconditionFailure("a consensus takes the genesis that it has configured")
         }
@@ -161,7 +170,7 @@ struct ScenarioNetwork {
         configuration.node.maxPeers = roles[index]?.kind == .eclipse ? 2 * scenario.nodes : scenario.maxPeers
         (configuration.node.reach, configuration.node.timeoutScale) = (scenario.reach, scenario.timeoutScale)
         configuration.node.admission = admission(of: index)
-        configuration.node.privatePeers = sentryPlan?.validators(behind: index).map { keys[$0].publicKey } ?? []
+        configuration.node.privatePeers = wiring[index].privatePeers.map { keys[$0].publicKey }
         configuration.chain.blobVerifier = blobVerifier
         if scenario.isProofOfStake { configuration.chain.trust = .nobody }
         // With a consensus client, snap sync is the default.
@@ -173,25 +182,41 @@ struct ScenarioNetwork {
         if roles[index]?.kind.isTolerant == true {
             for offence in Offence.allCases { configuration.node.reputation[offence].points = 0 }
         }
-        if let sentries = sentryPlan?.sentries(of: index) {
-            configuration.node.hide(behind: sentries.map { .contact(contact($0)) })
-            return configuration
-        }
-        guard let neighbours = neighbours?[index] else {
-            configuration.node.bootnodes = bootnodes.filter { $0.publicKey != keys[index].publicKey }.map {
-                .contact($0)
-            }
-            return configuration
-        }
-        // As in a cluster: the later node dials the earlier one, and both trust each other.
-        configuration.node.discoveryEnabled = false
-        configuration.node.staticPeers = neighbours.filter { $0 < index }.map { .contact(contact($0)) }
-        configuration.node.trustedPeers = neighbours.map { keys[$0].publicKey }
+        (options ?? scenario.members[index]?.options)?.apply(to: &configuration)
+        wire(index, &configuration.node)
         return configuration
     }
 
-    /// The first node is the founder. Adversaries are invited by one sponsor, and admit everyone.
+    private func wire(_ index: Int, _ configuration: inout NodeConfiguration) {
+        let wiring = wiring[index]
+        if let sentries = wiring.sentries { return configuration.hide(behind: sentries.map { .contact(contact($0)) }) }
+        configuration.staticPeers = wiring.staticPeers.map { .contact(contact($0)) }
+        configuration.trustedPeers = wiring.neighbours?.map { keys[$0].publicKey } ?? []
+        configuration.discoveryEnabled = wiring.usesDiscovery
+        guard wiring.usesDiscovery else { return }
+        let entries = wiring.bootnodes?.map(contact) ?? bootnodes.filter { $0.publicKey != keys[index].publicKey }
+        configuration.bootnodes = entries.map { .contact($0) }
+    }
+
     private func admission(of index: Int) -> AdmissionOptions? {
+        var rules = AdmissionRules()
+        switch scenario.admission {
+        case nil: return sponsoredAdmission(of: index)
+        case .allowlist:
+            rules.allowlist = Allowlist(keys.indices.map { contact($0).enode })
+            return AdmissionOptions(policy: rules)
+        case .invitations:
+            let hash = genesisHash ?? .zero
+            rules.founders = [Scenario.founder.publicKey.address]
+            var options = AdmissionOptions(
+                policy: rules, credential: Scenario.invitation(of: keys[index].publicKey, genesis: hash))
+            options.network = hash
+            return options
+        }
+    }
+
+    /// The first node is the founder. Adversaries are invited by one sponsor, and admit everyone.
+    private func sponsoredAdmission(of index: Int) -> AdmissionOptions? {
         guard let slots = scenario.sponsorSlots else { return nil }
         let (founder, node): (PrivateKey, Address) = (keys[0], keys[index].publicKey.address)
         var rules: AdmissionRules = AdmissionRules()

@@ -6,21 +6,7 @@ import NodeRecord
 import Primitives
 import SansIO
 import Simulator
-
-extension Scenario {
-    /// Lets half of the disks fail at random, until `healAt` or a minute before the end.
-    ///
-    /// - Parameter share: the share of the writes that fail. A tenth as many crash the node, half of these by a power
-    ///   cut.
-    public mutating func addDiskFaults(_ share: Double) {
-        let end = healAt ?? max(startWithin, seconds - 60)
-        healAt = end
-        var fault = Fault(kind: .writes, at: min(end, startWithin + 5), lasts: nil, share: 0.5)
-        fault.away = 10
-        fault.writes = DiskFaults(failedWrite: share, breakdown: share / 20, powerCut: share / 20)
-        faults.append(fault)
-    }
-}
+import StarlingLab
 
 // The scheduled actions.
 extension ScenarioRun {
@@ -29,12 +15,13 @@ extension ScenarioRun {
         case .start(let index): try startNode(index)
         case .transaction: serveUsers(isTurn: true)
         case .tick: serveUsers(isTurn: false)
-        case .cue(let cue): try follow(cue)
+        case .cue(let cue): play.follow(cue, at: elapsed, running: simulation.nodes.map(\.isRunning))
         case .misbehave(let index): misbehave(index)
         case .endOutage(let index): simulation.nodes[index].outage = nil
         case .endAbsence: separateNewcomers(areHonestAway: false)
         case .sample: takeSample()
         }
+        for action in play.takeActions() { try perform(action) }
     }
 
     /// Makes a running node misbehave. One that isn't running does so from its start on.
@@ -95,25 +82,23 @@ extension ScenarioRun {
         (0..<scenario.nodes).filter(condition).map(network.contact)
     }
 
-    private func follow(_ cue: Director.Cue) throws(ScenarioError) {
-        for (at, next) in director.follow(cue, at: elapsed, running: simulation.nodes.map(\.isRunning)) {
-            agenda.add(.cue(next), at: at)
-        }
-        for (index, disk) in disks.enumerated() { disk.faults = director.writes(of: index) }
-        switch cue {
-        case .heal: try enforce(startingAll: true)
-        case .begin(let index): try enforce(startingAll: scenario.faults[index].kind == .restart)
-        case .end, .comeBack: try enforce()
+    private func perform(_ action: Play.Action) throws(ScenarioError) {
+        switch action {
+        case .schedule(let cue, let at): agenda.add(.cue(cue), at: at)
+        case .disrupt(let disruptions, let restartsAll):
+            for (index, disk) in disks.enumerated() { disk.faults = play.writes(of: index) }
+            if !scenario.steps.isEmpty { disturbances = play.record.disturbances(recovery: Scenario.recovery) }
+            try enforce(disruptions, startingAll: restartsAll)
+        case .order(let order): crew.perform(order)
+        case .endLoad: users?.endLoad(at: elapsed)
         }
     }
 
-    /// Applies the director's current disruptions to the simulation.
-    ///
     /// - Parameter startingAll: whether to also restart the nodes that a disk failure has crashed.
-    func enforce(startingAll: Bool = false) throws(ScenarioError) {
+    func enforce(_ disruptions: [Disruption], startingAll: Bool = false) throws(ScenarioError) {
         let stopped = simulation.nodes.filter { !$0.isRunning }
         do throws(NodeError) {
-            try simulation.disrupt(director.disruptions)
+            try simulation.disrupt(disruptions)
             for node in stopped where startingAll && !node.isRunning { try simulation.restart(node) }
         } catch {
             throw ScenarioError("a node can't restart at \(Text.short(elapsed)) s: \(error)")

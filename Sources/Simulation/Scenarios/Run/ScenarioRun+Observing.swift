@@ -14,9 +14,8 @@ import Storage
 // Observes the nodes without influencing them.
 extension ScenarioRun {
     func observe() {
-        let indexes = Dictionary(
-            network.keys.enumerated().map { ($1.publicKey.nodeID, $0) }, uniquingKeysWith: { first, _ in first })
         simulation.eventObserver = { [unowned self] node, event in
+            crew.log(event, of: node)
             switch ChainEvent(event) {
             case .chain(let event): observe(event, by: node.index)
             case .localTransactions(let report): users?.note(report, of: node.index, at: elapsed)
@@ -26,12 +25,13 @@ extension ScenarioRun {
                 .conflictingFinality,
                 .finalizedBlockAbandoned, .signingResumed:
                 break
-            case nil: observe(event, by: node.index, indexes)
+            case nil: observe(event, by: node.index)
             }
         }
         simulation.lifeObserver = { [unowned self] node in
             tally.disrupted(at: elapsed)
             beacon?.lifeChanged(of: node.index)
+            crew.lifeChanged(of: node)
             users?.lifeChanged(of: node.index, at: elapsed)
             node.isRunning ? started(node.index) : stopped(node.index)
         }
@@ -40,7 +40,7 @@ extension ScenarioRun {
     /// Records that a node has restarted from its database.
     private func started(_ index: Int) {
         uptimes[index].append(elapsed...Double.infinity)
-        checks.judge.agreement.changed(index)
+        play.watch.judge.agreement.changed(index)
         tally.hearsay.restarted(index)
     }
 
@@ -49,10 +49,10 @@ extension ScenarioRun {
         uptimes[index].append(last.lowerBound...max(last.lowerBound, elapsed))
     }
 
-    private func observe(_ event: NodeEvent, by node: Int, _ indexes: [NodeID: Int]) {
+    private func observe(_ event: NodeEvent, by node: Int) {
         switch event {
         case .peerBook(let event):
-            guard let id = event.node, let other = indexes[id] else { return }
+            guard let id = event.node, let other = crew.index(of: id) else { return }
             observe(event, by: node, of: other, at: elapsed)
         case .offence(_, let offence): tally.offences["\(offence)", default: 0] += 1
         default: break
@@ -66,7 +66,7 @@ extension ScenarioRun {
             blocks.arrived(hash, at: node, now: simulation.now)
         case .newHead(let head, let dropped):
             blocks.arrived(head.hash, at: node, now: simulation.now)
-            if dropped > 0 { checks.judge.agreement.changed(node) }
+            if dropped > 0 { play.watch.judge.agreement.changed(node) }
             if isHonest(node) { tally.deepestReorganization = max(tally.deepestReorganization, dropped) }
         case .failed(let reason):
             if tally.failures.count < 100 { tally.failures.append("\(Roster.name(node)): \(reason)") }
@@ -77,36 +77,20 @@ extension ScenarioRun {
     private func observe(_ event: PeerEvent, by node: Int, of other: Int, at second: Double) {
         if case .banned = event { tally.bans.append(Tally.Ban(by: node, of: other, at: second)) }
         guard isHonest(node), isHonest(other) else { return }
-        checks.judge.blame.note(event, by: node, of: other, simulation.nodes[node].configuration.reputation, at: second)
+        play.watch.judge.blame.note(
+            event, by: node, of: other, simulation.nodes[node].configuration.reputation, at: second)
         // A validator dials its sentries before they have started.
         guard other < simulation.nodes.count else { return }
         tally.hearsay.note(event, by: node, of: other, at: simulation.nodes[other].endpoint, second)
-    }
-
-    /// Counts for how long each node has been far behind the highest. Nodes that have just started don't count.
-    private func noteOffline(_ heads: [(node: Int, number: UInt64)]) {
-        let highest = heads.map(\.number).max() ?? 0
-        for (node, number) in heads {
-            let isUp = uptimes[node].last.map { $0.lowerBound + Self.settled <= elapsed } ?? false
-            let isBehind = isUp && highest - number > UInt64(scenario.limits.lag ?? 2)
-            tally.offline[node] = isBehind ? tally.offline[node] + 1 : 0
-            if tally.offline[node] > tally.longestOffline.seconds {
-                tally.longestOffline = (tally.offline[node], node)
-            }
-        }
     }
 
     func survey() -> Survey {
         var survey = Survey()
         let nodes = simulation.nodes.filter { $0.isRunning && !$0.isPaused && isHonest($0.index) }
         survey.hasAbsentNodes = nodes.count < simulation.nodes.count { isHonest($0.index) }
-        for node in nodes {
-            let status = node.chain.status
-            survey.readings[node.index] = Survey.Reading(
-                height: status.head.number, final: try? ChainStore(node.store).newest(.finalized)?.number,
-                peers: node.core.status.peerCount, pool: status.pendingCount + status.queuedCount)
-        }
-        for node in nodes where !scenario.expectations.isEmpty {
+        survey.paused = Set(simulation.nodes.filter { $0.isRunning && $0.isPaused && isHonest($0.index) }.map(\.index))
+        crew.read(nodes, into: &survey, at: elapsed)
+        for node in nodes where !scenario.expectations.isEmpty || !scenario.steps.isEmpty {
             for height in survey.heads(upTo: survey.readings[node.index]?.height ?? 0) {
                 survey.readings[node.index]?.hashes[height] = try? ChainStore(node.store).canonicalHash(height)
             }
@@ -127,13 +111,13 @@ extension ScenarioRun {
         // Paused nodes aren't in the survey.
         let heights = running.map { survey.readings[$0.index]?.height ?? $0.chain.status.head.number }
         for (node, head) in zip(running, heights) {
-            checks.judge.agreement.compare(node.index, ChainStore(node.store), head: head, at: elapsed)
+            play.watch.judge.agreement.compare(node.index, ChainStore(node.store), head: head, at: elapsed)
         }
         noteSyncTime(highest: heights.max() ?? 0)
-        noteOffline(zip(running, heights).map { ($0.index, $1) })
         let peers = running.map { survey.readings[$0.index]?.peers ?? $0.core.status.peerCount }
         tally.messages = simulation.nodes.reduce(0) { $0 + $1.messageCount }
-        checks.observe(survey, at: elapsed)
+        for (order, refusal) in crew.takeResults() { play.complete(order, refusal: refusal) }
+        play.observe(survey, at: elapsed)
         samples.append(
             Report.Sample(
                 second: elapsed, running: simulation.nodes.filter(\.isRunning).count, lowest: heights.min() ?? 0,

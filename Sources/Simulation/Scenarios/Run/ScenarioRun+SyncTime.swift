@@ -4,6 +4,7 @@ import EthNode
 import NodeCore
 import Primitives
 import Simulator
+import StarlingLab
 import Storage
 
 /// When a newcomer first had an honest peer, and when it first had the state of the head and all receipts, in seconds since the start.

@@ -23,7 +23,8 @@ public final class ScenarioRun {
     let transactions: Ledger
     let blocks: Ledger
     private let shared = SharedBytes()
-    var director: Director
+    var play: Play
+    let crew: SimulatedCrew
     var disks: [SimulatedDisk] = []
     /// The times during which each node was up, in seconds; infinity as the end if it is up now.
     var uptimes: [[ClosedRange<Double>]] = []
@@ -32,8 +33,7 @@ public final class ScenarioRun {
     var users: Users?
     /// Nil unless the consensus is proof of stake.
     let beacon: SimulatedBeacon?
-    var checks: ScenarioWatch
-    let disturbances: [ClosedRange<Double>]
+    var disturbances: [ClosedRange<Double>]
     var samples: [Report.Sample] = []
     /// The bytes that each node had sent at the last sample.
     var sentBefore: [UInt64]
@@ -59,36 +59,41 @@ public final class ScenarioRun {
             throw ScenarioError(
                 "\(scenario.name) needs \(scenario.signers) validators but has only \(scenario.nodes) nodes")
         }
+        try Requirements(of: scenario).check(for: .simulator)
         self.scenario = scenario
         self.seed = seed
-        start = Instant(unixSeconds: 1_760_000_000)
+        // Blocks are proposed on whole seconds. The offset lets steps strike in the middle of a round.
+        start = Instant(unixSeconds: 1_760_000_000) + .milliseconds(scenario.steps.isEmpty ? 0 : seed % 50 * 10)
         simulation = Simulation(
             seed: seed, crypto: crypto, discovery: scenario.discovery, links: scenario.links, start: start)
         var random = Director.random(seed)
         obstacles = SyncObstacles(scenario, seed: seed)
         let roles = Self.roles(scenario, random: &random) + (obstacles?.roles ?? [])
-        director = Director(scenario, hostile: Set(roles.map(\.0)), random: random)
         network = try ScenarioNetwork(
             scenario, roles: Dictionary(uniqueKeysWithValues: roles), seed: seed, start: start.unixSeconds)
+        play = Play(
+            Director(scenario, hostile: Set(roles.map(\.0)), random: random), scenario.roster, genesis: network.genesis,
+            wiring: network.wiring, validatorAddresses: network.validatorKeys.map { $0?.publicKey.address }, seed: seed,
+            driver: .simulator)
         transactions = Ledger(nodes: scenario.nodes)
+        crew = SimulatedCrew(network, simulation, transactions: transactions)
         blocks = Ledger(nodes: scenario.nodes, keepsEarly: true)
         beacon = scenario.isProofOfStake ? SimulatedBeacon(network, simulation, blocks: blocks) : nil
-        tally = Tally(nodes: scenario.nodes)
+        tally = Tally()
         users = Workload(scenario, seed: seed, keys: network.accounts, config: network.genesis.config).map {
             [transactions] in
             Users($0, transactions)
         }
-        checks = ScenarioWatch(scenario, scenario.roster)
-        disturbances = scenario.disturbances(recovery: Self.recovery)
+        disturbances = scenario.disturbances(recovery: Scenario.recovery)
         sentBefore = [UInt64](repeating: 0, count: scenario.nodes)
         uptimes = [[ClosedRange<Double>]](repeating: [], count: scenario.nodes)
         plan(roles)
         observe()
     }
 
-    /// Sets the number of threads, which doesn't affect the trace. A scenario with disk faults always uses one.
+    /// Sets the number of threads, which doesn't affect the trace. A scenario with disk faults or steps always uses one.
     package func use(threads: Int) {
-        simulation.threads = scenario.faults.contains { $0.kind == .disk || $0.kind == .writes } ? 1 : threads
+        simulation.threads = scenario.hasDiskFaults || !scenario.steps.isEmpty ? 1 : threads
     }
 
     /// The virtual time since the start, in seconds.
@@ -103,6 +108,13 @@ public final class ScenarioRun {
     ///
     /// - Parameter progress: called after every virtual second.
     public func run(progress: (ScenarioRun) -> Void = { _ in }) throws(ScenarioError) {
+        let result = SharedHashes.current.withValue(scenario.steps.isEmpty ? nil : SharedHashes()) {
+            Result { () throws(ScenarioError) in try runToEnd(progress) }
+        }
+        try result.get()
+    }
+
+    private func runToEnd(_ progress: (ScenarioRun) -> Void) throws(ScenarioError) {
         while let (at, action) = agenda.next(until: scenario.seconds) {
             advance(to: at)
             try perform(action)
@@ -110,15 +122,15 @@ public final class ScenarioRun {
             guard case .sample = action else { continue }
             progress(self)
             if isForComparison, syncTime.syncedAt != nil { return }
-            if checks.isSatisfied, report(realSeconds: 0).exitCode == 0 { return }
+            if play.isOver || play.isSatisfied && report(realSeconds: 0).exitCode == 0 { return }
         }
         advance(to: scenario.seconds)
-        checks.observe(survey(), at: scenario.seconds)
+        play.observe(survey(), at: scenario.seconds)
     }
 
     func advance(to second: Double) {
         let end = start + .nanoseconds(Int64(second * 1e9))
-        beacon?.run(until: end, faults: director.disruptions)
+        beacon?.run(until: end, faults: play.disruptions)
         if end > simulation.now { simulation.run(for: end - simulation.now) }
     }
 
@@ -133,7 +145,7 @@ public final class ScenarioRun {
             planned.append((second, .sample))
         }
         if let load = scenario.load { planned += [(load.from, .transaction), (load.from, .tick)] }
-        planned += director.cues.map { ($0, .cue($1)) }
+        for case .schedule(let cue, let at) in play.takeActions() { planned.append((at, .cue(cue))) }
         for (index, role) in roles { planned.append((role.at, .misbehave(index))) }
         agenda = Agenda(planned)
     }
@@ -155,20 +167,17 @@ public final class ScenarioRun {
 
     func isGateway(_ node: Int) -> Bool { scenario.isGateway(node) }
 
-    func isHonest(_ node: Int) -> Bool { network.roles[node] == nil }
+    func isHonest(_ node: Int) -> Bool { network.roles[node] == nil && !play.faulty.contains(node) }
 
     // MARK: Nodes
 
     func startNode(_ index: Int) throws(ScenarioError) {
-        let plain: any BlockExecutor = scenario.simulatedFork ?? .london > .london ? EVMExecutor() : TransferExecutor()
-        let executor = ObservedExecutor(executor: plain, ledger: transactions, node: index)
         let disk = SimulatedDisk(
-            sharing: shared, seed: seed &* 1_000_003 &+ UInt64(index), mayLosePower: !scenario.faults.isEmpty)
-        do throws(NodeError) {
-            var configuration = network.configuration(index, executor: executor)
+            sharing: shared, seed: seed &* 1_000_003 &+ UInt64(index), mayLosePower: scenario.mayLosePower)
+        do {
+            var configuration = crew.configuration(index)
             if obstacles?.usesSnap == false { configuration.chain.sync = .full }
-            let node = try simulation.add(configuration, store: disk)
-            node.eventLimit = 0
+            let node = try crew.add(configuration, on: disk)
             let client = network.client(index, seed: seed)
             let slowed = isHonest(index) && !scenario.isNewcomer(index) ? obstacles?.honestBehaviour(of: client) : nil
             if let behaviour = slowed ?? client.map(ClientBehaviour.init) {
@@ -182,7 +191,7 @@ public final class ScenarioRun {
         disks.append(disk)
         uptimes[index].append(elapsed...Double.infinity)
         if let role = network.roles[index], role.at <= elapsed { misbehave(index) }
-        if !director.disruptions.isEmpty { try enforce() }
+        if !play.disruptions.isEmpty { try enforce(play.disruptions) }
     }
 
     private func apply(_ obstacles: SyncObstacles, to node: SimulatedNode) {

@@ -19,15 +19,7 @@ struct Tally {
     /// The bytes sent in the busiest second of any honest node.
     var peakBytesPerSecond = 0.0
 
-    /// For how many seconds each node has been far behind, and the longest such time of any node.
-    var offline: [Int]
-    var longestOffline = (seconds: 0, node: 0)
-
     mutating func disrupted(at moment: Double) {
         if disruptions.last != moment { disruptions.append(moment) }
-    }
-
-    init(nodes: Int) {
-        offline = [Int](repeating: 0, count: nodes)
     }
 }

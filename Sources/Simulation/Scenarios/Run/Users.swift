@@ -44,6 +44,8 @@ struct Users {
 
     init(_ workload: Workload, _ ledger: Ledger) { (self.workload, self.ledger) = (workload, ledger) }
 
+    mutating func endLoad(at now: Double) { workload.end(at: now) }
+
     /// Lets the next user place an order, and submits what is due.
     mutating func takeTurn(in simulation: Simulation, at now: Double) {
         for node in workload.nodes { collect(from: node, in: simulation, at: now) }

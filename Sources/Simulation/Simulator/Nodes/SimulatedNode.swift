@@ -13,7 +13,7 @@ public final class SimulatedNode {
     /// The index in `Simulation.nodes`.
     public let index: Int
     /// The configuration that it was added with.
-    public let configuration: NodeConfiguration
+    public private(set) var configuration: NodeConfiguration
     /// The store, which survives crashes.
     public let store: any KeyValueStore
     /// The IP address and port that other nodes reach it at.
@@ -50,7 +50,7 @@ public final class SimulatedNode {
     /// The inputs that became due while the node was paused.
     var deferredInputs: [(kind: ScheduledInput.Kind, at: Instant)] = []
     let seal: any PacketSealV4
-    let hosts: [any HostConfiguration]
+    private(set) var hosts: [any HostConfiguration]
     /// The number of crashes so far. An incarnation is the node's lifetime from one start to the next crash.
     var incarnation: Int32 = 0
     var behaviourGeneration = 0
@@ -79,6 +79,14 @@ public final class SimulatedNode {
         disk = store as? SimulatedDisk
         isEth = core.localHello.capabilities.map { $0.name.name == "eth" }
         endpoint = Endpoint(ip: configuration.advertisedIP, port: configuration.tcpPort)
+    }
+
+    /// Replaces the configuration of a stopped node that has only a chain. Its address must stay the same.
+    package func reconfigure(_ new: ChainNodeConfiguration) {
+        let discovery = configuration.discovery
+        configuration = new.node
+        configuration.discovery = discovery
+        hosts = [new.chain]
     }
 
     package var isPaused: Bool { fault.life == .paused }

@@ -2,6 +2,7 @@ import EthCrypto
 import Faults
 import Foundation
 import Primitives
+import StarlingLab
 
 /// Assesses a cluster as a whole: whether its chain has stalled and why, and which running nodes don't follow the
 /// chain. The terminal, `starling cluster status` and the dashboard all show this one assessment.
@@ -43,7 +44,7 @@ struct ClusterHealth {
 
     /// - Parameter quorum: the validator set that a node has reported; nil for that of the genesis block.
     func assess(
-        _ rows: [StatusTable.Row], quorum: ValidatorQuorum?, _ links: Reachability, _ roster: Roster, at now: Date
+        _ rows: [StatusTable.Row], quorum: ValidatorQuorum?, _ links: Connectivity, _ roster: Roster, at now: Date
     ) -> Assessment {
         let quorum: ValidatorQuorum = quorum ?? ValidatorQuorum(consensus, validators: addresses.compactMap(\.self))
         let members: Set<String> = Set(quorum.validators)
@@ -79,12 +80,12 @@ struct ClusterHealth {
     /// The nodes that can reach `main` despite the faults and the nodes that are down.
     ///
     /// Peer counts are ignored: they are briefly 0 while nodes start, and the polls that report them differ in age.
-    private func reachable(from main: Set<Int>, _ rows: [StatusTable.Row], _ links: Reachability) -> Set<Int> {
+    private func reachable(from main: Set<Int>, _ rows: [StatusTable.Row], _ links: Connectivity) -> Set<Int> {
         let present: [Int] = rows.indices.filter { rows[$0].height != nil || rows[$0].level == .starting }
         return links.components(of: present).first { !$0.isDisjoint(with: main) } ?? []
     }
 
-    private func components(_ rows: [StatusTable.Row], _ validators: Set<Int>, _ links: Reachability) -> [Set<Int>] {
+    private func components(_ rows: [StatusTable.Row], _ validators: Set<Int>, _ links: Connectivity) -> [Set<Int>] {
         let responding: [Int] = rows.indices.filter { rows[$0].height != nil }
         let alone: [Set<Int>] = responding.filter { rows[$0].peers == 0 }.map { [$0] }
         // Heights don't count, so that the main group doesn't change with each block.

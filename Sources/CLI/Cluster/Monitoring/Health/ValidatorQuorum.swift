@@ -5,8 +5,8 @@ import NodeRPC
 struct ValidatorQuorum: Sendable, Equatable {
     /// The validators' addresses in lowercase hexadecimal.
     let validators: [String]
-    /// Nil if the cluster doesn't know the quorum rule of the consensus.
-    let needed: Int?
+    /// Nil if neither the cluster nor a node knows the quorum rule of the consensus.
+    private(set) var needed: Int?
     /// The current QBFT round.
     let round: UInt64?
 
@@ -32,7 +32,12 @@ struct ValidatorQuorum: Sendable, Equatable {
             validators = status?["validators"]?.array?.compactMap { $0["address"]?.string } ?? []
             round = quantity(status?["round"]?.string)
         case .clique: validators = (try? await client.call("clique_getSigners").json.array?.compactMap(\.string)) ?? []
-        case .other: break
+        case .other:
+            let set: JSON? = try? await client.call("starling_validators").json
+            guard let all = set?["validators"]?.array?.compactMap(\.string), !all.isEmpty else { return nil }
+            var quorum = ValidatorQuorum(consensus, validators: all)
+            quorum.needed = quantity(set?["needed"]?.string).map { Int(clamping: $0) }
+            return quorum
         }
         return validators.isEmpty ? nil : ValidatorQuorum(consensus, validators: validators, round: round)
     }

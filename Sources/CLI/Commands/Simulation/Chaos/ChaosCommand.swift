@@ -25,7 +25,8 @@ struct ChaosCommand: AsyncParsableCommand {
 
             With --profile configurations, each seed combines the features of a private network instead: sentries, \
             admission, pruning, slow links, large blocks, validator votes and more. The run also checks newcomers, \
-            /health and the log, reports the pairs of features covered, and minimizes the features of a failure.
+            /health and the log, and reports the pairs of features covered. A failure is written as the playbook \
+            with the fewest features. With your own consensus, the run names the features that don't apply.
             """)
 
     enum Profile: String, CaseIterable, ExpressibleByArgument {
@@ -83,6 +84,9 @@ struct ChaosCommand: AsyncParsableCommand {
     @Flag(help: "Print the playbook of the first seed, or the features of each seed, and run nothing.")
     var show = false
 
+    @Flag(help: "Write the playbook of each seed to chaos-SEED.json5, and run nothing.")
+    var save: Bool = false
+
     private var range: ClosedRange<UInt64>? { UInt64(seeds).map { $0...$0 } ?? SimulateCommand.range(seeds) }
     private var seconds: Int { Int(Duration(goText: DurationArgument.withUnit(duration))?.inSeconds ?? 0) }
 
@@ -109,12 +113,13 @@ struct ChaosCommand: AsyncParsableCommand {
             }
             return
         }
-        guard consensus == nil, consensusProgram == nil, nodes == nil, topology == nil,
-            seconds == ChaosPlaybook.minSeconds
-        else {
+        guard nodes == nil, topology == nil, seconds == ChaosPlaybook.minSeconds else {
             throw ValidationError(
-                "--consensus, --consensus-program, --nodes, --topology and --duration don't apply to --profile configurations; use --features"
-            )
+                "--nodes, --topology and --duration don't apply to --profile configurations; use --features")
+        }
+        if let consensus, [ProofOfStake.title, ProofOfWork.title].contains(consensus) {
+            throw ValidationError(
+                "--profile configurations needs a consensus with a quorum; use --profile faults for \(consensus)")
         }
         guard !logs || !processes else {
             throw ValidationError("--logs is for the simulator; processes write log files")
@@ -123,8 +128,15 @@ struct ChaosCommand: AsyncParsableCommand {
     }
 
     private func combination(_ seed: UInt64) throws(Misstatement) -> Combination {
-        guard let features else { return Combination(seed: seed, onProcesses: processes) }
-        return try Combination(seed: seed, features: features, onProcesses: processes)
+        guard let features else { return Combination(seed: seed, driver: driver, consensus: plugin) }
+        return try Combination(seed: seed, features: features, driver: driver, consensus: plugin)
+    }
+
+    private var driver: Driver { processes ? .processes : .simulator }
+
+    /// The consensus that the options select; nil if they leave it to the seed.
+    private var plugin: (any ConsensusPlugin.Type)? {
+        StarlingProgram.plugins.first { $0.title == consensus ?? external.impliedConsensus }
     }
 
     private var external: ExternalConsensus { ExternalConsensus(socket: consensusProgram) }
@@ -147,6 +159,13 @@ struct ChaosCommand: AsyncParsableCommand {
         guard let range else { return }
         // `validate` has checked the features.
         let combinations = range.lazy.compactMap { try? combination($0) }
+        if save {
+            for seed in range {
+                print(
+                    try profile == .faults ? ChaosCampaign.save(playbook(seed)) : ChaosCampaign.save(combination(seed)))
+            }
+            return
+        }
         if show, profile == .configurations {
             for one in combinations { print("seed \(one.seed): \(one)") }
             return
@@ -163,11 +182,42 @@ struct ChaosCommand: AsyncParsableCommand {
         }
         DebugBuild.warnAboutSpeed()
         let cores = ProcessInfo.processInfo.activeProcessorCount
+        let campaign = ChaosCampaign(
+            cluster: cluster, external: external, shrinks: shrink, printsLogs: logs, count: range.count)
         if profile == .configurations {
-            let campaign = CombinationCampaign(executable: cluster?.executable, shrinks: shrink, printsLogs: logs)
-            throw await campaign.run(combinations, jobs: logs ? 1 : jobs ?? (processes ? 2 * cores : cores))
+            throw await run(campaign, combinations, jobs: logs ? 1 : jobs ?? (processes ? 2 * cores : cores))
         }
-        let campaign = ChaosCampaign(cluster: cluster, external: external, shrinks: shrink, count: range.count)
-        throw await campaign.run(range.lazy.map(playbook), jobs: jobs ?? cores * (processes ? 4 : 1))
+        throw await campaign.run(range.lazy.map(playbook), jobs: jobs ?? cores * (processes ? 4 : 1), noun: "playbooks")
+        {
+            playbook, outcome, least in
+            guard let least else { return [] }
+            return ["seed \(playbook.seed) fails with \(least.parts.count) of its \(playbook.parts.count) faults"]
+                + least.parts.prefix(10) + outcome.broken.prefix(5).map { "\($0.label): \($0.found)" } + outcome.notes
+        }
+    }
+
+    private func run(_ campaign: ChaosCampaign, _ combinations: some Sequence<Combination>, jobs: Int) async -> ExitCode
+    {
+        let available = ChaosFeature.available(on: driver)
+        for feature in available where ![.clique, .qbft].contains(feature) {
+            guard let plugin, let obstacle = feature.obstacle(with: plugin) else { continue }
+            campaign.say("\(feature.rawValue) doesn't apply to \(plugin.title): \(obstacle)")
+        }
+        var coverage = PairCoverage(of: available.filter { plugin.flatMap($0.obstacle) == nil })
+        let placed = combinations.lazy.map { combination in
+            var combination = combination
+            combination.hasPublicAddresses = !processes || PublicAddresses.areAvailable
+            return combination
+        }
+        let code = await campaign.run(placed, jobs: jobs, noun: "configurations") { combination, outcome, least in
+            coverage.add(combination.features)
+            // What hasn't run only follows from a failure.
+            let failed = outcome.broken.filter { $0.outcome == outcome.broken.first?.outcome }
+            return ["seed \(combination.seed) \(least == nil ? "passes" : "fails"): \(combination)"]
+                + failed.prefix(5).map { "\($0.label): \($0.found)" } + outcome.notes
+                + (shrink ? least.map { ["minimized to the features: \($0)"] } ?? [] : [])
+        }
+        campaign.say(coverage.summary)
+        return code
     }
 }

@@ -1,0 +1,76 @@
+import Chain
+import Faults
+import Files
+import Foundation
+import NodeRPC
+import Primitives
+import StarlingLab
+
+/// Acts as the operator of a cluster's nodes: it carries out the orders of steps, with the methods and commands that a
+/// person would use.
+struct ProcessCrew: Sendable {
+    private let nodes: [ClusterLayout.Node]
+    private let clients: [RPCClient?]
+    private let control: ControlServer
+
+    init(_ layout: ClusterLayout, _ control: ControlServer) {
+        nodes = layout.nodes
+        clients = nodes.map(\.client)
+        self.control = control
+    }
+
+    func perform(_ order: Order) async throws {
+        let node = order.node
+        switch order.operation {
+        case .configure(let options):
+            var request = ControlRequest(.configure, nodes: [nodes[node].name])
+            request.settings = try await control.reply(to: ControlRequest(.status)).settings?[node]
+            request.settings?.options = options.arguments
+            _ = try await control.reply(to: request)
+        case .backUp:
+            try? FileManager.default.removeItem(atPath: backupPath(of: node))
+            try await copyDatabase("backup", of: node)
+        case .restore(let source): try await restore(node, from: source)
+        case .resumeSigning: try await call(node, "admin_resumeSigning", [])
+        case .vote(let method, let subject, let adds):
+            try await call(node, method, [.string("\(subject)"), .bool(adds)])
+        case .setPeer(let peer, let adds):
+            try await call(node, adds ? "admin_addPeer" : "admin_removePeer", [.string(nodes[peer].reference)])
+        case .setBan(let peer, let bans):
+            try await call(node, bans ? "admin_banPeer" : "admin_unbanPeer", [.string(nodes[peer].reference)])
+        case .submit(let transaction):
+            try await call(node, "eth_sendRawTransaction", [.string("0x" + Hex.encode(transaction.encoded))])
+        case .misbehave: throw Misstatement("only simulated nodes can misbehave")
+        }
+    }
+
+    private func call(_ node: Int, _ method: String, _ parameters: [JSON]) async throws {
+        guard let client = clients[node] else { throw Misstatement("it has no JSON-RPC endpoint") }
+        _ = try await client.call(method, json: parameters, timeout: .seconds(60))
+    }
+
+    private func backupPath(of node: Int) -> String { nodes[node].datadir + "-backup" }
+
+    private func restore(_ node: Int, from source: Step.Restoration) async throws {
+        let datadir = nodes[node].datadir
+        // A late node may have no database yet.
+        if FileManager.default.fileExists(atPath: datadir + "/chain") {
+            try FileManager.default.removeItem(atPath: datadir + "/chain")
+        }
+        if source != .empty { try await copyDatabase("restore", of: node) }
+        for path in DataDirectory.signedHeights(in: datadir) where source == .backupElsewhere {
+            try FileManager.default.removeItem(atPath: path)
+        }
+    }
+
+    /// Runs `db backup` or `db restore` with the node's binary.
+    private func copyDatabase(_ command: String, of node: Int) async throws {
+        let datadir = nodes[node].datadir
+        let process = try NodeProcess(
+            executable: try await control.reply(to: ControlRequest(.status)).nodes[node].executable ?? "",
+            arguments: ["db", command, "--datadir", datadir, backupPath(of: node)], log: datadir + "-db.log")
+        defer { process.kill() }
+        while process.termination == nil { try await Task.sleep(for: .milliseconds(20)) }
+        guard process.termination == .exit(0) else { throw Misstatement("db \(command) failed: \(process.lastLine)") }
+    }
+}

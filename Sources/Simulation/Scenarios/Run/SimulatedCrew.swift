@@ -1,0 +1,241 @@
+import Chain
+import Consensus
+import DevP2P
+import EthCrypto
+import EthNode
+import Execution
+import Faults
+import Gossip
+import KeyValue
+import NodeCore
+import NodeRecord
+import PeerBook
+import Primitives
+import SansIO
+import Simulator
+import StarlingLab
+import Storage
+import Synchronization
+
+/// Acts as the operator of the simulated nodes: it configures and reads them, and carries out the orders of steps.
+final class SimulatedCrew {
+    /// Nodes may reply on other threads.
+    private final class Results: Sendable {
+        let list: Mutex<[(order: Int, refusal: String?)]> = Mutex([])
+
+        func add(_ order: Int, _ refusal: String?) { list.withLock { $0.append((order, refusal)) } }
+    }
+
+    /// Stands for a validator's file; nil while it doesn't exist.
+    private final class Record: SignedHeightStore {
+        let signed: Mutex<SignedHeight?> = Mutex(nil)
+
+        func write(_ new: SignedHeight) { signed.withLock { $0 = new } }
+    }
+
+    /// Changes a node's configuration without the knowledge of the checks, to test them.
+    var adjustConfiguration: (_ node: Int, inout ChainNodeConfiguration) -> Void = { _, _ in }
+    private let network: ScenarioNetwork
+    private let simulation: Simulation
+    private let transactions: Ledger
+    private let indices: [NodeID: Int]
+    private let addresses: [Address?]
+    private let results: Results = .init()
+    private var executors: [Int: SlowExecutor] = [:]
+    private var records: [Int: Record] = [:]
+    private var backups: [Int: any KeyValueReader] = [:]
+    private var logs: [Int: any SimulatedLog] = [:]
+    /// The transactions of steps, by the node that has them in its journal, and the nodes that must reload theirs.
+    private var journals: [Int: [PooledTransaction]] = [:]
+    private var restarted: Set<Int> = []
+
+    init(_ network: ScenarioNetwork, _ simulation: Simulation, transactions: Ledger) {
+        self.network = network
+        self.simulation = simulation
+        self.transactions = transactions
+        indices = Dictionary(network.keys.enumerated().map { ($1.publicKey.nodeID, $0) }) { first, _ in first }
+        addresses = network.validatorKeys.map { $0?.publicKey.address }
+    }
+
+    private var scenario: Scenario { network.scenario }
+
+    func index(of id: NodeID) -> Int? { indices[id] }
+
+    // MARK: Starting
+
+    /// - Parameter options: nil for those of the file.
+    func configuration(_ index: Int, options: MemberOptions? = nil) -> ChainNodeConfiguration {
+        // Only playbooks with steps pay for virtual execution time and for recording signed heights.
+        if !scenario.steps.isEmpty, executors[index] == nil {
+            executors[index] = SlowExecutor()
+            if addresses[index] != nil, !scenario.isProofOfStake { records[index] = Record() }
+        }
+        let plain: any BlockExecutor = scenario.simulatedFork ?? .london > .london ? EVMExecutor() : TransferExecutor()
+        let executor = ObservedExecutor(executor: executors[index] ?? plain, ledger: transactions, node: index)
+        var configuration = network.configuration(index, executor: executor, options: options)
+        configuration.chain.signedHeight = records[index]
+        adjustConfiguration(index, &configuration)
+        return configuration
+    }
+
+    /// Adds and starts the next node.
+    func add(_ configuration: ChainNodeConfiguration, on disk: SimulatedDisk) throws -> SimulatedNode {
+        try prepare(disk, of: simulation.nodes.count, configuration.chain.rules, isRestored: false)
+        let node = try simulation.add(configuration, store: disk)
+        node.eventLimit = 0
+        node.computeTime = executors[node.index].map { executor in { executor.elapsed } }
+        return node
+    }
+
+    /// Applies the `SigningRule` before a validator starts, as `SignedHeightFiles` does.
+    private func prepare(_ store: any KeyValueStore, of node: Int, _ rules: any ConsensusRules, isRestored: Bool) throws
+    {
+        guard let record = records[node], let address = addresses[node] else { return }
+        let chain = ChainStore(store)
+        let genesis = try GenesisState.commit(network.genesis, into: chain, networkID: ScenarioNetwork.chainID)
+        let head = SigningRule.Head(try chain.head()?.header ?? genesis.header)
+        var rule = SigningRule(key: address, isFinalAtOnce: rules.isFinalAtOnce, head: head)
+        rule.isRestored = isRestored
+        let copies = record.signed.withLock { $0.map { [SignedHeight.Copy($0, .writable)] } ?? [] }
+        try rule.record(from: SigningRecord.read(from: store), copies, unixTime: simulation.now.unixSeconds)
+            .write(to: store, and: record)
+    }
+
+    func lifeChanged(of node: SimulatedNode) {
+        logs[node.index] = nil
+        if journals[node.index] != nil { restarted.insert(node.index) }
+    }
+
+    // MARK: Reading
+
+    func log(_ event: NodeEvent, of node: SimulatedNode) { log(of: node)?.report(event, now: simulation.now) }
+
+    private func log(of node: SimulatedNode) -> (any SimulatedLog)? {
+        guard let makeLog = scenario.makeLog else { return nil }
+        let log = logs[node.index] ?? makeLog(node.index, node.configuration, node.chain.configuration, node.store)
+        logs[node.index] = log
+        return log
+    }
+
+    /// Adds the readings and the warnings of nodes to a survey.
+    func read(_ nodes: [SimulatedNode], into survey: inout Survey, at second: Double) {
+        let needsDetails = scenario.needsDetails
+        if scenario.makeLog != nil { survey.warnings = [] }
+        for node in nodes {
+            let status = node.chain.status
+            var reading = Survey.Reading(
+                height: status.head.number, final: try? ChainStore(node.store).newest(.finalized)?.number,
+                peers: node.core.status.peerCount, pool: status.pendingCount + status.queuedCount)
+            reading.timestamp = status.head.timestamp
+            reading.bytesSent = node.traffic.bytesSent
+            if needsDetails || scenario.makeLog != nil {
+                let snapshot = node.core.snapshotWithoutStatistics(now: node.clock.local(simulation.now))
+                readDetails(of: node, snapshot, into: &reading)
+                survey.warnings? +=
+                    log(of: node)?.takeWarnings(snapshot, now: simulation.now, second: Int(second)).map {
+                        (node.index, $0)
+                    } ?? []
+            }
+            survey.readings[node.index] = reading
+            reloadJournal(of: node)
+        }
+        for node in simulation.nodes where needsDetails {
+            survey.misdeeds[node.index] =
+                (node.behaviour as? FaultyValidator)?.faultCount ?? (node.behaviour as? KeylessRelay)?.faultCount
+        }
+    }
+
+    private func readDetails(of node: SimulatedNode, _ snapshot: NodeSnapshot, into reading: inout Survey.Reading) {
+        guard let chain = snapshot.chain else { return }
+        let (store, head) = (ChainStore(node.store), chain.status.head)
+        reading.hash = head.hash
+        reading.inspect(head.header)
+        reading.validators = (try? node.chain.configuration.rules.producers(after: head, chain: store)).map {
+            Survey.Validators($0.all, needed: $0.needed, among: addresses)
+        }
+        reading.hasPendingTransactions = chain.status.pendingCount > 0
+        reading.healthProblems = HealthCheck(snapshot, chain, now: snapshot.unixTime).reasons
+        reading.peerNodes = Set(node.core.peerStatuses.compactMap { indices[$0.peer.publicKey.nodeID] })
+        guard var world = try? WorldState(after: head.hash, in: store) else { return }
+        reading.nonces = try? Submitter.senders.map { try world.account($0)?.nonce ?? 0 }
+    }
+
+    private func reloadJournal(of node: SimulatedNode) {
+        guard restarted.remove(node.index) != nil else { return }
+        for part in Submission.parts(of: journals[node.index] ?? []) {
+            simulation.handle(.chain(.submit(Submission(batch: part, isRestored: true, ReplyTo { _ in }))), at: node)
+        }
+    }
+
+    // MARK: Orders
+
+    /// Returns the results of the orders that have been completed since the last call.
+    func takeResults() -> [(order: Int, refusal: String?)] { results.list.withLock { exchange(&$0, with: []) } }
+
+    func perform(_ order: Order) {
+        let node = simulation.nodes[order.node]
+        do {
+            if try perform(order.operation, at: node, reply: { [results] in results.add(order.id, $0) }) {
+                results.add(order.id, nil)
+            }
+        } catch {
+            results.add(order.id, "\(error)")
+        }
+    }
+
+    /// Returns whether the operation is complete. Otherwise the node calls `reply`, with nil or its refusal.
+    private func perform(
+        _ operation: Order.Operation, at node: SimulatedNode, reply: @escaping @Sendable (String?) -> Void
+    )
+        throws -> Bool
+    {
+        switch operation {
+        case .configure(let options): node.reconfigure(configuration(node.index, options: options))
+        case .backUp: backups[node.index] = try node.store.snapshot()
+        case .restore(let source): try restore(node, from: source)
+        case .misbehave:
+            let validator = network.validatorKeys[node.index].map { FaultyValidator(key: $0, seed: simulation.seed) }
+            simulation.setBehaviour(validator ?? KeylessRelay(seed: simulation.seed), of: node)
+        case _ where !node.isRunning || node.isPaused: throw Misstatement("it doesn't respond")
+        case .resumeSigning: simulation.handle(.chain(.resumeSigning(ReplyTo { _ in })), at: node)
+        case .setPeer(let peer, true): simulation.handle(.addPeer(.contact(network.contact(peer))), at: node)
+        case .setPeer(let peer, _):
+            // As `NodeService.removeStaticPeer`, which serves `admin_removePeer`.
+            let id = network.contact(peer).id
+            let isTrusted = node.core.isTrusted(id)
+            simulation.handle(.removePeer(id), at: node)
+            if isTrusted { simulation.handle(.trust(id, true), at: node) }
+        case .setBan(let peer, let bans):
+            let target = BanTarget.node(network.contact(peer).id)
+            let change: BanChange = bans ? .ban(target, nil) : .lift(target)
+            if let obstacle = change.obstacle(in: node.core) { throw Misstatement(obstacle) }
+            simulation.handle(.kernel(.changeBans(change)), at: node)
+        case .vote(let method, let subject, let adds):
+            let receiver = ReplyTo<Result<ConsensusValue, ConsensusCallError>> { result in
+                if case .failure(let error) = result { reply("\(error)") } else { reply(nil) }
+            }
+            simulation.handle(.chain(.call(ConsensusCall(method, [.data(subject), .bool(adds)], receiver))), at: node)
+            return false
+        case .submit(let transaction):
+            let receiver = Submission.Receiver { result in
+                if case .failure(let error)? = result {
+                    reply("\(error)")
+                } else {
+                    reply(result == nil ? "it has stopped" : nil)
+                }
+            }
+            journals[node.index, default: []].append(PooledTransaction(transaction))
+            simulation.handle(.chain(.submit(Submission(PooledTransaction(transaction), receiver))), at: node)
+            return false
+        }
+        return true
+    }
+
+    private func restore(_ node: SimulatedNode, from source: Step.Restoration) throws {
+        let backup = source == .empty ? nil : backups[node.index]
+        guard backup != nil || source == .empty else { throw Misstatement("it has no backup") }
+        try node.store.restore(NodeCore.columns + EthConfiguration.columns, from: backup ?? MemoryStore().snapshot())
+        if source == .backupElsewhere { records[node.index]?.signed.withLock { $0 = nil } }
+        try prepare(node.store, of: node.index, node.chain.configuration.rules, isRestored: backup != nil)
+    }
+}

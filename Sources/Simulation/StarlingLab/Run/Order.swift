@@ -1,0 +1,27 @@
+package import Chain
+package import Primitives
+
+/// Something that a step asks a driver to do to one node. The driver reports the result with `Play.complete`.
+package struct Order: Sendable {
+    package enum Operation: Sendable {
+        /// Replaces the options of a stopped node.
+        case configure(MemberOptions)
+        case backUp
+        /// Replaces the database of a stopped node.
+        case restore(Step.Restoration)
+        /// `admin_resumeSigning`. It isn't a refusal if the node keeps waiting.
+        case resumeSigning
+        case vote(method: String, subject: Address, adds: Bool)
+        /// `admin_addPeer` or `admin_removePeer`.
+        case setPeer(Int, adds: Bool)
+        /// `admin_banPeer` or `admin_unbanPeer`.
+        case setBan(Int, bans: Bool)
+        case submit(Transaction)
+        /// Turns the node into a faulty validator, or into a malicious relay if it has no validator key.
+        case misbehave
+    }
+
+    package let id: Int
+    package let node: Int
+    package let operation: Operation
+}

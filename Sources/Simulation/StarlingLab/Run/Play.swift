@@ -1,0 +1,122 @@
+package import Chain
+package import Faults
+package import Primitives
+import SansIO
+
+/// One run of a scenario or playbook, as a sans-IO state machine. The simulator and a cluster of processes drive it.
+///
+/// A driver performs the actions, calls `follow` at the scheduled times, and passes a `Survey` about once a second.
+/// Everything that the file promises gets a verdict, and what hasn't happened is inconclusive.
+package struct Play: Sendable {
+    package enum Action: Sendable {
+        /// Call `follow` at this time.
+        case schedule(Director.Cue, at: Double)
+        /// Replaces the active faults. `restartsAll` includes the nodes that a disk failure has crashed.
+        case disrupt([Disruption], restartsAll: Bool)
+        case order(Order)
+        /// The users of the `transactions` section send no new transactions.
+        case endLoad
+    }
+
+    package var watch: ScenarioWatch
+    private var operatorWatch: OperatorWatch
+    private var stage: Stage
+    private var sequence: StepSequence
+    /// The time by which all of the file's own times have passed.
+    private let plannedEnd: Double
+    private var stepsEndedAt: Double?
+
+    /// - Parameters:
+    ///   - roster: the names of all nodes, including those of other execution clients that take part.
+    ///   - validatorAddresses: the address of each node's validator key.
+    package init(
+        _ director: Director, _ roster: Roster, genesis: Genesis, wiring: [Wiring], validatorAddresses: [Address?],
+        seed: UInt64, driver: Driver
+    ) {
+        let scenario = director.scenario
+        watch = ScenarioWatch(scenario, roster, config: genesis.config)
+        operatorWatch = OperatorWatch(scenario, wiring)
+        stage = Stage(
+            roster: roster, validatorAddresses: validatorAddresses, director: director,
+            submitter: Submitter(genesis, seed: seed, driver: driver))
+        sequence = StepSequence(scenario.steps)
+        plannedEnd = scenario.plannedEnd
+        stage.actions = director.cues.map { .schedule($1, at: $0) }
+    }
+
+    /// The scenario as it has happened so far: it includes the faults that steps have begun.
+    package var record: Scenario { stage.scenario }
+    package var disruptions: [Disruption] { stage.director.disruptions }
+    /// The nodes that a step has made misbehave. Surveys omit them.
+    package var faulty: Set<Int> { stage.faulty }
+    package func writes(of node: Int) -> DiskFaults { stage.director.writes(of: node) }
+
+    package mutating func takeActions() -> [Action] { exchange(&stage.actions, with: []) }
+
+    /// Begins or ends a fault.
+    ///
+    /// - Parameter running: whether each node that has started so far is running.
+    package mutating func follow(_ cue: Director.Cue, at now: Double, running: [Bool]) {
+        let cues = stage.director.follow(cue, at: now, running: running)
+        stage.hadFault = true
+        stage.actions += cues.map { .schedule($1, at: $0) }
+        stage.actions.append(.disrupt(disruptions, restartsAll: stage.director.restartsAll(cue)))
+    }
+
+    /// Records the result of an order.
+    ///
+    /// - Parameter refusal: why the order wasn't carried out; nil if it was.
+    package mutating func complete(_ order: Int, refusal: String?) { stage.results.updateValue(refusal, forKey: order) }
+
+    /// Evaluates the checks on a poll of the honest nodes, and advances the steps.
+    package mutating func observe(_ survey: Survey, at second: Double) {
+        stage.survey = survey
+        stage.now = second
+        stage.highest = max(stage.highest, survey.highest)
+        if record.needsDetails { operatorWatch.observe(&stage) }
+        watch.observe(stage.survey, at: second)
+        guard !record.steps.isEmpty else { return }
+        if stepsEndedAt == nil, second >= record.startWithin { sequence.advance(&stage) }
+        if stepsEndedAt == nil, sequence.isFinished {
+            stepsEndedAt = second
+            if record.load?.until ?? 0 > second, !record.given.contains("transactions.until") { stage.endLoad() }
+        }
+        watch.update(record)
+        // Without finality, restored validators may build a long branch, which is abandoned once they meet the others.
+        watch.judge.agreement.allowsDeepReorganizations = !stage.restoredAt.isEmpty && stepsEndedAt == nil
+    }
+
+    /// Whether the run may end now, if no transaction is still missing.
+    package var isSatisfied: Bool {
+        record.endsEarly && stage.now > max(plannedEnd, record.leastForInclusion)
+            && (watch.verdicts + operatorWatch.verdicts + promises).allSatisfy(\.holds)
+    }
+
+    /// Whether the run must end now, because a step has failed, or the network has had its time to recover after the last.
+    package var isOver: Bool {
+        guard !sequence.hasFailed, !operatorWatch.hasStalled || record.steps.isEmpty else { return true }
+        guard record.endsEarly, let stepsEndedAt else { return false }
+        let end = max(stepsEndedAt, plannedEnd, record.leastForInclusion, record.leastForProgress)
+        return stage.now > end + Double(Liveness.longPatience)
+    }
+
+    /// The verdicts that are decided one by one during the run: those of the steps, the assertions and the hard fork.
+    package var milestones: [Report.Verdict] { sequence.verdicts + watch.expectations + watch.fork }
+
+    private var promises: [Report.Verdict] { milestones + stage.director.verdicts(stage.roster) }
+
+    /// Returns the one list from which the text, the JUnit report and the exit status come.
+    ///
+    /// - Parameter measured: the verdicts on what only the driver can observe.
+    package func verdicts(_ audit: TransactionAudit, measured: [Report.Verdict]) -> [Report.Verdict] {
+        let (safety, liveness) = (measured.filter { $0.kind == .safety }, measured.filter { $0.kind == .liveness })
+        let all =
+            watch.safety + safety + operatorWatch.verdicts + sequence.verdicts + watch.liveness + liveness
+            + watch.inclusion(audit) + watch.expectations + watch.fork + stage.director.verdicts(stage.roster)
+        let unchecked = record.given.filter { $0.hasPrefix("limits.") }.subtracting(all.flatMap(\.limitKeys))
+        let reason =
+            stage.submitter.driver == .processes
+            ? "processes can't show it, or the file lacks what it applies to" : "the file lacks what it applies to"
+        return all + unchecked.sorted().map { .notRun($0, because: reason) }
+    }
+}

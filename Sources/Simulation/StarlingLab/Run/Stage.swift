@@ -1,0 +1,65 @@
+import Faults
+import Primitives
+
+/// The state of a run that its steps change, and that its checks take into account.
+struct Stage: Sendable {
+    let roster: Roster
+    /// The address of each node's validator key.
+    let validatorAddresses: [Address?]
+    var director: Director
+    var submitter: Submitter
+    var actions: [Play.Action] = []
+
+    /// The last poll, and its time.
+    var survey: Survey = .init()
+    var now: Double = 0
+    /// The highest block of any poll.
+    var highest: UInt64 = 0
+    /// The number of seconds for which a block has been due without one being produced.
+    var stalledSeconds: Int = 0
+
+    /// The nodes that misbehave, or have done so. Nothing is expected of them.
+    var faulty: Set<Int> = []
+    /// The chain height at which each node was restored. The node can't know that it is up to date until it sees a later
+    /// block.
+    var restoredAt: [Int: UInt64] = [:]
+    /// Whether a fault, a restore or a ban has disturbed the network.
+    var hadFault: Bool = false
+    /// The number of `submit` steps that have begun and not ended.
+    var runningSubmissions: Int = 0
+    /// The options of the nodes that a step has changed.
+    var options: [Int: MemberOptions] = [:]
+
+    /// The results of the completed orders that no step has read: nil for success, otherwise the reason.
+    var results: [Int: String?] = [:]
+    var orderCount: Int = 0
+
+    /// The playbook as it has happened so far.
+    var scenario: Scenario { director.scenario }
+
+    func isDown(_ node: Int) -> Bool { director.disruptions.fault(of: node).life.isDown }
+
+    /// Whether these nodes run and reach a quorum, so that a step which depends on them must make progress.
+    func reachQuorum(_ nodes: Set<Int>) -> Bool {
+        survey.connected.map(nodes.isSubset)
+            ?? (director.disruptions.isEmpty && nodes.isSubset(of: survey.readings.keys))
+    }
+
+    /// Returns the order's ID.
+    mutating func order(_ operation: Order.Operation, at node: Int) -> Int {
+        orderCount += 1
+        actions.append(.order(Order(id: orderCount, node: node, operation: operation)))
+        return orderCount
+    }
+
+    /// Passes the faults to the driver after a step has changed them.
+    mutating func faultsChanged() {
+        director.settle(at: now)
+        actions.append(.disrupt(director.disruptions, restartsAll: false))
+    }
+
+    mutating func endLoad() {
+        director.scenario.load?.until = now
+        actions.append(.endLoad)
+    }
+}

@@ -1,0 +1,58 @@
+/// Runs the steps of a playbook in order, and has a verdict for each.
+struct StepSequence {
+    private let steps: [Step]
+    /// The steps that have begun and not ended, by their position.
+    private var running: [(index: Int, run: StepRun)] = []
+    private var next: Int = 0
+    private var timers: Timers<Int> = .init()
+    private(set) var verdicts: [Report.Verdict]
+    /// Whether a step has failed. The later ones depend on it, so they don't run.
+    private(set) var hasFailed: Bool = false
+
+    init(_ steps: [Step]) {
+        self.steps = steps
+        verdicts = steps.map { .notRun($0.text, because: "the run ended before it", place: $0.place) }
+    }
+
+    var isFinished: Bool { next == steps.count && running.isEmpty && !hasFailed }
+
+    /// Advances the running steps, and begins those that are due.
+    mutating func advance(_ stage: inout Stage) {
+        defer { stage.runningSubmissions = running.count { $0.run.step.submission != nil } }
+        var position = 0
+        while !hasFailed {
+            if position == running.count {
+                guard next < steps.count, running.allSatisfy(\.run.step.isBackground) else { return }
+                running.append((next, StepRun(steps[next], stage)))
+                next += 1
+            }
+            let status = running[position].run.advance(&stage, isAlone: running.count == 1)
+            if record(status, of: running[position].index, at: stage.now) {
+                running.remove(at: position)
+            } else {
+                position += 1
+            }
+        }
+    }
+
+    /// Returns whether the step has ended.
+    private mutating func record(_ status: StepRun.Status, of index: Int, at now: Double) -> Bool {
+        let time = "at \(Text.short(now.rounded(.down))) s"
+        switch status {
+        case .waiting(let subject, let progress, let isDue):
+            guard timers.age(index, of: progress, while: isDue, at: Int(now)) <= Liveness.longPatience else {
+                return record(.failed("it has waited \(Liveness.longPatience) s for \(subject)"), of: index, at: now)
+            }
+            verdicts[index].found = "not finished: waiting for \(subject)"
+            return false
+        case .done(let found):
+            verdicts[index].outcome = .holds
+            verdicts[index].found = "done \(time)" + (found.isEmpty ? "" : "; " + found)
+        case .failed(let reason):
+            verdicts[index].outcome = .fails
+            verdicts[index].found = "\(time), \(reason)"
+            hasFailed = true
+        }
+        return true
+    }
+}

@@ -1,0 +1,108 @@
+import Chain
+import EthCrypto
+import EthNode
+import Faults
+import Primitives
+import Testing
+
+@testable import Scenarios
+@testable import StarlingLab
+
+@Suite("The checks of an operator")
+struct OperatorWatchTests {
+    /// Judges 200 s of a network with one block a second, and returns the violated invariants.
+    private func violated(
+        _ features: String = "qbft", faults: [Disruption] = [], restoredAt: [Int: UInt64] = [:],
+        warning: (node: Int, text: String)? = nil,
+        _ change: (_ node: Int, inout Survey.Reading) -> Void = { _, _ in }
+    ) throws -> [OperatorWatch.Invariant] {
+        var scenario = try Combination(seed: 1, features: features, driver: .simulator).scenario()
+        scenario.checks = Check.allCases
+        var watch = OperatorWatch(scenario, try scenario.wiring(seed: 1))
+        let addresses = (0..<scenario.nodes).map(DevAccounts.signer)
+        var stage = Stage(
+            roster: scenario.roster, validatorAddresses: addresses, director: Director(scenario, seed: 1),
+            submitter: Submitter(.devnet(), seed: 1, driver: .simulator))
+        for fault in faults {
+            var planned = Scenario.Fault(
+                kind: fault.effect == .crash ? .crash : .partition, at: 0, lasts: nil, share: 0)
+            planned.groups = fault.groups
+            _ = stage.director.begin(planned, at: 0, running: [])
+        }
+        stage.hadFault = !faults.isEmpty
+        stage.restoredAt = restoredAt
+        for second in stride(from: 0, through: 200, by: 5) {
+            stage.survey = Survey()
+            stage.survey.warnings = warning.map { [$0] } ?? []
+            for node in 0..<scenario.nodes where !stage.isDown(node) {
+                var reading = Survey.Reading(height: UInt64(10 + second), final: nil, peers: 1, pool: 0)
+                reading.hash = .zero
+                reading.round = 0
+                reading.healthProblems = []
+                reading.validators = Survey.Validators(Array(addresses.prefix(4)), needed: 3, among: addresses)
+                change(node, &reading)
+                stage.survey.readings[node] = reading
+            }
+            stage.now = Double(second)
+            stage.runningSubmissions = second < 50 ? 1 : 0
+            watch.observe(&stage)
+        }
+        return watch.verdicts.filter { $0.outcome == .fails }.compactMap { OperatorWatch.Invariant(rawValue: $0.name) }
+    }
+
+    private func halt(_ node: Int, _ reading: inout Survey.Reading) {
+        reading.height = 10
+        reading.healthProblems = ["the head is old"]
+    }
+
+    @Test func aHaltCountsExactlyIfAQuorumIsConnectedByAnyPath() throws {
+        func crash(_ nodes: Set<Int>) -> [Disruption] { [Disruption("crash", .crash, [nodes])] }
+        #expect(try violated() == [])
+        #expect(try violated(faults: crash([0]), halt) == [.progress])
+        #expect(try violated(faults: crash([0, 1]), halt) == [])
+        #expect(try violated("qbft,star", faults: crash([0]), halt) == [])
+        #expect(try violated("qbft,sentries", faults: crash([4]), halt) == [.progress])
+        #expect(try violated("qbft,sentries", faults: crash([4, 5]), halt) == [])
+        #expect(try violated(faults: [Disruption("cut", .partition, [[0], [1], [2], [3]])], halt) == [.progress])
+        #expect(try violated(faults: [Disruption("cut", .partition, [[0, 1]])], halt) == [])
+    }
+
+    @Test func stuckNodesRoundChangesAndPaddingAreDetected() throws {
+        #expect(try violated { if $0 == 2 { halt($0, &$1) } } == [.following])
+        #expect(try violated { $1.round = $1.height % 2 } == [.rounds])
+        #expect(try violated { $1.padding = $0 } == [.authenticity])
+    }
+
+    @Test func healthIsCheckedInBothDirections() throws {
+        #expect(try violated { $1.healthProblems = ["stalled"] } == [.falseAlarm])
+        #expect(try violated(faults: [Disruption("crash", .crash, [[0, 1]])]) { $1.height = 10 } == [.missedAlarm])
+        #expect(try violated("qbft,empty-block-period", halt) == [.falseAlarm])
+        #expect(try violated("qbft,empty-block-period") { $1.height = 10 } == [])
+    }
+
+    @Test func aReorganizationAtTheSameHeightIsANewBlock() throws {
+        let violations = try violated("clique", faults: [Disruption("crash", .crash, [[0, 1]])]) { node, reading in
+            if reading.height < 180 { halt(node, &reading) } else { reading.hash = UInt256.one.bigEndian }
+            reading.height = 10
+        }
+        #expect(violations == [])
+    }
+
+    @Test func warningsCountUntilTheFirstFault() throws {
+        let faults = [Disruption("crash", .crash, [[1]])]
+        #expect(try violated(warning: (0, "no peers")) == [.warnings])
+        #expect(try violated(faults: faults, warning: (0, "no peers")) == [])
+        #expect(try violated("qbft,votes", warning: (0, Standstill.awaitsVote)).contains(.warnings))
+        #expect(try !violated("qbft,votes", warning: (4, Standstill.awaitsVote)).contains(.warnings))
+    }
+
+    @Test func onlyARestoredValidatorWithoutALaterBlockMayWait() throws {
+        for (restoredAt, isExcused) in [([1: 10], true), ([1: 9], false), ([2: UInt64(10)], false)] {
+            let violations = try violated("qbft,empty-block-period", restoredAt: restoredAt) {
+                $1.height = 10
+                if $0 == 1 { $1.healthProblems = [SigningStatus.command] }
+            }
+            #expect(violations == (isExcused ? [] : [.falseAlarm]))
+        }
+    }
+}
