@@ -377,13 +377,46 @@ let cli = layer(
             NodeRPC StarlingQUIC Links StarlingLab NIOCore NIOHTTP1 NIOPosix
             """),
         module(
-            "Commands",
+            "CommandSupport",
+            """
+            Primitives SansIO EthCrypto Files DevP2P Applications Consensus Sync StarlingAssets StarlingPlugins \
+            NodeRPC StarlingLab Scenarios Cluster ArgumentParser
+            """),
+        module(
+            "NodeCommands",
             """
             Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P Discovery NodeLists Sidecar PeerBook \
-            Reach StarlingAdmission Faults NodeCore StarlingRuntime Chain Storage Execution Applications Consensus \
-            EthWire Gossip Sync EthNode RocksStore BlockFiles StarlingSnapshots StarlingAssets Networks NodeNIO \
-            EthService StarlingBrowserPeers NodeRPC StarlingQUIC StarlingBitTorrent StarlingArchives StarlingHistory \
-            Links Swarm StarlingLab Simulator Trials Scenarios Recording CAllocator Cluster ArgumentParser Logging
+            Reach StarlingAdmission Faults NodeCore StarlingRuntime Chain Storage Execution Applications \
+            ConsensusPort Consensus Gossip Sync EthNode RocksStore BlockFiles StarlingSnapshots StarlingAssets \
+            Networks NodeNIO EthService StarlingBrowserPeers NodeRPC StarlingQUIC StarlingBitTorrent \
+            StarlingArchives StarlingHistory Recording Cluster CommandSupport ArgumentParser Logging
+            """),
+        module(
+            "ClusterCommands",
+            """
+            Primitives SansIO Files NodeRecord Sidecar Faults StarlingRuntime Chain Consensus EthService \
+            StarlingQUIC Links Trials Scenarios Cluster CommandSupport NodeCommands ArgumentParser
+            """),
+        module(
+            "LabCommands",
+            """
+            Primitives SansIO KeyValue EthCrypto Files DevP2P Faults NodeCore StarlingRuntime Chain Storage \
+            Consensus EthNode Networks NodeNIO EthService Links Swarm StarlingLab Simulator Trials Scenarios \
+            Recording Cluster CommandSupport NodeCommands ClusterCommands ArgumentParser Logging
+            """),
+        module(
+            "ToolCommands",
+            """
+            Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P Discovery NodeLists PeerBook \
+            StarlingAdmission NodeCore StarlingRuntime Chain Storage Execution Applications Consensus EthWire \
+            EthNode RocksStore StarlingAssets Networks NodeNIO EthService NodeRPC StarlingBitTorrent \
+            StarlingArchives Trials Cluster CommandSupport NodeCommands ArgumentParser
+            """),
+        module(
+            "Commands",
+            """
+            Files DevP2P StarlingRuntime Applications Consensus EthService NodeRPC Scenarios CAllocator Cluster \
+            CommandSupport NodeCommands ClusterCommands LabCommands ToolCommands ArgumentParser Logging
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
     ])

@@ -189,8 +189,8 @@ class RuleTests(unittest.TestCase):
         self.expect_banned("try! f()", "a as! B", "fatalError()", "f()  // TODO", "f()  // FIXME", ".unsafeFlags([])")
 
     def test_sanitized_output(self):
-        self.expect_banned("Swift.print(a)", "fputs(a, b)", except_in="Sources/L/Commands/Output.swift")
-        self.expect_banned("print(a)", except_in="Sources/L/Commands/A.swift")
+        self.expect_banned("Swift.print(a)", "fputs(a, b)", except_in="Sources/L/CommandSupport/Output.swift")
+        self.expect_banned("print(a)", except_in="Sources/L/CommandSupport/A.swift")
         self.expect({FILE: "console.print(fingerprint())"})
 
     def test_tcp_options(self):

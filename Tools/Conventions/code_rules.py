@@ -6,10 +6,12 @@ from collections.abc import Iterator
 from project import Finding, Project, Rule
 from source import SourceFile
 
+COMMAND_MODULES = {"Commands", "CommandSupport", "NodeCommands", "ClusterCommands", "LabCommands", "ToolCommands"}
+
 # Modules that may use sockets, clocks, threads and files. All others are sans-IO.
 DRIVERS = {
     "Files", "BlockFiles", "Networks", "EthService", "RocksStore", "Swarm", "Simulator", "Scenarios", "Trials",
-    "Recording", "NodeRPC", "Cluster", "Commands", "StarlingMain", "StarlingServices", "StarlingP2PService", "StarlingRuntime",
+    "Recording", "NodeRPC", "Cluster", *COMMAND_MODULES, "StarlingMain", "StarlingServices", "StarlingP2PService", "StarlingRuntime",
     "StarlingP2P", "StarlingPlugins", "StarlingHTTP", "StarlingJSONRPC", "StarlingEthRPC", "StarlingTraceRPC",
     "StarlingEngineAPI", "StarlingDevChain", "StarlingMonitoring", "StarlingQUIC", "StarlingBrowserPeers",
     "StarlingBitTorrent", "StarlingArchives", "StarlingHistory", "StarlingLibC",
@@ -58,13 +60,13 @@ def banned_constructs(project: Project) -> Iterator[Finding]:
 
 def sanitized_output(project: Project) -> Iterator[Finding]:
     """Output can contain untrusted text, so it goes through the functions that escape it."""
-    explanation = "bypasses output sanitization; use Commands/Terminal/Output.swift or OutputDescriptor.writeLine"
+    explanation = "bypasses output sanitization; use CommandSupport/Terminal/Output.swift or OutputDescriptor.writeLine"
     files = [file for file in project.sources if file.name not in OUTPUT_FILES]
     yield from ban(files, RAW_OUTPUT_APIS, explanation)
     for file in files:
         for line in file.code_with("print("):
-            # Commands shadows `print` with a sanitizing version.
-            if file.module != "Commands" and re.search(r"(?<![\w.])print\(", line.text):
+            # CommandSupport shadows `print` with a sanitizing version, in the files that import it.
+            if "CommandSupport" not in (file.module, *file.imports) and re.search(r"(?<![\w.])print\(", line.text):
                 yield Finding(file.path, line.number, f"'print(' {explanation}")
 
 
@@ -94,7 +96,7 @@ def payload_casts(project: Project) -> Iterator[Finding]:
     for file in project.sources:
         for line in file.code if file.name != "ReleasedTypes.swift" else []:
             # In the CLI, a command is a subcommand.
-            if (match := cast.search(line.text)) and not (file.module == "Commands" and match[0].endswith("Command")):
+            if (match := cast.search(line.text)) and not (file.module in COMMAND_MODULES and match[0].endswith("Command")):
                 yield Finding(file.path, line.number, "downcast of a command or event; add a case to the kernel's or the chain's enum")
 
 

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from project import MANIFEST, Finding, Project, Rule, line_of, require_count
 
 RELEASES: str = "Tools/releases"
-VERSION: str = "Sources/CLI/Commands/Version.swift"
+VERSION: str = "Sources/CLI/CommandSupport/Version.swift"
 FORMATS: str = "Tests/Support/Formats/README.md"
 SWIFT_CLAIMS: list[str] = ["README.md", "docs/reference/platforms.md", "Dockerfile", ".github/workflows/ci.yml"]
 

@@ -6,7 +6,8 @@ import Primitives
 import SansIO
 import Testing
 
-@testable import Commands
+@testable import CommandSupport
+@testable import NodeCommands
 
 @Suite("Allowlist files")
 struct AllowlistFileTests {

@@ -7,7 +7,8 @@ import RocksStore
 import Storage
 import Testing
 
-@testable import Commands
+@testable import CommandSupport
+@testable import NodeCommands
 
 @Suite("Backups")
 final class BackupTests {

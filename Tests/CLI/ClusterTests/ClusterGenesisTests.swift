@@ -11,7 +11,10 @@ import StarlingLab
 import Testing
 
 @testable import Cluster
+@testable import ClusterCommands
+@testable import CommandSupport
 @testable import Commands
+@testable import NodeCommands
 
 @Suite("The genesis and the options of a cluster")
 struct ClusterGenesisTests {

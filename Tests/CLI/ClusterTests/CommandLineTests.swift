@@ -4,7 +4,12 @@ import Links
 import Testing
 import Trials
 
+@testable import ClusterCommands
+@testable import CommandSupport
 @testable import Commands
+@testable import LabCommands
+@testable import NodeCommands
+@testable import ToolCommands
 
 @Suite("Help and option values")
 struct CommandLineTests {
@@ -36,7 +41,7 @@ struct CommandLineTests {
         "cluster stauts --help": "cluster status", "clustr -h": "cluster", "help clustr": "cluster",
     ])
     func aMistypedCommandGetsASuggestion(_ line: String, _ meant: String) throws {
-        #expect(try message(line).contains("Did you mean '\(StarlingProgram.name) \(meant)'?"))
+        #expect(try message(line).contains("Did you mean '\(Program.name) \(meant)'?"))
     }
 
     @Test func valuesHaveTheSameFormEverywhere() throws {

@@ -2,7 +2,7 @@ import Files
 import Foundation
 import Testing
 
-@testable import Commands
+@testable import NodeCommands
 
 @Suite("Credential files")
 struct CredentialFileTests {

@@ -9,7 +9,9 @@ import Primitives
 import Testing
 
 @testable import Cluster
+@testable import CommandSupport
 @testable import Commands
+@testable import NodeCommands
 
 /// `./Tools/interop export` gives the files to the engines' checkers, and runs their command lines.
 @Suite("A cluster's network for other engines")
@@ -20,7 +22,7 @@ struct ExportTests {
         var (options, export) = (
             ClusterOptions(executable: "/usr/bin/starling"), ExportOptions(engine: engine, name: "net")
         )
-        options.plugins = StarlingProgram.plugins
+        options.plugins = Program.plugins
         change(&options, &export)
         return try ExportedNetwork(options, export)
     }

@@ -1,5 +1,6 @@
 import Testing
 
+@testable import CommandSupport
 @testable import Commands
 
 @Suite("Config files of other clients")

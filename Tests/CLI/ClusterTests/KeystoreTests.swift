@@ -3,7 +3,7 @@ import Foundation
 import Primitives
 import Testing
 
-@testable import Commands
+@testable import CommandSupport
 
 @Suite("Keystores")
 struct KeystoreTests {

@@ -8,7 +8,9 @@ import PeerBook
 import Testing
 
 @testable import Cluster
-@testable import Commands
+@testable import ClusterCommands
+@testable import CommandSupport
+@testable import NodeCommands
 @testable import Scenarios
 @testable import StarlingLab
 

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Chain
+import CommandSupport
 import Consensus
 import EthCrypto
 import Execution
@@ -12,7 +13,7 @@ import Synchronization
 import Testing
 
 @testable import Cluster
-@testable import Commands
+@testable import ClusterCommands
 
 @Suite("A load: who sends what, what is sent again, and what counts as included")
 struct LoadTests {

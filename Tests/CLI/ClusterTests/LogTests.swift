@@ -7,7 +7,8 @@ import Primitives
 import Storage
 import Testing
 
-@testable import Commands
+@testable import CommandSupport
+@testable import NodeCommands
 
 @Suite("The log of a node")
 struct LogTests {

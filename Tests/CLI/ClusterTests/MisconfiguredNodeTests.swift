@@ -12,7 +12,8 @@ import SansIO
 import Storage
 import Testing
 
-@testable import Commands
+@testable import ClusterCommands
+@testable import LabCommands
 @testable import Scenarios
 @testable import Simulator
 @testable import StarlingLab

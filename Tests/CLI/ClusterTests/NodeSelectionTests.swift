@@ -3,7 +3,8 @@ import Foundation
 import Testing
 
 @testable import Cluster
-@testable import Commands
+@testable import ClusterCommands
+@testable import NodeCommands
 
 extension ClusterControlTests {
     @Test func subcommandsTakeRangesOfNodes() async throws {

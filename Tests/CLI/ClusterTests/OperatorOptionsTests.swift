@@ -9,7 +9,9 @@ import RocksStore
 import Storage
 import Testing
 
+@testable import CommandSupport
 @testable import Commands
+@testable import NodeCommands
 
 @Suite("The options of a node on a public network")
 struct OperatorOptionsTests {

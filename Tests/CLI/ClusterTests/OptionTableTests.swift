@@ -3,7 +3,10 @@ import Foundation
 import Testing
 
 @testable import Cluster
+@testable import ClusterCommands
+@testable import CommandSupport
 @testable import Commands
+@testable import NodeCommands
 
 @Suite("Option definitions")
 struct OptionTableTests {

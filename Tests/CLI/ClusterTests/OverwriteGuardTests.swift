@@ -9,7 +9,10 @@ import Scenarios
 import Storage
 import Testing
 
-@testable import Commands
+@testable import CommandSupport
+@testable import LabCommands
+@testable import NodeCommands
+@testable import ToolCommands
 
 @Suite("Commands keep the data that they don't replace")
 final class OverwriteGuardTests {

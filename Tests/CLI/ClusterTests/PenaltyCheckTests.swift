@@ -3,7 +3,6 @@ import Simulator
 import Testing
 
 @testable import Cluster
-@testable import Commands
 @testable import Scenarios
 @testable import StarlingLab
 

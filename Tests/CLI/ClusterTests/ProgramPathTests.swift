@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import Commands
+@testable import ClusterCommands
 
 @Suite("The command that another terminal can repeat")
 struct ProgramPathTests {

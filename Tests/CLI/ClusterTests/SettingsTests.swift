@@ -5,7 +5,9 @@ import NodeRPC
 import TestVectors
 import Testing
 
+@testable import CommandSupport
 @testable import Commands
+@testable import NodeCommands
 
 @Suite("Options in files and variables")
 struct SettingsTests {

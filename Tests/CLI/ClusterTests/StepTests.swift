@@ -3,7 +3,8 @@ import Simulator
 import Testing
 
 @testable import Cluster
-@testable import Commands
+@testable import ClusterCommands
+@testable import LabCommands
 @testable import Scenarios
 @testable import StarlingLab
 

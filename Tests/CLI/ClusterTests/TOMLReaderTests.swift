@@ -1,5 +1,6 @@
 import Testing
 
+@testable import CommandSupport
 @testable import Commands
 
 @Suite("Files with options: the grammar")

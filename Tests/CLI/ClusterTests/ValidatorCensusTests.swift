@@ -2,7 +2,7 @@ import Files
 import Testing
 
 @testable import Cluster
-@testable import Commands
+@testable import ClusterCommands
 
 @Suite("Checks before a membership change")
 struct ValidatorCensusTests {

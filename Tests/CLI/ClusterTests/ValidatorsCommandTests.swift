@@ -8,7 +8,9 @@ import Primitives
 import Testing
 
 @testable import Cluster
-@testable import Commands
+@testable import CommandSupport
+@testable import NodeCommands
+@testable import ToolCommands
 
 extension ClusterControlTests {
     /// Runs `starling` to its end, and returns its exit status and its output lines.
@@ -25,8 +27,8 @@ extension ClusterControlTests {
     @Test(arguments: ["clique", "qbft"])
     func aVoteAddsAValidatorAndEveryNodeLogsIt(consensus: String) async throws {
         let cluster = try await Running(2) {
-            ($0.signers, $0.consensus, $0.plugins) = (1, consensus, StarlingProgram.plugins)
-            $0.nodeOptions = ["--http.api", StarlingProgram.namespaces.joined(separator: ",")]
+            ($0.signers, $0.consensus, $0.plugins) = (1, consensus, Program.plugins)
+            $0.nodeOptions = ["--http.api", Program.namespaces.joined(separator: ",")]
         }
         try await cluster.until(living: [0, 1]) { $0.allSatisfy { $0.peers == 1 } }
         let (rpc, new) = (try cluster.nodes[0].rpc, DevAccounts.address(1).checksummed)

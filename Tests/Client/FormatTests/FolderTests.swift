@@ -13,7 +13,8 @@ import RocksStore
 import Storage
 import Testing
 
-@testable import Commands
+@testable import CommandSupport
+@testable import NodeCommands
 @testable import QBFT
 
 /// Data folders of earlier releases: Tests/Support/Formats/README.md.

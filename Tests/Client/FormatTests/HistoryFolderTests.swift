@@ -12,7 +12,7 @@ import StarlingTorrent
 import Storage
 import Testing
 
-@testable import Commands
+@testable import CommandSupport
 @testable import StarlingHistory
 
 /// The data directories in Tests/Support/Formats/2-history.

@@ -9,7 +9,7 @@ import RocksStore
 import Storage
 import Testing
 
-@testable import Commands
+@testable import NodeCommands
 
 @Suite("The data directories of earlier releases")
 struct IndexFolderTests {

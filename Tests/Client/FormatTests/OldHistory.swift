@@ -10,7 +10,7 @@ import StarlingHistory
 import Storage
 import Testing
 
-@testable import Commands
+@testable import NodeCommands
 
 /// An open copy of a data directory in Tests/Support/Formats/2-history.
 struct OldHistory {

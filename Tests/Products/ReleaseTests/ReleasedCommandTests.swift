@@ -2,7 +2,12 @@ import ArgumentParser
 import Foundation
 import Testing
 
+@testable import ClusterCommands
+@testable import CommandSupport
 @testable import Commands
+@testable import LabCommands
+@testable import NodeCommands
+@testable import ToolCommands
 
 /// Returns a command line with the current names of its commands and options.
 func withCurrentNames(_ arguments: [String]) -> [String] {

@@ -11,7 +11,10 @@ import TestChains
 import Testing
 
 @testable import Cluster
-@testable import Commands
+@testable import CommandSupport
+@testable import LabCommands
+@testable import NodeCommands
+@testable import ToolCommands
 
 @Suite("Whole nodes in processes, on RocksDB", .timeLimit(.minutes(3)))
 final class ProgramTests: Sendable {

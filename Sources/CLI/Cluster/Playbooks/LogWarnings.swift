@@ -2,7 +2,10 @@ import Faults
 import Foundation
 
 /// Follows the logs of a cluster's nodes, for their warnings and errors.
-struct LogWarnings {
+package struct LogWarnings {
+    /// The start of the warning that the cluster itself causes, by running its test keys on public addresses.
+    package static let publicKeys: String = "the validator keys of this network are public"
+
     /// Each log, with the number of its bytes that have been read.
     private var logs: [(path: String, offset: UInt64)]
     private var isReadable: Bool = false
@@ -20,7 +23,8 @@ struct LogWarnings {
                 let fields = line.split(separator: " ", maxSplits: 2)
                 guard fields.count == 3, ["info", "warning", "error", "critical"].contains(fields[1]) else { continue }
                 isReadable = true
-                if fields[1] != "info" { warnings.append((node, fields[2].trimmingCharacters(in: .whitespaces))) }
+                let text = fields[2].trimmingCharacters(in: .whitespaces)
+                if fields[1] != "info", !text.hasPrefix(Self.publicKeys) { warnings.append((node, text)) }
             }
         }
         return isReadable ? warnings : nil

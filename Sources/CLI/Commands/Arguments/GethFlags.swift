@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 
 /// Translates go-ethereum's command-line flags that have another form in Starling.
 enum GethFlags {
@@ -11,8 +12,8 @@ enum GethFlags {
 
     /// What to use in place of the flags that aren't accepted.
     private static let equivalents: [String: String] = [
-        "--dev": "'\(StarlingProgram.name) dev'",
-        "--dev.period": "'\(StarlingProgram.name) dev --block-time'", "--history.state": "--state-history",
+        "--dev": "'\(Program.name) dev'",
+        "--dev.period": "'\(Program.name) dev --block-time'", "--history.state": "--state-history",
         "--history.chain": "--history",
         "--history.transactions": indexAdvice, "--txlookuplimit": indexAdvice, "--log.format": "--log-format",
         "--log.json": "--log-format json", "--discovery.dns": "--dns", "--unlock": "--miner.key",

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 
 /// The error for an unknown subcommand, with suggestions.
 struct UnknownCommand: Error, CustomStringConvertible {
@@ -6,7 +7,7 @@ struct UnknownCommand: Error, CustomStringConvertible {
 
     /// Returns nil if the command line begins with valid commands.
     init?(in arguments: [String]) {
-        var path = StarlingProgram.name
+        var path = Program.name
         var choices = RootCommand.configuration.subcommands
         for word in arguments.prefix(while: { !$0.hasPrefix("-") }) where word != "help" && !choices.isEmpty {
             guard let command = choices.first(where: { $0._commandName == word }) else {

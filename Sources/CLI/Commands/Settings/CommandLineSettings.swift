@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// The settings among a subcommand's arguments, which override environment variables and config files.
 ///
 /// ArgumentParser doesn't report which options were given, so this scans for them. It validates nothing: unknown and malformed

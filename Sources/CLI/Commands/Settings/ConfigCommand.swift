@@ -1,5 +1,7 @@
 import ArgumentParser
+import CommandSupport
 import Foundation
+import NodeCommands
 
 /// The `config` command, which validates and prints configurations.
 struct ConfigCommand: ParsableCommand {
@@ -46,8 +48,8 @@ struct ConfigCommand: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Print the effective configuration, with the source of each value.",
             usage: """
-                \(StarlingProgram.name) config print [<subcommand>] [<options> ...]
-                \(StarlingProgram.name) config print --template [<subcommand>]
+                \(Program.name) config print [<subcommand>] [<options> ...]
+                \(Program.name) config print --template [<subcommand>]
                 """,
             discussion: """
                 Put 'config print' in front of the subcommand that you would run. The output is a valid file for \

@@ -1,3 +1,5 @@
+import CommandSupport
+
 /// The config file format of another Ethereum client. Recognizing one replaces an error per key with a single message.
 enum ForeignConfig: String {
     case geth = "go-ethereum"
@@ -44,7 +46,7 @@ enum ForeignConfig: String {
 
     /// The error message for a file in this format, with the remedy.
     func message(path: String) -> String {
-        "\(path) is a \(rawValue) config file, which Starling can't read. Create one with '\(StarlingProgram.name) config print "
+        "\(path) is a \(rawValue) config file, which Starling can't read. Create one with '\(Program.name) config print "
             + "--template'; docs/guides/migrating.md lists the equivalent options"
     }
 }

@@ -1,8 +1,10 @@
+import CommandSupport
 import Foundation
+import NodeCommands
 
 /// The settings in environment variables, such as `STARLING_HTTP_PORT`.
 struct SettingVariables {
-    static let prefix = "STARLING_"
+    static let prefix: String = OptionDefinition.variablePrefix
     /// This variable has two meanings: the file of `--genesis`, or a directory of networks, which isn't a setting.
     private static let genesis = "STARLING_GENESIS"
     /// The variables of the systemd unit and of `simulate`, which aren't options.

@@ -1,4 +1,5 @@
 import ArgumentParser
+import CommandSupport
 
 /// A subcommand's merged settings. Precedence: command-line flags, environment variables, config files.
 struct Settings {

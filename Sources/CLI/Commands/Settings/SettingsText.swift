@@ -1,4 +1,5 @@
 import Cluster
+import CommandSupport
 
 /// Formats settings as TOML that `--config` accepts.
 enum SettingsText {
@@ -6,10 +7,10 @@ enum SettingsText {
 
     /// All options of a subcommand with their explanations, each commented out.
     static func template(_ table: OptionTable) -> String {
-        let command = "\(StarlingProgram.name) \(table.name)"
+        let command = "\(Program.name) \(table.name)"
         var text = """
             # Options of '\(command)'. Remove the # before a key to set it, then validate with
-            # '\(StarlingProgram.name) config check\(table.name == "node" ? "" : " --for \(table.name)") FILE'. \
+            # '\(Program.name) config check\(table.name == "node" ? "" : " --for \(table.name)") FILE'. \
             '\(command) --config FILE' reads the file.
 
             """
@@ -28,7 +29,7 @@ enum SettingsText {
     /// out.
     static func current(_ settings: Settings) -> String {
         var text =
-            "# Effective configuration of '\(StarlingProgram.name) \(settings.table.name)'. Defaults are commented out.\n"
+            "# Effective configuration of '\(Program.name) \(settings.table.name)'. Defaults are commented out.\n"
         for section in sections(settings.table.options) {
             let lines = section.options.compactMap { line($0, settings) }
             if !lines.isEmpty { text += "\n# \(section.title)\n" + lines.joined(separator: "\n") + "\n" }

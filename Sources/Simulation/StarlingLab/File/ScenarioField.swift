@@ -8,6 +8,16 @@ struct ScenarioField {
 
     private var double: Double? { if case .number(let text) = value { Double(text) } else { nil } }
 
+    /// The value as reports show it.
+    var text: String {
+        func text(of value: JSON) -> String { ScenarioField(place: place, value: value).text }
+        switch value {
+        case .array(let list): return "[" + list.map(text).joined(separator: ", ") + "]"
+        case .object(let members): return members.map { "\($0.name) \(text(of: $0.value))" }.joined(separator: ", ")
+        default: return double.map(Self.short) ?? value.string ?? String(decoding: value.encoded, as: UTF8.self)
+        }
+    }
+
     func error(_ what: String) -> ScenarioError { ScenarioError("\(place) \(what)") }
 
     func number(_ range: ClosedRange<Double>) throws(ScenarioError) -> Double {

@@ -56,8 +56,11 @@ struct StepReader {
             let names = Verb.allCases.map(\.rawValue) + Self.faultKinds.map(\.rawValue)
             throw field.error("needs 'do', with one of \(names.joined(separator: ", "))")
         }
-        let details = members.keys.sorted().filter { !["do", "background"].contains($0) }.compactMap { key in
-            value[key].map { "\(key): \($0.string ?? String(decoding: $0.encoded, as: UTF8.self))" }
+        var details: [String] = []
+        if case .object(let entries) = value {
+            for entry in entries where !["do", "background"].contains(entry.name) {
+                details.append("\(entry.name): \(ScenarioField(place: "", value: entry.value).text)")
+            }
         }
         let text = name + (details.isEmpty ? "" : " (\(details.joined(separator: "; ")))")
         let isBackground = try members.bool("background")

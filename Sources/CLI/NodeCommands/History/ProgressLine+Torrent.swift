@@ -1,0 +1,36 @@
+import CommandSupport
+import Foundation
+package import StarlingBitTorrent
+
+extension ProgressLine {
+    /// Shows a torrent's status as a progress bar on a terminal, and otherwise as a line every ten seconds.
+    package func show(_ status: TorrentStatus) {
+        guard status.phase != .seeding || status.uploadedBytes > 0 else { return }
+        stallReasons = status.stallReasons
+        let peers: String = counted(status.peerCount, "peer")
+        let received = min(status.totalBytes, status.verifiedBytes + status.partialBytes)
+        let done: String = "\(formatSize(received)) of \(formatSize(status.totalBytes))"
+        let activity: String =
+            switch status.phase {
+            case .metadata: "fetching the metadata, \(peers)"
+            case .checking: "checking existing files, \(done)"
+            case .downloading: "\(done), \(formatSize(status.downloadRate))/s, \(peers)"
+            case .seeding:
+                "seeding, \(formatSize(status.uploadedBytes)) sent, \(formatSize(status.uploadRate))/s, \(peers)"
+            }
+        let text: String = ([activity] + status.stallReasons).joined(separator: "; ")
+        if showsBar, status.phase != .seeding, status.stallReasons.isEmpty {
+            update(done: received, of: status.totalBytes, text)
+        } else {
+            show(text)
+        }
+    }
+}
+
+/// Returns a number of bytes as text, such as `1.5 MB`.
+package func formatSize(_ bytes: some BinaryInteger) -> String {
+    guard bytes >= 1000 else { return "\(bytes) B" }
+    let (unit, factor): (String, Double) =
+        bytes < 1_000_000 ? ("kB", 1e3) : bytes < 1_000_000_000 ? ("MB", 1e6) : ("GB", 1e9)
+    return String(format: "%.1f ", Double(bytes) / factor) + unit
+}

@@ -1,0 +1,125 @@
+import ArgumentParser
+import Chain
+import Cluster
+import CommandSupport
+import EthNode
+import EthService
+import Files
+import Foundation
+import KeyValue
+import NodeCommands
+import NodeRPC
+import RocksStore
+import Storage
+
+extension ValidatorsCommand {
+    struct Resume: AsyncParsableCommand {
+        static let configuration: CommandConfiguration = CommandConfiguration(
+            abstract: "Let a validator that waits after a restore sign again, once.",
+            discussion: """
+                It lowers the validator's signed height to its head, which forks the chain if any node has a later block. \
+                So first start and connect every node that may have one. It refuses while a peer has later blocks.
+
+                With --datadir, the node may be stopped. The override then applies at its next start, unless its peers \
+                have later blocks.
+                """)
+
+        /// How often to ask a node that has just started, or is fetching the newest block.
+        private static let attempts: Int = 40
+
+        @Option(help: ArgumentHelp("Data directory of the node.", valueName: "directory"), completion: .directory)
+        var datadir: String?
+
+        @OptionGroup var target: RPCTarget
+
+        func run() async throws {
+            var target = target
+            target.endpoint.rpc = datadir ?? target.rpc
+            let directory = UserPath.expandingTilde(target.rpc)
+            var isDirectory: ObjCBool = false
+            _ = FileManager.default.fileExists(atPath: directory, isDirectory: &isDirectory)
+            guard isDirectory.boolValue || datadir == nil else {
+                throw CleanExit.failure("starling: there is no directory \(target.rpc); pass the node's --datadir")
+            }
+            if isDirectory.boolValue, (try? await target.endpoint.client().call("web3_clientVersion", [])) == nil {
+                do { return show(try Self.resume(stopped: directory)) } catch {
+                    throw CleanExit.failure("starling: \(error)")
+                }
+            }
+            let result = try await Self.resume(running: target)
+            show(result)
+            if let refusal = result["refusal"]?.string { throw CleanExit.failure("starling: \(refusal)") }
+        }
+
+        private static func resume(running target: RPCTarget) async throws -> JSON {
+            for _ in 1..<attempts {
+                let result = try await target.call("admin_resumeSigning").json
+                let outcome = result["outcome"]?.string.flatMap(SigningStatus.Outcome.init)
+                guard outcome == .starting || outcome == .behind else { return result }
+                try await Task.sleep(for: .milliseconds(250))
+            }
+            return try await target.call("admin_resumeSigning").json
+        }
+
+        /// The database is only read, so that root leaves no files in it that the node's user can't write.
+        private static func resume(stopped directory: String) throws -> JSON {
+            let folder = ChainFolder(path: directory + "/chain", columns: DatabaseCommand.Target.columns) { warn($0) }
+            guard !isLocked(folder.path + "/LOCK") else {
+                throw SetupError(
+                    "a node runs in \(directory), but doesn't answer there; pass its URL or its --ipcpath as --rpc")
+            }
+            let store = RocksStore.isPresent(at: folder.path) ? try folder.openForReading() : nil
+            defer { store?.close() }
+            let head = try store.flatMap { try ChainStore($0).head() }?.number ?? 0
+            let files = DataDirectory.signedHeights(in: directory).filter { !$0.hasSuffix(".tmp") }
+            let stored = try store.flatMap { try SigningRecord.read(from: $0) }
+            let records = try files.map { try SignedHeightFile.read($0) } + (stored.map { [$0.signed] } ?? [])
+            guard store != nil || !files.isEmpty else {
+                throw SetupError("\(directory) has neither a chain nor a signed height; pass the validator's --datadir")
+            }
+            try PendingOverride(directory: directory).leave(head: head)
+            return [
+                "outcome": "pending", "refusal": .null,
+                "signedHeight": records.map(\.height).max().map { .number("\($0)") } ?? .null,
+                // Only the node knows the other places, such as that beside its key.
+                "isComplete": .bool(false), "head": .number("\(head)"),
+                "peers": .null,
+            ]
+        }
+
+        /// Whether a process holds RocksDB's lock.
+        private static func isLocked(_ path: String) -> Bool {
+            let descriptor = open(path, O_RDONLY | O_CLOEXEC)
+            guard descriptor >= 0 else { return false }
+            defer { close(descriptor) }
+            return lockf(descriptor, F_TEST, 0) != 0
+        }
+
+        private func show(_ result: JSON) {
+            if target.json { return printJSON(String(decoding: result.encoded, as: UTF8.self)) }
+            func number(_ value: JSON?) -> String { if case .number(let text)? = value { text } else { "unknown" } }
+            let isIncomplete = result["isComplete"] == .bool(false) && result["signedHeight"] != .null
+            print("signed height  \(number(result["signedHeight"]))\(isIncomplete ? " or higher" : "")")
+            print("head           \(number(result["head"]))")
+            let peers = result["peers"]?.array
+            if peers?.isEmpty != false {
+                print(
+                    "peers          \(peers == nil ? "unknown: the node is stopped" : "none, so no other node's head was compared")"
+                )
+            }
+            for peer in peers ?? [] {
+                let note = peer["isAhead"] == .bool(true) ? ", ahead" : ""
+                print("peer           \(peer["id"]?.string ?? ""): head \(number(peer["head"]))\(note)")
+            }
+            switch result["outcome"]?.string.map(SigningStatus.Outcome.init) {
+            case .some(.resumed): print("The validator signs again.")
+            case .some(.notWaiting): print("The validator isn't waiting, so nothing has changed.")
+            case .some(nil):
+                print(
+                    "The validator signs after its next start. If its peers have later blocks, it may need this command again."
+                )
+            default: break
+            }
+        }
+    }
+}
