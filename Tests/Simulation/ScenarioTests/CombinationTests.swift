@@ -1,6 +1,5 @@
 import Consensus
 import Faults
-import StarlingPlugins
 import Testing
 
 @testable import Scenarios
@@ -26,12 +25,12 @@ struct CombinationTests {
     }
 
     @Test func aCustomConsensusKeepsTheFeaturesThatApply() throws {
-        let drawn = (1...20).map { Combination(seed: $0, driver: .simulator, consensus: ConsensusProgram.plugins[0]) }
+        let drawn = (1...20).map { Combination(seed: $0, driver: .simulator, consensus: ProofOfWork.self) }
         let missing = Set(ChaosFeature.available(on: .simulator)).subtracting(drawn.flatMap(\.features))
         #expect(missing == [.clique, .qbft, .emptyBlockPeriod, .votes, .faultyValidator, .keylessRelay])
-        #expect(try drawn.allSatisfy { try $0.scenario().consensusName == ConsensusProgram.plugins[0].title })
+        #expect(try drawn.allSatisfy { try $0.scenario().consensusName == ProofOfWork.title })
         #expect(throws: Misstatement.self) {
-            try Combination(seed: 1, features: "votes", driver: .simulator, consensus: ConsensusProgram.plugins[0])
+            try Combination(seed: 1, features: "votes", driver: .simulator, consensus: ProofOfWork.self)
         }
     }
 
