@@ -55,7 +55,7 @@ struct MisconfiguredNodeTests {
 
     @Test func aChainThatExpectsNoBlocksStallsWithoutAnAlarm() throws {
         let found = try violated("qbft,star") { setQBFT("qbft@3", ["blockperiodseconds": 900], in: &$1, signs: $0 < 4) }
-        #expect(found.contains(.progress) && found.contains(.missedAlarm))
+        #expect(found.contains(.progress) && found.contains(.health))
     }
 
     @Test func aNodeWithoutPeersFallsBehindAndWarns() throws {
@@ -70,7 +70,7 @@ struct MisconfiguredNodeTests {
 
     @Test func validatorsThatRefuseAllSendersMineNothing() throws {
         let found = try violated("qbft,star") { if $0 < 4 { $1.chain.allowedSenders = [] } }
-        #expect(found.contains("submit") && found.contains(.falseAlarm))
+        #expect(found.contains("submit") && found.contains(.health))
     }
 
     @Test func aGatewayThatRefusesAllSendersEndsTheRun() throws {

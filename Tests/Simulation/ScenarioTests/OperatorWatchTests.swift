@@ -13,7 +13,7 @@ struct OperatorWatchTests {
     /// Judges 200 s of a network with one block a second, and returns the violated invariants.
     private func violated(
         _ features: String = "qbft", faults: [Disruption] = [], restoredAt: [Int: UInt64] = [:],
-        warning: (node: Int, text: String)? = nil,
+        warning: (node: Int, text: String)? = nil, silent: Set<Int> = [],
         _ change: (_ node: Int, inout Survey.Reading) -> Void = { _, _ in }
     ) throws -> [OperatorWatch.Invariant] {
         var scenario = try Combination(seed: 1, features: features, driver: .simulator).scenario()
@@ -33,8 +33,9 @@ struct OperatorWatchTests {
         stage.restoredAt = restoredAt
         for second in stride(from: 0, through: 200, by: 5) {
             stage.survey = Survey()
+            stage.survey.silent = silent
             stage.survey.warnings = warning.map { [$0] } ?? []
-            for node in 0..<scenario.nodes where !stage.isDown(node) {
+            for node in 0..<scenario.nodes where !stage.isDown(node) && !silent.contains(node) {
                 var reading = Survey.Reading(height: UInt64(10 + second), final: nil, peers: 1, pool: 0)
                 reading.hash = .zero
                 reading.round = 0
@@ -44,7 +45,7 @@ struct OperatorWatchTests {
                 stage.survey.readings[node] = reading
             }
             stage.now = Double(second)
-            stage.runningSubmissions = second < 50 ? 1 : 0
+            stage.runningSubmissions = 1
             watch.observe(&stage)
         }
         return watch.verdicts.filter { $0.outcome == .fails }.compactMap { OperatorWatch.Invariant(rawValue: $0.name) }
@@ -70,13 +71,14 @@ struct OperatorWatchTests {
     @Test func stuckNodesRoundChangesAndPaddingAreDetected() throws {
         #expect(try violated { if $0 == 2 { halt($0, &$1) } } == [.following])
         #expect(try violated { $1.round = $1.height % 2 } == [.rounds])
+        #expect(try violated(silent: [2]) == [.following])
         #expect(try violated { $1.padding = $0 } == [.authenticity])
     }
 
     @Test func healthIsCheckedInBothDirections() throws {
-        #expect(try violated { $1.healthProblems = ["stalled"] } == [.falseAlarm])
-        #expect(try violated(faults: [Disruption("crash", .crash, [[0, 1]])]) { $1.height = 10 } == [.missedAlarm])
-        #expect(try violated("qbft,empty-block-period", halt) == [.falseAlarm])
+        #expect(try violated { $1.healthProblems = ["stalled"] } == [.health])
+        #expect(try violated(faults: [Disruption("crash", .crash, [[0, 1]])]) { $1.height = 10 } == [.health])
+        #expect(try violated("qbft,empty-block-period", halt) == [.health])
         #expect(try violated("qbft,empty-block-period") { $1.height = 10 } == [])
     }
 
@@ -102,7 +104,7 @@ struct OperatorWatchTests {
                 $1.height = 10
                 if $0 == 1 { $1.healthProblems = [SigningStatus.command] }
             }
-            #expect(violations == (isExcused ? [] : [.falseAlarm]))
+            #expect(violations == (isExcused ? [] : [.health]))
         }
     }
 }

@@ -46,7 +46,9 @@ struct ProcessCrew: Sendable {
 
     private func call(_ node: Int, _ method: String, _ parameters: [JSON]) async throws {
         guard let client = clients[node] else { throw Misstatement("it has no JSON-RPC endpoint") }
-        _ = try await client.call(method, json: parameters, timeout: .seconds(60))
+        do { _ = try await client.call(method, json: parameters, timeout: .seconds(60)) } catch {
+            throw error is RPCClient.Failure ? error : Misstatement(Order.unanswered)
+        }
     }
 
     private func backupPath(of node: Int) -> String { nodes[node].datadir + "-backup" }

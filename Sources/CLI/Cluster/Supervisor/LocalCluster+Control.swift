@@ -91,7 +91,7 @@ extension LocalCluster {
             guard let index = layout.nodes.firstIndex(where: { $0.name == name || $0.name == "node" + name }) else {
                 throw Misstatement("there is no node '\(name)'; the nodes are node1 to node\(layout.nodes.count)")
             }
-            if let refusal = refusal(of: request.command, index) { throw Misstatement(refusal) }
+            if let refusal = refusal(of: request, index) { throw Misstatement(refusal) }
             indices.append(index)
         }
         return indices
@@ -104,14 +104,17 @@ extension LocalCluster {
     }
 
     /// The reason why a command is refused for a node; nil if it is allowed, or has no effect.
-    private func refusal(of command: ControlRequest.Command, _ index: Int) -> String? {
+    private func refusal(of request: ControlRequest, _ index: Int) -> String? {
         let (name, member) = (layout.nodes[index].name, members[index])
         guard !layout.nodes[index].isRemoved else { return "\(name) was removed" }
-        if command != .remove, let fault = laboratory.holder(of: index) {
+        // Settings without a fallback only apply from the next start, so they don't need the node to run.
+        if request.command != .remove, request.command != .configure || request.fallback != nil,
+            let fault = laboratory.holder(of: index)
+        {
             return
                 "\(name) is held by an active fault; clear it with '\(ProgramName.invoked) cluster disrupt clear \(fault)'"
         }
-        return member.refusal(of: command, name: name)
+        return member.refusal(of: request.command, name: name)
     }
 
     private func controlNodes(_ rows: [StatusTable.Row]) -> [ControlReply.Node] {

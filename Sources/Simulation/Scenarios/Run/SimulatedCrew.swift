@@ -173,7 +173,9 @@ final class SimulatedCrew {
     func takeResults() -> [(order: Int, refusal: String?)] { results.list.withLock { exchange(&$0, with: []) } }
 
     func perform(_ order: Order) {
-        let node = simulation.nodes[order.node]
+        guard let node = simulation.nodes.dropFirst(order.node).first else {
+            return results.add(order.id, Order.unanswered)
+        }
         do {
             if try perform(order.operation, at: node, reply: { [results] in results.add(order.id, $0) }) {
                 results.add(order.id, nil)
@@ -196,7 +198,7 @@ final class SimulatedCrew {
         case .misbehave:
             let validator = network.validatorKeys[node.index].map { FaultyValidator(key: $0, seed: simulation.seed) }
             simulation.setBehaviour(validator ?? KeylessRelay(seed: simulation.seed), of: node)
-        case _ where !node.isRunning || node.isPaused: throw Misstatement("it doesn't respond")
+        case _ where !node.isRunning || node.isPaused: throw Misstatement(Order.unanswered)
         case .resumeSigning: simulation.handle(.chain(.resumeSigning(ReplyTo { _ in })), at: node)
         case .setPeer(let peer, true): simulation.handle(.addPeer(.contact(network.contact(peer))), at: node)
         case .setPeer(let peer, _):

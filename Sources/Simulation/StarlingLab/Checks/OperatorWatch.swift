@@ -17,8 +17,7 @@ struct OperatorWatch {
         case authenticity = "nodes store only authenticated bytes"
         case progress = "the chain advances whenever a quorum is connected"
         case following = "every connected node follows the chain"
-        case missedAlarm = "/health reports a stalled node as unhealthy"
-        case falseAlarm = "/health reports a working node as healthy"
+        case health = "/health reports stalled nodes as unhealthy, and working ones as healthy"
         case warnings = "no node logs a warning before the first fault"
         case rounds = "without faults, a backlog is mined in round 0"
 
@@ -26,7 +25,7 @@ struct OperatorWatch {
             switch self {
             case .authenticity: .padding
             case .progress, .following: .quorum
-            case .missedAlarm, .falseAlarm: .health
+            case .health: .health
             case .warnings: .warnings
             case .rounds: .rounds
             }
@@ -34,7 +33,7 @@ struct OperatorWatch {
     }
 
     private enum Timer: Hashable {
-        case stalled(Int), sameHead(Int), working(Int)
+        case silent(Int), stalled(Int), sameHead(Int), working(Int)
     }
 
     /// The seconds within which `/health` must report a stall (the node's own threshold is 60), and a recovery.
@@ -106,9 +105,12 @@ struct OperatorWatch {
             let isWorking = isMember && !mustWait && lag <= 2 && stage.stalledSeconds < Self.recoverySeconds / 2
             checkHealth(of: node, reading, isWorking: isWorking)
             checkPadding(of: node, reading)
+            if timers.age(.silent(node), while: survey.silent.contains(node), at: now) > Liveness.patience {
+                fail(.following, "\(Roster.name(node)) doesn't respond")
+            }
         }
         evidence[.progress] = liveness.violations[.progress]
-        evidence[.following] = liveness.violations[.following]
+        evidence[.following] = evidence[.following] ?? liveness.violations[.following]
         guard !stage.hadFault else { return }
         checkWarnings(stage)
         checkRounds(stage)
@@ -132,12 +134,11 @@ struct OperatorWatch {
         if exchange(&heads[node], with: reading?.hash) != reading?.hash { timers.reset(.sameHead(node)) }
         let waited = timers.age(.sameHead(node), of: reading?.height, while: expectsBlock, at: now)
         guard let problems = reading?.healthProblems else { return }
-        note(.missedAlarm)
-        note(.falseAlarm, if: working > Self.recoverySeconds)
+        note(.health, if: working > Self.recoverySeconds || waited > Self.alarmSeconds)
         if let problem = problems.first {
-            if working > Self.recoverySeconds { fail(.falseAlarm, "\(Roster.name(node)) reports: \(problem)") }
+            if working > Self.recoverySeconds { fail(.health, "\(Roster.name(node)) reports: \(problem)") }
         } else if waited > Self.alarmSeconds {
-            fail(.missedAlarm, "\(Roster.name(node)) is healthy after \(waited) s without a block")
+            fail(.health, "\(Roster.name(node)) is healthy after \(waited) s without a block")
         }
     }
 
@@ -162,14 +163,14 @@ struct OperatorWatch {
 
     /// Checks that few blocks of a backlog need a round change: at most a tenth, or one if that is more.
     private mutating func checkRounds(_ stage: Stage) {
-        guard stage.runningSubmissions > 0 else {
-            let late = backlogRounds.values.count { $0 > 0 }
-            guard late > max(1, backlogRounds.count / 10) else { return }
-            return fail(.rounds, "\(late) of \(backlogRounds.count) blocks needed a round change")
-        }
+        guard stage.runningSubmissions > 0 else { return }
         for (_, reading) in stage.survey.readings.sorted(by: { $0.key < $1.key }) {
             backlogRounds[reading.height] = reading.round
         }
+        let late = backlogRounds.values.count { $0 > 0 }
         counts[.rounds] = backlogRounds.count
+        evidence[.rounds] =
+            late > max(1, backlogRounds.count / 10)
+            ? "\(late) of \(backlogRounds.count) blocks needed a round change" : nil
     }
 }

@@ -55,6 +55,9 @@ public enum ScenarioFile {
         for (field, place) in try entries("steps") { try reader.read(field.value, at: place) }
         scenario.steps = reader.steps
         if let field = members["steps"], reader.steps.isEmpty { throw field.error("must not be empty") }
+        if let field = members["heal_at"], !reader.steps.isEmpty {
+            throw field.error("conflicts with 'steps'; use the step 'heal'")
+        }
         if members["expect"] != nil || members["steps"] != nil { scenario.limits.lost = scenario.limits.lost ?? 0 }
         // Without transactions, such a chain has hardly any blocks.
         if scenario.emptyPeriod ?? 0 > 0, !scenario.given.contains("limits.progress") { scenario.limits.progress = nil }

@@ -57,8 +57,10 @@ extension Report.Verdict {
     /// The check, its measured value and its limit.
     package var text: String { "\(title): \(found)" + (limit.isEmpty ? "" : " (limit \(limit))") }
 
-    /// `text`, prefixed with the outcome.
-    package var line: String { "\(outcome.mark) \(text)" }
+    /// `text` with the outcome, and with the key of a limit that is exceeded.
+    package var line: String {
+        "\(outcome.mark) \(text)" + (outcome == .fails ? limitKeys.first.map { ", see \($0)" } ?? "" : "")
+    }
 }
 
 extension Report.Verdict.Outcome {

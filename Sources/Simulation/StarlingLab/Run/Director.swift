@@ -61,7 +61,7 @@ package struct Director: Sendable {
             }
             let isRemedy = fault.kind == .heal || fault.kind == .restart
             guard isRemedy || !nodes.isEmpty else {
-                return .notRun(name, because: "it found no node to affect", place: fault.place)
+                return .notRun(name, because: "it affected no node", place: fault.place)
             }
             let found = isRemedy ? "done" : nodes.count > 8 ? "\(nodes.count) nodes" : roster.text(nodes)
             return Report.Verdict(
@@ -169,8 +169,12 @@ package struct Director: Sendable {
             }
         case .partition where fault.groups.isEmpty:
             // Signers, gateways and nodes that haven't started yet are on both sides.
-            let near = (0..<scenario.nodes).filter { _ in Double.random(in: 0..<1, using: &random) >= fault.share }
-            if near.count < scenario.nodes { add(index, .partition, [Set(near)]) }
+            var near = Set((0..<scenario.nodes).filter { _ in Double.random(in: 0..<1, using: &random) >= fault.share })
+            // By chance, one side may be empty.
+            if near.count.isMultiple(of: scenario.nodes), 0 < fault.share, fault.share < 1 {
+                near.formSymmetricDifference([.random(in: 0..<scenario.nodes, using: &random)])
+            }
+            if near.count < scenario.nodes { add(index, .partition, [near]) }
         case .loss, .link: add(index, fault.effect, fault.groups.isEmpty ? [Set(0..<scenario.nodes)] : fault.groups)
         case .partition: add(index, fault.effect, fault.groups)
         case .crash, .power, .wipe, .pause, .isolate, .skew, .drift, .disk:
@@ -184,7 +188,8 @@ package struct Director: Sendable {
             return
         }
         let fault = scenario.faults[index]
-        affected[index, default: []].formUnion(groups.joined())
+        // Only stopping a node has an effect in no time.
+        if fault.lasts != 0 || effect.life.isDown { affected[index, default: []].formUnion(groups.joined()) }
         active.append((index, Disruption("\(fault.kind)\(index + 1)", effect, groups, isOneWay: fault.isOneWay)))
     }
 

@@ -21,6 +21,9 @@ package struct Order: Sendable {
         case misbehave
     }
 
+    /// The result of an order to a node that is stopped or silent.
+    package static let unanswered: String = "it doesn't respond"
+
     package let id: Int
     package let node: Int
     package let operation: Operation

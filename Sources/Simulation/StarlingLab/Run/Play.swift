@@ -39,7 +39,7 @@ package struct Play: Sendable {
         stage = Stage(
             roster: roster, validatorAddresses: validatorAddresses, director: director,
             submitter: Submitter(genesis, seed: seed, driver: driver))
-        sequence = StepSequence(scenario.steps)
+        sequence = StepSequence(scenario.steps, patience: Liveness.longPatience * scenario.patienceScale)
         plannedEnd = scenario.plannedEnd
         stage.actions = director.cues.map { .schedule($1, at: $0) }
     }
@@ -76,14 +76,17 @@ package struct Play: Sendable {
         if record.needsDetails { operatorWatch.observe(&stage) }
         watch.observe(stage.survey, at: second)
         guard !record.steps.isEmpty else { return }
-        if stepsEndedAt == nil, second >= record.startWithin { sequence.advance(&stage) }
+        if stepsEndedAt == nil, second >= record.startWithin {
+            sequence.advance(&stage, hasPlannedEvents: second <= plannedEnd)
+        }
         if stepsEndedAt == nil, sequence.isFinished {
             stepsEndedAt = second
             if record.load?.until ?? 0 > second, !record.given.contains("transactions.until") { stage.endLoad() }
         }
         watch.update(record)
         // Without finality, restored validators may build a long branch, which is abandoned once they meet the others.
-        watch.judge.agreement.allowsDeepReorganizations = !stage.restoredAt.isEmpty && stepsEndedAt == nil
+        stage.noteRejoined()
+        watch.judge.agreement.allowsDeepReorganizations = !stage.rejoining.isEmpty && stepsEndedAt == nil
     }
 
     /// Whether the run may end now, if no transaction is still missing.
@@ -96,7 +99,11 @@ package struct Play: Sendable {
     package var isOver: Bool {
         guard !sequence.hasFailed, !operatorWatch.hasStalled || record.steps.isEmpty else { return true }
         guard record.endsEarly, let stepsEndedAt else { return false }
-        let end = max(stepsEndedAt, plannedEnd, record.leastForInclusion, record.leastForProgress)
+        let leasts = [
+            record.leastForInclusion, record.leastForProgress, record.leastForLag + (record.limits.offlineSeconds ?? 0),
+        ]
+        let end = (leasts + record.expectations.map { $0.at + $0.assertion.seconds }).reduce(
+            max(stepsEndedAt, plannedEnd), max)
         return stage.now > end + Double(Liveness.longPatience)
     }
 

@@ -23,6 +23,8 @@ struct Stage: Sendable {
     /// The chain height at which each node was restored. The node can't know that it is up to date until it sees a later
     /// block.
     var restoredAt: [Int: UInt64] = [:]
+    /// The restored validators, until all nodes have met on one chain.
+    var rejoining: Set<Int> = []
     /// Whether a fault, a restore or a ban has disturbed the network.
     var hadFault: Bool = false
     /// The number of `submit` steps that have begun and not ended.
@@ -36,6 +38,18 @@ struct Stage: Sendable {
 
     /// The playbook as it has happened so far.
     var scenario: Scenario { director.scenario }
+
+    /// Whether blocks come without a step's transactions.
+    var makesBlocks: Bool { scenario.emptyPeriod ?? 0 == 0 || scenario.load?.until ?? 0 > now }
+
+    /// Clears `rejoining` if those nodes run, no partition separates any, and all have nearly the same head.
+    mutating func noteRejoined() {
+        guard !rejoining.isEmpty, rejoining.isSubset(of: survey.readings.keys), survey.lowest + 1 >= survey.highest,
+            !director.disruptions.contains(where: { $0.effect == .partition || $0.effect == .isolate }),
+            Condition.agree(nil).finding(in: survey, base: .init(), roster).holds == true
+        else { return }
+        rejoining = []
+    }
 
     func isDown(_ node: Int) -> Bool { director.disruptions.fault(of: node).life.isDown }
 

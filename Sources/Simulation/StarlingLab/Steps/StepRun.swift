@@ -4,7 +4,10 @@ import Faults
 /// Carries out one step, and looks for its effect.
 struct StepRun {
     enum Status {
-        /// The step fails if `progress` stays the same for `Liveness.longPatience` while `isDue` is true.
+        /// The step has a time limit of its own.
+        case scheduled(for: String)
+        /// The step fails if `progress` stays the same for `Liveness.longPatience`. While `isDue` is false, that time only
+        /// counts if nothing is scheduled that could help.
         case waiting(for: String, progress: UInt64 = 0, isDue: Bool = true)
         case done(String)
         case failed(String)
@@ -22,6 +25,8 @@ struct StepRun {
     /// The orders without a result, each with its node.
     private var pending: [(id: Int, node: Int)] = []
     private var watch: AssertionWatch?
+    /// For a fault, the nodes that it has stopped or paused.
+    private var stopped: Set<Int> = []
     /// For a vote, the nodes that have cast it since their last start. Votes don't survive a restart.
     private var voters: Set<Int> = []
     private var voteAge: Timers<Bool> = .init()
@@ -46,17 +51,19 @@ struct StepRun {
             pending.removeFirst()
             guard let refusal = result else { continue }
             let text = "\(Roster.name(node)): \(refusal)"
-            return step.submission?.kind == .endless ? .done("refused by " + text) : .failed(text)
+            return step.submission?.kind == .endless && refusal != Order.unanswered
+                ? .done("refused by " + text) : .failed(text)
         }
         switch step.kind {
         case .wait(let assertion): return wait(assertion, stage)
         case .sleep(let seconds): return sleep(seconds, stage) ?? .done("")
-        case .finish: return isAlone ? .done("") : .waiting(for: "the background steps", isDue: false)
+        case .finish: return isAlone ? .done("") : .waiting(for: "the background steps", progress: UInt64(stage.now))
         case .fault(let fault): return inject(fault, &stage)
         case .heal:
+            guard stage.now == began else { return .done("") }
             guard stage.director.healAllButStopped() else { return .failed("no fault is active") }
             stage.faultsChanged()
-            return .done("")
+            return .waiting(for: "the next poll")
         case .start(let nodes, let options): return start(nodes, options, &stage)
         case .backUp(let nodes):
             let absent = nodes.intersection(stage.director.absent)
@@ -93,7 +100,7 @@ struct StepRun {
 
     private func sleep(_ seconds: Double, _ stage: Stage) -> Status? {
         // Polls are about a second apart, so the nearest one ends the wait.
-        stage.now + 0.5 < began + seconds ? .waiting(for: "its time to pass", isDue: false) : nil
+        stage.now + 0.5 < began + seconds ? .scheduled(for: "its time to pass") : nil
     }
 
     private mutating func wait(_ assertion: Assertion, _ stage: Stage) -> Status {
@@ -101,7 +108,7 @@ struct StepRun {
         watch.observe(stage.survey, at: stage.now)
         self.watch = watch
         let found = watch.verdict.found
-        guard watch.isDecided else { return .waiting(for: "the condition (\(found))", isDue: false) }
+        guard watch.isDecided else { return .scheduled(for: "the condition (\(found))") }
         return watch.verdict.holds ? .done(found) : .failed(found)
     }
 
@@ -110,26 +117,29 @@ struct StepRun {
     private mutating func inject(_ fault: Scenario.Fault, _ stage: inout Stage) -> Status {
         if turns == 0 {
             turns += 1
-            let stopped = fault.groups.joined().filter(stage.isDown)
-            guard fault.effect?.life ?? .running == .running || stopped.isEmpty else {
-                return .failed("already stopped: \(stage.roster.text(Set(stopped)))")
+            let down = fault.groups.joined().filter(stage.isDown)
+            guard fault.effect?.life ?? .running == .running || down.isEmpty else {
+                return .failed("already stopped: \(stage.roster.text(Set(down)))")
             }
             let running = (0..<stage.scenario.nodes).map { !stage.isDown($0) }
             guard let index = stage.director.begin(fault, at: stage.now, running: running) else {
-                return .failed("it found no node to affect")
+                return .failed("it affects no node")
             }
             if let lasts = fault.lasts { stage.actions.append(.schedule(.end(index), at: stage.now + lasts)) }
             stage.hadFault = true
             stage.faultsChanged()
+            stopped = stage.survey.silent.union(stage.survey.readings.keys).filter {
+                stage.director.disruptions.fault(of: $0).life != .running
+            }
         }
-        if let lasts = fault.lasts {
-            return stage.now <= began + lasts ? .waiting(for: "its end", isDue: false) : .done("")
-        }
+        // Later steps must see a poll from after the change.
+        guard stage.now > began + (fault.lasts ?? 0) else { return .scheduled(for: "its time to pass") }
         let disruptions = stage.director.disruptions
-        let alive = stage.survey.silent.union(stage.survey.readings.keys).filter {
-            disruptions.fault(of: $0).life != .running
-        }
-        return alive.isEmpty ? .done("") : .waiting(for: "\(stage.roster.text(alive)) to stop")
+        let held = stopped.filter { disruptions.fault(of: $0).life != .running }
+        let alive = held.intersection(stage.survey.silent.union(stage.survey.readings.keys))
+        let missing = stopped.subtracting(held).subtracting(stage.survey.readings.keys).subtracting(stage.faulty)
+        guard alive.isEmpty else { return .waiting(for: "\(stage.roster.text(alive)) to stop") }
+        return missing.isEmpty ? .done("") : .waiting(for: "\(stage.roster.text(missing)) to respond")
     }
 
     private mutating func start(_ nodes: Set<Int>, _ options: MemberOptions?, _ stage: inout Stage) -> Status {
@@ -162,15 +172,18 @@ struct StepRun {
         let running = nodes.filter { !stage.isDown($0) }
         guard running.isEmpty else { return .failed("stop \(stage.roster.text(running)) first, with 'crash'") }
         for node in nodes { stage.restoredAt[node] = stage.highest }
+        stage.rejoining.formUnion(nodes.filter { stage.validatorAddresses[$0] != nil })
         stage.hadFault = true
         return give(nodes.sorted().map { ($0, .restore(source)) }, &stage)
     }
 
     /// Follows the operator's runbook: if the chain has halted, the validators with its highest block may sign again.
     private mutating func resume(_ nodes: Set<Int>, _ stage: inout Stage) -> Status {
+        let others = nodes.filter { stage.restoredAt[$0] == nil || stage.validatorAddresses[$0] == nil }
+        guard others.isEmpty else { return .failed("not a restored validator: \(stage.roster.text(others))") }
         let readings = stage.survey.readings
         let waiting = nodes.filter { readings[$0]?.isSuspended ?? true }
-        guard !waiting.isEmpty || stage.highest == firstHeight else {
+        guard !waiting.isEmpty || stage.highest == firstHeight && stage.makesBlocks else {
             return .done(turns == 0 ? "no override was needed" : "after an override")
         }
         let newest = waiting.filter { readings[$0]?.height == stage.survey.highest }
@@ -269,7 +282,7 @@ struct StepRun {
             return .done(minedAt.map { "mined by block \($0)" } ?? "accepted")
         }
         // Heavy and light blocks alternate, so that a light one is proposed while nodes still execute its parent.
-        guard let reading, minedAt.map({ reading.height > $0 }) ?? true else {
+        guard let reading, minedAt.map({ reading.height > $0 || !stage.makesBlocks }) ?? true else {
             return .waiting(
                 for: reading == nil ? Roster.name(submission.node) : "a new block",
                 isDue: stage.reachQuorum([submission.node]))

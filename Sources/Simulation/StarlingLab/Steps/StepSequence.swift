@@ -4,12 +4,17 @@ struct StepSequence {
     /// The steps that have begun and not ended, by their position.
     private var running: [(index: Int, run: StepRun)] = []
     private var next: Int = 0
+    private let patience: Int
+    /// The last time at which something was scheduled that may restore what a step waits for.
+    private var hopefulAt: Double = 0
     private var timers: Timers<Int> = .init()
     private(set) var verdicts: [Report.Verdict]
     /// Whether a step has failed. The later ones depend on it, so they don't run.
     private(set) var hasFailed: Bool = false
 
-    init(_ steps: [Step]) {
+    /// - Parameter patience: the seconds for which a step may wait without progress.
+    init(_ steps: [Step], patience: Int) {
+        self.patience = patience
         self.steps = steps
         verdicts = steps.map { .notRun($0.text, because: "the run ended before it", place: $0.place) }
     }
@@ -17,7 +22,10 @@ struct StepSequence {
     var isFinished: Bool { next == steps.count && running.isEmpty && !hasFailed }
 
     /// Advances the running steps, and begins those that are due.
-    mutating func advance(_ stage: inout Stage) {
+    ///
+    /// - Parameter hasPlannedEvents: whether entries of `faults` are still to begin or end.
+    mutating func advance(_ stage: inout Stage, hasPlannedEvents: Bool) {
+        if hasPlannedEvents { hopefulAt = stage.now }
         defer { stage.runningSubmissions = running.count { $0.run.step.submission != nil } }
         var position = 0
         while !hasFailed {
@@ -39,9 +47,12 @@ struct StepSequence {
     private mutating func record(_ status: StepRun.Status, of index: Int, at now: Double) -> Bool {
         let time = "at \(Text.short(now.rounded(.down))) s"
         switch status {
+        case .scheduled(let subject):
+            hopefulAt = now
+            return record(.waiting(for: subject, progress: UInt64(now)), of: index, at: now)
         case .waiting(let subject, let progress, let isDue):
-            guard timers.age(index, of: progress, while: isDue, at: Int(now)) <= Liveness.longPatience else {
-                return record(.failed("it has waited \(Liveness.longPatience) s for \(subject)"), of: index, at: now)
+            guard timers.age(index, of: progress, while: isDue || now > hopefulAt + 2, at: Int(now)) <= patience else {
+                return record(.failed("it has waited \(patience) s for \(subject)"), of: index, at: now)
             }
             verdicts[index].found = "not finished: waiting for \(subject)"
             return false
