@@ -138,7 +138,8 @@ package final class PlaybookRun: Sendable {
         var failures: [String] = []
         var second = 0.0
         while true {
-            try await Task.sleep(until: start + .seconds(min(second.rounded(.down) + 1, scenario.seconds)))
+            try await Task.sleep(
+                until: start + .seconds(min(scenario.pollTime(in: second.rounded(.down) + 1), scenario.seconds)))
             second = (ContinuousClock.now - start).inSeconds
             let status = try await control.reply(to: ControlRequest(.status))
             failures += status.obituaries.filter { !failures.contains($0) }

@@ -86,7 +86,10 @@ package struct ChaosCommand: AsyncParsableCommand {
     @Flag(help: "Print the playbook of the first seed, or the features of each seed, and run nothing.")
     var show = false
 
-    @Flag(help: "Write the playbook of each seed to chaos-SEED.json5, and run nothing.")
+    @Flag(
+        help:
+            "Write the playbook of each seed to chaos-SEED.json5, and run nothing. Run it with the same --seed; for 'cluster run', save it with --processes."
+    )
     var save: Bool = false
 
     private var range: ClosedRange<UInt64>? { UInt64(seeds).map { $0...$0 } ?? SimulateCommand.range(seeds) }

@@ -9,8 +9,6 @@ struct RandomSteps {
     /// Every run lasts this long, and an empty-block period has this long to take effect. It exceeds the minute after
     /// which nodes suspect a stall.
     private static let idleSeconds: Int = 80
-    /// With `votes`, the smallest majority replaces the fourth validator with the fifth node.
-    private static let votesPassed: String = "validators(4) == 0 && validators(5) == 1"
 
     private let network: PrivateNetwork
     private var random: NodeRandom
@@ -54,6 +52,7 @@ struct RandomSteps {
         until("blocks(\(network.gateway + 1)) >= \(count) || quorum(\(network.gateway + 1)) == 0")
     }
 
+    /// With `votes`, the smallest majority replaces the fourth validator with the fifth node.
     private var backlog: [String] {
         let all: [(ChaosFeature, String)] = [
             (.slowExecution, step("submit", "kind: \"computation\", count: [24, 3, 3, 3, 3], background: true")),
@@ -91,7 +90,7 @@ struct RandomSteps {
         // the vote needs it.
         let faulty: Int = random.one(of: 1, 2)
         let misbehaviour =
-            (network.has(.votes) ? [until(Self.votesPassed)] : [])
+            (network.has(.votes) ? [step("finish")] : [])
             + [step("misbehave", [faulty]), blocks(16), step("crash", [faulty]), blocks()]
         return sleep(delay) + all.shuffled(using: &random).filter { network.has($0.feature) }.flatMap(\.steps)
             + (network.has(.faultyValidator) ? misbehaviour : [])

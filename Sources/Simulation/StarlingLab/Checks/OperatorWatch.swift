@@ -46,6 +46,7 @@ struct OperatorWatch {
     private var liveness: Liveness = .init()
     private var timers: Timers<Timer> = .init()
     private var now: Int = 0
+    private var highest: UInt64 = 0
     private var heads: [Int: Hash32] = [:]
     /// The late nodes that haven't synced yet. Nothing is expected of them until they have.
     private var joining: Set<Int>
@@ -93,7 +94,9 @@ struct OperatorWatch {
         let isDue =
             !skipsEmptyBlocks || hasWork || isBacklogged && stage.scenario.gateways.allSatisfy(connected.contains)
         stage.stalledSeconds = liveness.observeChain(height: best?.height, isDue: isDue, at: now)
-        note(.progress, if: best != nil && isDue)
+        // A block may follow its transaction before a poll has seen that it was due.
+        note(.progress, if: best != nil && isDue || best?.height ?? 0 > highest)
+        highest = max(highest, best?.height ?? 0)
         for node in 0..<stage.scenario.nodes {
             let reading = survey.readings[node]
             let isMember = connected.contains(node) && !joining.contains(node)

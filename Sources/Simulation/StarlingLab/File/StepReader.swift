@@ -54,7 +54,7 @@ struct StepReader {
             kinds = [.fault(try ScenarioFile.fault(kind, at: 0, field, members, of: scenario))]
         } else {
             let names = Verb.allCases.map(\.rawValue) + Self.faultKinds.map(\.rawValue)
-            throw field.error("needs 'do', with one of \(names.joined(separator: ", "))")
+            throw field.error("needs 'do', with one of \(names.joined(separator: ", ")); 'crash' stops a node")
         }
         var details: [String] = []
         if case .object(let entries) = value {

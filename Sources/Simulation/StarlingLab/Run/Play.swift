@@ -124,6 +124,11 @@ package struct Play: Sendable {
         let reason =
             stage.submitter.driver == .processes
             ? "processes can't show it, or the file lacks what it applies to" : "the file lacks what it applies to"
-        return all + unchecked.sorted().map { .notRun($0, because: reason) }
+        let explained = all.map { verdict in
+            var verdict = verdict
+            if sequence.hasFailed, verdict.found.hasPrefix("too short") { verdict.found = "not run: a step has failed" }
+            return verdict
+        }
+        return explained + unchecked.sorted().map { .notRun($0, because: reason) }
     }
 }

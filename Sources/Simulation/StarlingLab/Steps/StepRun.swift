@@ -190,6 +190,8 @@ struct StepRun {
         if stage.stalledSeconds >= Self.operatorSeconds, !newest.isEmpty {
             return give(newest.sorted().map { ($0, .resumeSigning) }, &stage)
         }
+        let down = waiting.filter(stage.isDown)
+        guard down.isEmpty else { return .waiting(for: "a 'start' of \(stage.roster.text(down))") }
         return .waiting(for: waiting.isEmpty ? "a new block" : "\(stage.roster.text(waiting)) to sign")
     }
 
@@ -244,6 +246,7 @@ struct StepRun {
         }
         guard !open.isEmpty else { return .done("\(validators.count) validators at block \(stage.survey.highest)") }
         let all = (ballot.voters ?? validators.nodes).subtracting(stage.faulty)
+        guard turns > 0 || !all.isDisjoint(with: validators.nodes) else { return .failed("no voter is a validator") }
         let present = all.intersection(stage.survey.readings.keys)
         voters = voters.filter { !stage.isDown($0) }
         let new = present.subtracting(voters)
@@ -259,7 +262,10 @@ struct StepRun {
         // Unless the step names its voters, those that are stopped don't count.
         let isDue = stage.reachQuorum(ballot.voters == nil ? present : all)
         guard voteAge.age(true, while: isDue, at: Int(clamping: stage.highest)) <= Self.maxVoteBlocks else {
-            return .failed("it hasn't passed in \(Self.maxVoteBlocks) blocks")
+            let cast = voters.intersection(validators.nodes).count
+            return .failed(
+                "it hasn't passed in \(Self.maxVoteBlocks) blocks; \(cast) of \(validators.count) validators vote for it"
+            )
         }
         return .waiting(for: "the vote to pass", progress: stage.highest, isDue: isDue)
     }
