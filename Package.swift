@@ -278,7 +278,7 @@ let rpc = layer(
         module(
             "NodeRPC",
             """
-            Primitives SansIO Consensus NodeNIO EthService StarlingHTTP StarlingJSONRPC StarlingEthRPC \
+            Primitives SansIO Chain Consensus NodeNIO EthService StarlingHTTP StarlingJSONRPC StarlingEthRPC \
             StarlingTraceRPC StarlingEngineAPI StarlingDevChain StarlingMonitoring Logging NIOCore NIOHTTP1
             """),
     ])
@@ -395,7 +395,7 @@ let cli = layer(
             "ClusterCommands",
             """
             Primitives SansIO Files NodeRecord Sidecar Faults StarlingRuntime Chain Consensus EthService \
-            StarlingQUIC Links Trials Scenarios Cluster CommandSupport NodeCommands ArgumentParser
+            StarlingQUIC Links StarlingLab Trials Scenarios Cluster CommandSupport NodeCommands ArgumentParser
             """),
         module(
             "LabCommands",

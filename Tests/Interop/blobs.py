@@ -28,14 +28,15 @@ def send_blob(starling, url):
     return next(item for block in blocks for item in block["transactions"])
 
 
-def read_back(url, item):
+def read_back(url, item, number):
+    """`number` names the transaction's block: its slot, or on a development chain its block number."""
     (name,) = item["blobVersionedHashes"]
     blob = call(url, "anvil_getBlobByHash", name)
     assert len(blob) == 2 + (2 << 17) and int(blob, 16), blob
     assert call(url, "anvil_getBlobsByTransactionHash", item["hash"]) == [blob]
     assert call(url, "anvil_getBlobByHash", item["hash"]) is None
     route = f"{url}/eth/v1/beacon/blobs/"
-    for block in [str(int(item["blockNumber"], 16)), item["blockHash"], f"{item['blockNumber']}?versioned_hashes={item['hash']},{name}"]:
+    for block in [str(number), item["blockHash"], f"{item['blockNumber']}?versioned_hashes={item['hash']},{name}"]:
         assert http("GET", route + block)[2]["data"] == [blob]
     assert http("GET", f"{route}{item['blockHash']}?versioned_hashes={item['hash']}")[2]["data"] == []
     assert [http("GET", route + block)[0] for block in ["999999", "soon", "1?versioned_hashes=0x12"]] == [404, 400, 400]
@@ -54,7 +55,7 @@ def development(network):
     reverted = send_blob(network.starling, url)
     call(url, "evm_revert", snapshot)
     call(url, "anvil_mine", "0x100")
-    read_back(url, kept)
+    read_back(url, kept, int(kept["blockNumber"], 16))
     assert call(url, "anvil_getBlobsByTransactionHash", reverted["hash"]) is None
     network.ok("dev serves a blob after a revert and 256 more blocks")
 
@@ -66,7 +67,8 @@ def proof_of_stake(network):
     wait_for(lambda: call(url, "eth_blockNumber") != "0x0", "the first block")
     item = send_blob(network.starling, url)
     cluster.soon(f"final > {int(item['blockNumber'], 16)}")
-    read_back(url, item)
+    timestamp = int(call(url, "eth_getBlockByHash", item["blockHash"], False)["timestamp"], 16)
+    read_back(url, item, timestamp - call(url, "anvil_getGenesisTime"))
     assert [http("GET", f"{url}/eth/v1/beacon/blobs/{tag}")[2]["finalized"] for tag in (item["blockHash"], "head")] == [True, False]
     cluster.run("add")
     url = json.loads(cluster.run("info"))["nodes"][1]["rpc"]

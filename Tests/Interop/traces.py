@@ -4,13 +4,16 @@
     ./Tools/interop trace-tools             cryo, ethereum-etl and eth-ape against `starling dev` and a cluster (root)
     ./Tools/interop tracers --geth PATH     the tracers equal go-ethereum's on the execution-apis chain
 
-The three tools need conflicting packages, so each is installed into its own environment in .build.
+trace-tools also lets Wake and ape-foundry launch `starling dev` as anvil.
+The tools need conflicting packages, so each is installed into its own environment in .build.
 """
 
 import argparse
 import csv
 import json
 import os
+import shlex
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -27,6 +30,8 @@ PACKAGES = {
     "cryo": ["--only-binary", "cryo", "cryo==0.3.2"],
     "etl": ["ethereum-etl==2.4.2", "setuptools<81"],
     "ape": ["eth-ape==0.8.52"],
+    "foundry": ["eth-ape==0.8.52", "ape-foundry==0.8.5"],
+    "wake": ["eth-wake==4.22.2"],
 }
 TRACERS: list[dict[str, Any]] = [
     {"tracer": "flatCallTracer"},
@@ -48,8 +53,8 @@ def install() -> None:
         subprocess.run([python_of(tool), "-m", "pip", "install", "--quiet", "--no-compile", *packages], check=True)
 
 
-def run(tool: str, directory: Path, *arguments: str) -> None:
-    environment = {**os.environ, "APE_DATA_FOLDER": str(directory / "ape")}
+def run(tool: str, directory: Path, *arguments: str, **variables: str) -> None:
+    environment = {**os.environ, "APE_DATA_FOLDER": str(directory / "ape"), **variables}
     done = subprocess.run([python_of(tool), *arguments], cwd=directory, env=environment, capture_output=True, text=True, check=False)
     assert done.returncode == 0, f"{tool} failed with status {done.returncode}:\n{done.stdout}\n{done.stderr}"
 
@@ -92,7 +97,24 @@ def check_tools(network: Network, node: Node) -> None:
     network.ok(f"{node.name}: cryo extracts {len(DATASETS) + 1} trace datasets")
 
 
+def launchers(network: Network) -> None:
+    directory = Path(network.folder) / "launchers"
+    directory.mkdir()
+    anvil = directory / "anvil"
+    anvil.write_text(f'#!/bin/sh\nexec {shlex.quote(str(network.starling))} dev --client-version anvil/starling --chain-id 31337 "$@"\n')
+    anvil.chmod(0o755)
+    compiled = vyper.compile_code((HERE / "Traced.vy").read_text(), output_formats=["abi", "bytecode"])
+    variables = {"PATH": f"{directory}:{os.environ['PATH']}", "HOME": str(directory), "TRACED": json.dumps(compiled)}
+    for name in ("wake", "ape"):
+        shutil.copy(HERE / f"launch_{name}.py", directory / f"test_{name}.py")
+    run("wake", directory, str(python_of("wake").with_name("wake")), "test", "test_wake.py", **variables)
+    network.ok("Wake launches dev, and passes its suite")
+    run("foundry", directory, "-m", "ape", "test", "--network", "ethereum:local:foundry", "test_ape.py", **variables)
+    network.ok("ape-foundry launches dev, and passes its suite")
+
+
 def tools(network: Network) -> None:
+    launchers(network)
     dev = network.new_node("dev")
     check_tools(network, dev.launch([network.starling, "dev", "-p", str(dev.http)]))
     assert "console.log: total is 7" in dev.text()

@@ -98,6 +98,7 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("membership", run + "membership.py {starling} 1 1", WAITS),
         interop("verdicts", run + "verdicts.py {starling}", WAITS),
         interop("blobs", run + "blobs.py {starling}", WAITS),
+        interop("controls", run + "controls.py {starling}", WAITS),
         interop("replay", run + "replay.py {starling} equal 4"),
         interop("engine", run + "engine.py {starling}", WAITS),
         interop("amsterdam", run + "amsterdam.py {starling}", WAITS),

@@ -67,6 +67,7 @@ extension ClusterCommand {
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
+            if action == FaultOrder.Kind.wipe.rawValue { try confirmWipe() }
             let reply = try target.ask(change().map(ControlRequest.init) ?? ControlRequest(.status), parent)
             let faults = reply.faults ?? []
             if faults.isEmpty { print("No active faults.") }
@@ -88,6 +89,17 @@ extension ClusterCommand {
             else {
                 throw ValidationError("options and node groups need a fault, as in 'disrupt link node1 --delay 80ms'")
             }
+        }
+
+        /// Warns before the last copy of a kept chain is deleted, and asks if there is a terminal.
+        private func confirmWipe() throws {
+            let status = try target.ask(ControlRequest(.status), parent)
+            guard status.isKept == true, let (wipe, _) = try? FaultOrder(.wipe, nodes: words).resolved(status.names),
+                status.ownNodes.allSatisfy(wipe.hits)
+            else { return }
+            try confirm(
+                "this deletes every copy of the chain in \(status.folder)", question: "Wipe all nodes?",
+                otherwise: "cluster: nothing was wiped")
         }
 
         private func change() throws -> FaultChange? {

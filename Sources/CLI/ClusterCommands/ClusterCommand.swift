@@ -32,7 +32,7 @@ package struct ClusterCommand: AsyncParsableCommand {
         subcommands: [
             Up.self, Status.self, Info.self, Logs.self, Stop.self, Start.self, Pause.self, Resume.self,
             Add.self, Remove.self, Restart.self, Disrupt.self,
-            Assert.self, Run.self,
+            Reorg.self, AdvanceTime.self, Fund.self, Assert.self, Run.self,
             Join.self, Down.self, Export.self,
         ])
 

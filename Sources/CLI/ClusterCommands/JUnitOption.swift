@@ -1,6 +1,7 @@
 package import ArgumentParser
 import CommandSupport
 import Files
+import Foundation
 package import Scenarios
 
 package struct JUnitOption: ParsableArguments {
@@ -13,6 +14,7 @@ package struct JUnitOption: ParsableArguments {
     package func write(_ verdicts: [Report.Verdict], suite: String, seconds: Double) throws {
         guard let junit else { return }
         do throws(FileError) {
+            try Folder.make(URL(fileURLWithPath: junit).deletingLastPathComponent().path)
             try AtomicFile.write(JUnit.text(verdicts, suite: suite, seconds: seconds).utf8, to: junit)
         } catch {
             throw CleanExit.failure("--junit: \(error)")

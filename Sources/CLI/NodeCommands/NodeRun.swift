@@ -1,4 +1,5 @@
 import ArgumentParser
+import Chain
 import Cluster
 import CommandSupport
 import EthCrypto
@@ -258,6 +259,11 @@ struct NodeRun {
             service, databaseFolder: setup.chainFolder,
             journal: TransactionJournal(path: setup.transactionFile, logger: log.logger))
         node.profile.isAlone = faults?.isAlone ?? false
+        if let faults {
+            node.profile.slotSeconds = faults.board.slotSeconds
+            let keys = DevAccounts.funded + (try GenesisRecipe().mnemonicKeys())
+            node.profile.accounts = KnownAccounts(in: setup.network.genesis, listing: keys)
+        }
         node.profile.networkName = setup.network.name
         node.profile.allowsUnprotectedTransactions = http.allowsUnprotectedTransactions
         return node

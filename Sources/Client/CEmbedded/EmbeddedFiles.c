@@ -292,6 +292,9 @@ static const uint8_t playbook_rolling_restart_json5[] = {
 static const uint8_t playbook_split_validators_json5[] = {
 #embed "../../../Testnet/playbooks/split-validators.json5"
 };
+static const uint8_t playbook_time_travel_json5[] = {
+#embed "../../../Testnet/playbooks/time-travel.json5"
+};
 static const uint8_t playbook_wrong_clock_json5[] = {
 #embed "../../../Testnet/playbooks/wrong-clock.json5"
 };
@@ -486,6 +489,7 @@ static const starling_embedded_file files[] = {
     FILE_AT("Testnet/playbooks/no-quorum.json5", playbook_no_quorum_json5),
     FILE_AT("Testnet/playbooks/rolling-restart.json5", playbook_rolling_restart_json5),
     FILE_AT("Testnet/playbooks/split-validators.json5", playbook_split_validators_json5),
+    FILE_AT("Testnet/playbooks/time-travel.json5", playbook_time_travel_json5),
     FILE_AT("Testnet/playbooks/wrong-clock.json5", playbook_wrong_clock_json5),
     FILE_AT("Testnet/scenarios/agreement.json5", scenario_agreement_json5),
     FILE_AT("Testnet/scenarios/ambiguous-forms.json5", scenario_ambiguous_forms_json5),

@@ -20,6 +20,8 @@ package indirect enum ChainCommand: Sendable {
     case awaitReady(after: UInt64, ReplyTo<Void>)
     /// The operator's override for a validator that waits before it signs.
     case resumeSigning(ReplyTo<SigningStatus>)
+    /// Replaces the list of mined transactions that don't return to the pool if their blocks leave the chain.
+    case dropOnReorganization([Hash32])
 }
 
 /// An event of the chain. The log, the simulator's scenarios and the recorder switch over it exhaustively.

@@ -1,5 +1,6 @@
 import Consensus
 import DevP2P
+import Gossip
 import NodeCore
 import Primitives
 import Sync
@@ -35,6 +36,7 @@ extension EthNode {
         case .allowSenders(let senders): transactions.allow(Set(senders), &node)
         case .awaitReady(let count, let receiver): transactions.readyLog.waiters.append((count, receiver))
         case .resumeSigning(let receiver): signing.resume(for: receiver, chain, sync.downloads.blocks, &node)
+        case .dropOnReorganization(let hashes): transactions.local.unwanted = Set(hashes)
         case .historyStored: sync.historyStored(&chain, now: node.now)
         }
     }

@@ -21,6 +21,8 @@ package struct DevelopmentSettings: Hashable, Sendable {
     var hasCreate2Factory: Bool = true
     /// The maximum size of a contract's code in bytes; nil for the fork's limit.
     package internal(set) var codeSizeLimit: Int?
+    /// The balance of each of the mnemonic's accounts; nil for the default.
+    package internal(set) var ether: UInt64?
 
     /// The defaults for a new chain.
     package init() {}
@@ -54,6 +56,10 @@ package struct DevelopmentSettings: Hashable, Sendable {
             }
             codeSizeLimit = limit
         }
+        if let value = json["ether"] {
+            guard case .number(let text) = value, let ether = UInt64(text) else { return nil }
+            self.ether = ether
+        }
         if let value = json["accounts"] {
             let addresses: [Address] = (value.array ?? []).compactMap { $0.string.flatMap { Address(hex: $0) } }
             guard addresses.count == value.array?.count else { return nil }
@@ -64,6 +70,7 @@ package struct DevelopmentSettings: Hashable, Sendable {
     func write(to directory: String) throws(DevelopmentSetupError) {
         var members: [JSON.Member] = [JSON.Member("create2Factory", .bool(hasCreate2Factory))]
         if let codeSizeLimit { members.append(JSON.Member("codeSizeLimit", .number(String(codeSizeLimit)))) }
+        if let ether { members.append(JSON.Member("ether", .number(String(ether)))) }
         if let chosenAccounts {
             members.append(JSON.Member("accounts", .array(chosenAccounts.map { JSON.string($0.description) })))
         }

@@ -9,6 +9,10 @@ package struct DevelopmentSetup: Sendable {
         package var mnemonic: String?
         package var accountCount: Int?
         package var codeSizeLimit: Int?
+        package var ether: UInt64?
+        package var derivationPath: String?
+
+        var choosesAccounts: Bool { mnemonic != nil || accountCount != nil || derivationPath != nil }
 
         package init(mnemonic: String? = nil, accountCount: Int? = nil, codeSizeLimit: Int? = nil) {
             (self.mnemonic, self.accountCount, self.codeSizeLimit) = (mnemonic, accountCount, codeSizeLimit)
@@ -17,6 +21,7 @@ package struct DevelopmentSetup: Sendable {
         /// Checks each option on its own, without comparing it to a stored chain.
         package func validate() throws(DevelopmentSetupError) {
             if let mnemonic, (try? Mnemonic(literal: mnemonic)) == nil { _ = try Mnemonic(mnemonic) }
+            _ = try Mnemonic.path(derivationPath)
             if let accountCount, !(1...DevelopmentSetup.maxAccounts).contains(accountCount) {
                 throw DevelopmentSetupError("--accounts: choose a number from 1 to \(DevelopmentSetup.maxAccounts)")
             }
@@ -44,9 +49,10 @@ package struct DevelopmentSetup: Sendable {
     /// - Parameter directory: the data directory, in which the settings are stored; nil for a chain in memory.
     package init(creating options: Options, in directory: String?) throws(DevelopmentSetupError) {
         mnemonicKeys = try Self.keys(options)
-        hasChosenAccounts = options.mnemonic != nil || options.accountCount != nil
+        hasChosenAccounts = options.choosesAccounts
         var settings: DevelopmentSettings = DevelopmentSettings()
         settings.codeSizeLimit = options.codeSizeLimit
+        settings.ether = options.ether
         if hasChosenAccounts { settings.chosenAccounts = mnemonicKeys.map(\.publicKey.address) }
         if let directory { try settings.write(to: directory) }
         self.settings = settings
@@ -59,17 +65,21 @@ package struct DevelopmentSetup: Sendable {
         settings = try DevelopmentSettings(directory: directory)
         let funded: [Address] = settings.fundedAccounts
         mnemonicKeys = try Self.keys(options, defaultCount: funded.count, storedFirst: funded.first)
-        hasChosenAccounts = options.mnemonic != nil || options.accountCount != nil || settings.chosenAccounts != nil
+        hasChosenAccounts = options.choosesAccounts || settings.chosenAccounts != nil
         let created: String = "the chain in \(directory) was created with"
         guard mnemonicKeys.first?.publicKey.address == funded.first else {
             throw DevelopmentSetupError(
-                "--mnemonic: \(created) another mnemonic, which isn't stored; pass that mnemonic, or use another --datadir"
+                "--mnemonic: \(created) another mnemonic or --derivation-path, which isn't stored; pass that, or use another --datadir"
             )
         }
         guard mnemonicKeys.count <= funded.count else {
             throw DevelopmentSetupError(
                 "--accounts \(mnemonicKeys.count): \(created) \(funded.count) accounts; remove --accounts, or use another --datadir"
             )
+        }
+        if let ether = options.ether, ether != settings.ether ?? 10_000 {
+            throw DevelopmentSetupError(
+                "--balance \(ether): \(created) another balance; remove --balance, or use another --datadir")
         }
         if let limit = options.codeSizeLimit, limit != settings.codeSizeLimit {
             let stored: String = settings.codeSizeLimit.map { "a limit of \($0) bytes" } ?? "the default limit"
@@ -89,7 +99,7 @@ package struct DevelopmentSetup: Sendable {
             return try literal.keys(count: options.accountCount ?? defaultCount)
         }
         let mnemonic: Mnemonic = if let phrase = options.mnemonic { try Mnemonic(phrase) } else { .standard }
-        return try mnemonic.keys(count: options.accountCount ?? defaultCount)
+        return try mnemonic.keys(count: options.accountCount ?? defaultCount, below: options.derivationPath)
     }
 }
 

@@ -20,7 +20,10 @@ extension Genesis {
         genesis.begin(with: fork)
         // Test suites give a transaction the whole block's gas, so that must not exceed the cap of EIP-7825.
         if fork >= .osaka { genesis.gasLimit = Transaction.maxGasLimit }
-        var added = settings.fundedAccounts.map(GenesisRecipe.testAllocation)
+        let balance = settings.ether.map { UInt256($0) &* GenesisRecipe.ether } ?? GenesisRecipe.testBalance
+        var added = settings.fundedAccounts.map {
+            GenesisAllocation(address: $0, account: GenesisAccount(balance: balance))
+        }
         if settings.hasCreate2Factory { added.append(create2Factory) }
         genesis.setAlloc(genesis.alloc + added)
         genesis.config.contractSizeLimit = settings.codeSizeLimit.map { UInt64($0) }

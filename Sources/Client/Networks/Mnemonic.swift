@@ -35,12 +35,28 @@ struct Mnemonic {
         }
     }
 
-    /// Returns the keys of the first Ethereum accounts, at the BIP-44 paths m/44'/60'/0'/0/i.
-    func keys(count: Int) throws(DevelopmentSetupError) -> [PrivateKey] {
-        let hardened: UInt32 = ExtendedKey.hardened
+    /// Parses a BIP-32 path; nil stands for that of Ethereum's accounts (BIP-44).
+    static func path(_ text: String?) throws(DevelopmentSetupError) -> [UInt32] {
+        let parts: [Substring] = (text ?? "m/44'/60'/0'/0").split(separator: "/")
+        let indices: [UInt32] = parts.dropFirst().compactMap { part in
+            let isHardened: Bool = part.hasSuffix("'") || part.hasSuffix("h")
+            guard let index = UInt32(part.dropLast(isHardened ? 1 : 0)), index < ExtendedKey.hardened else {
+                return nil
+            }
+            return isHardened ? ExtendedKey.hardened + index : index
+        }
+        guard parts.first == "m", indices.count == parts.count - 1, indices.count <= 255 else {
+            throw DevelopmentSetupError("--derivation-path: use a BIP-32 path such as m/44'/60'/0'/0")
+        }
+        return indices
+    }
+
+    /// Returns the keys of the first children of a path, by default m/44'/60'/0'/0/i.
+    func keys(count: Int, below path: String? = nil) throws(DevelopmentSetupError) -> [PrivateKey] {
+        let path: [UInt32] = try Self.path(path)
         do throws(CryptoError) {
             let master: ExtendedKey = try ExtendedKey(seed: ExtendedKey.seed(mnemonic: words.joined(separator: " ")))
-            let parent: ExtendedKey = try master.descendant(at: [hardened + 44, hardened + 60, hardened, 0])
+            let parent: ExtendedKey = try master.descendant(at: path)
             var keys: [PrivateKey] = []
             for index in 0..<count { keys.append(try parent.descendant(at: [UInt32(index)]).key) }
             return keys

@@ -28,6 +28,11 @@ extension Clique {
         ConsensusMethod(
             "clique_status",
             "Returns how many of the last 64 blocks each signer sealed, and the percentage sealed in turn."),
+        ConsensusMethod(
+            "clique_reorganize", ["number", "hash", "keys"],
+            "Replaces a recent block and its descendants with empty ones, signed with these private keys. It is for "
+                + "test networks: see `cluster reorg`.",
+            changesNode: true),
     ]
 
     public mutating func handleRPC(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
@@ -48,6 +53,7 @@ extension Clique {
         case "clique_discard":
             commandReceived(.discard(try call.address(0)), &node)
             return .null
+        case "clique_reorganize": try beginTwins(call, &node)
         case "clique_proposals":
             return .object(proposals.map { ConsensusValue.Member($0.subject.description, .bool($0.authorizes)) })
         case "clique_status":

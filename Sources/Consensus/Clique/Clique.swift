@@ -30,6 +30,7 @@ public struct Clique: ManifestSigner, ConsensusDriver {
             case answered(ConsensusCall, Result<ConsensusValue, ConsensusCallError>)
             /// An operator's proposal, and why it would halt the chain; `obstacle` is nil if it wouldn't.
             case checked(CliqueProposal, ConsensusCall, obstacle: String?)
+            case twin(TwinBranch.Progress)
         }
 
         let content: Content
@@ -58,6 +59,8 @@ public struct Clique: ManifestSigner, ConsensusDriver {
     /// The signer's text in the extra data of its blocks, at most 32 bytes.
     private let vanity: [UInt8]
     private(set) var proposals: [CliqueProposal] = []
+    /// The reorganization that an operator has requested, while it is in progress.
+    var twins: TwinBranch?
     private var state = State.waiting
     private var buildStart: Instant?
     /// How long this signer's last block took to build.
@@ -121,6 +124,7 @@ public struct Clique: ManifestSigner, ConsensusDriver {
     public mutating func jobCompleted(_ result: JobResult, _ node: inout CapabilityContext<Self>) {
         switch result.content {
         case .planned(let head, let plan): planned(plan, after: head, &node)
+        case .twin(let progress): twinProgressed(progress, &node)
         case .answered(let call, let answer): node.reply(answer, to: call.receiver)
         case .checked(_, let call, let obstacle?): node.reply(.failure(.failed(obstacle)), to: call.receiver)
         case .checked(let proposal, let call, nil):
@@ -176,6 +180,7 @@ public struct Clique: ManifestSigner, ConsensusDriver {
     }
 
     public mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {
+        guard !twinResponded(response, &node) else { return }
         if case .built = response, let start = buildStart.take() { buildTime = node.now - start }
         guard case .building(let plan) = state, let key else { return }
         switch response {

@@ -13,6 +13,8 @@ package struct FaultSheet: Codable, Hashable, Sendable {
     package var node = NodeFault()
     /// The faulty links, keyed by the other node's loopback port.
     package var links: [Int: Link] = [:]
+    /// The slot time of a proof-of-stake cluster. It isn't a command-line option, which earlier releases would refuse.
+    package var slotSeconds: UInt64?
 
     package init() {}
 }

@@ -1,3 +1,4 @@
+import Chain
 import NIOCore
 import NIOHTTP1
 import Primitives
@@ -5,18 +6,23 @@ import StarlingDevChain
 import StarlingHTTP
 import StarlingJSONRPC
 
-/// The two Beacon API routes with which rollups read blobs from anvil. As there, a block ID names an execution block.
+/// The Beacon API routes with which rollup nodes read blobs.
+///
+/// On a chain with slots, a number names a slot. On a development chain it names a block, as in anvil.
 struct BeaconRoutes: Sendable {
     private static let blobsPath: String = "/eth/v1/beacon/blobs/"
+    private static let sidecarsPath: String = "/eth/v1/beacon/blob_sidecars/"
     private static let sszType: String = "application/octet-stream"
 
     let context: RPCContext
 
+    private var slotSeconds: UInt64? { context.node.profile.slotSeconds }
+
     /// Returns nil for other paths, and if the server doesn't have the blob methods.
     func plan(for request: HTTPRequest) -> HTTPPlan? {
-        guard request.path.hasPrefix("/eth/v1/beacon/"), context.methods.contains(where: \.servesBlobs) else {
-            return nil
-        }
+        guard request.path.hasPrefix(slotSeconds == nil ? "/eth/v1/beacon/" : "/eth/v1/"),
+            context.methods.contains(where: \.servesBlobs)
+        else { return nil }
         return .view(request) {
             do {
                 return try await response(to: request)
@@ -30,30 +36,97 @@ struct BeaconRoutes: Sendable {
     }
 
     private func response(to request: HTTPRequest) async throws -> HTTPResponse {
-        if request.path == "/eth/v1/beacon/genesis" {
-            let genesis: JSON = [
+        switch (request.path, slotSeconds) {
+        case ("/eth/v1/beacon/genesis", _):
+            return Self.response([
                 "genesis_time": .string("\(try await context.genesisTime())"),
                 "genesis_validators_root": .data(Hash32.zero), "genesis_fork_version": "0x00000000",
-            ]
-            return HTTPResponse(json: (["data": genesis] as JSON).encoded)
+            ])
+        case ("/eth/v1/node/version", _?): return Self.response(["version": .string(context.node.profile.clientID)])
+        case ("/eth/v1/config/spec", let seconds?):
+            return Self.response([
+                "SECONDS_PER_SLOT": .string("\(seconds)"), "SLOT_DURATION_MS": .string("\(seconds &* 1_000)"),
+                "DEPOSIT_CHAIN_ID": .string("\(context.node.profile.config.chainID)"),
+            ])
+        case (let path, _) where path.hasPrefix(Self.blobsPath):
+            return try await blobs(in: block(path.dropFirst(Self.blobsPath.count)), request)
+        case (let path, let seconds?) where path.hasPrefix(Self.sidecarsPath):
+            return try await sidecars(in: block(path.dropFirst(Self.sidecarsPath.count)), request, slotSeconds: seconds)
+        case (let path, _):
+            return Self.failure(
+                path.hasPrefix(Self.sidecarsPath) ? .gone : .notFound, "use GET \(Self.blobsPath){block_id}")
         }
-        guard request.path.hasPrefix(Self.blobsPath) else {
-            let isDeprecated = request.path.hasPrefix("/eth/v1/beacon/blob_sidecars/")
-            return Self.failure(isDeprecated ? .gone : .notFound, "use GET \(Self.blobsPath){block_id}")
+    }
+
+    private func block(_ id: Substring) async throws -> BlockSelector {
+        guard let number = UInt64(id) else {
+            return try BlockSelector(.string(["head": "latest", "genesis": "earliest"][id] ?? String(id)))
         }
-        let id = String(request.path.dropFirst(Self.blobsPath.count))
-        let selector = try BlockSelector(UInt64(id).map { .quantity($0) } ?? .string(id == "head" ? "latest" : id))
-        let hashes: [Hash32] = try request.parameters.filter { $0.name == "versioned_hashes" }
-            .flatMap { $0.value.split(separator: ",") }.map { try JSON.string(String($0)).fixedBytes("common.Hash") }
-        let (blobs, isFinal) = try await context.blobs(in: selector, matching: Set(hashes))
+        guard let slotSeconds else { return .number(number) }
+        return try await context.read { (chain) throws(RPCError) in
+            let start: UInt64 = try chain.header(.number(0)).timestamp
+            // Slots rise with block numbers, and no block's number exceeds its slot.
+            var range: Range<UInt64> = 0..<min(try chain.header(.latest).number, number) + 1
+            while !range.isEmpty {
+                let header: Header = try chain.header(.number(range.lowerBound + UInt64(range.count / 2)))
+                let slot: UInt64 = (header.timestamp - start) / slotSeconds
+                guard slot != number else { return .hash(header.hash, mustBeCanonical: true) }
+                range = slot < number ? header.number + 1..<range.upperBound : range.lowerBound..<header.number
+            }
+            throw .failed("slot \(number) has no block")
+        }
+    }
+
+    private func blobs(in selector: BlockSelector, _ request: HTTPRequest) async throws -> HTTPResponse {
+        let hashes: [Hash32] = try Self.list("versioned_hashes", in: request).map {
+            try JSON.string($0).fixedBytes("common.Hash")
+        }
+        let (blobs, _, isFinal) = try await context.blobs(in: selector, matching: Set(hashes))
         if Self.quality(of: Self.sszType, in: request) > Self.quality(of: "application/json", in: request) {
-            return HTTPResponse(.ok, ["Content-Type": Self.sszType], body: ByteBuffer(bytes: Array(blobs.joined())))
+            return HTTPResponse(.ok, ["Content-Type": Self.sszType], body: ByteBuffer(bytes: blobs.flatMap(\.blob)))
         }
         let body: JSON = [
-            "execution_optimistic": false, "finalized": .bool(isFinal), "data": .array(blobs.map { .data($0) }),
+            "execution_optimistic": false, "finalized": .bool(isFinal), "data": .array(blobs.map { .data($0.blob) }),
         ]
         return HTTPResponse(json: body.encoded)
     }
+
+    /// There are no beacon blocks, so signatures, roots and inclusion proofs are zero.
+    private func sidecars(in selector: BlockSelector, _ request: HTTPRequest, slotSeconds: UInt64) async throws
+        -> HTTPResponse
+    {
+        let indices: [Int?] = Self.list("indices", in: request).map { UInt32($0).map(Int.init) }
+        guard !indices.contains(nil) else { return Self.failure(.badRequest, "invalid index") }
+        let (blobs, block, isFinal) = try await context.blobs(in: selector, matching: [])
+        let slot: UInt64 = (block.header.timestamp - (try await context.genesisTime())) / slotSeconds
+        let zero: JSON = .data(Hash32.zero)
+        let header: JSON = [
+            "message": [
+                "slot": .string("\(slot)"), "proposer_index": "0",
+                "parent_root": .data(block.header.parentBeaconBlockRoot ?? .zero), "state_root": zero,
+                "body_root": zero,
+            ],
+            "signature": .data([UInt8](repeating: 0, count: 96)),
+        ]
+        // From Osaka on, a blob has only the proofs of its cells. The point at infinity stands in for its own.
+        let noProof: ArraySlice<UInt8> = [0xc0] + ArraySlice(repeating: 0, count: 47)
+        let sidecars: [JSON] = blobs.enumerated().filter { indices.isEmpty || indices.contains($0.offset) }.map {
+            [
+                "index": .string("\($0)"), "blob": .data($1.blob), "kzg_commitment": .data($1.commitment),
+                "kzg_proof": .data($1.proofs.count == 1 ? $1.proofs[$1.proofs.startIndex] : noProof),
+                "signed_block_header": header,
+                "kzg_commitment_inclusion_proof": .array([JSON](repeating: zero, count: 17)),
+            ]
+        }
+        let body: JSON = ["execution_optimistic": false, "finalized": .bool(isFinal), "data": .array(sidecars)]
+        return HTTPResponse(json: body.encoded)
+    }
+
+    private static func list(_ name: String, in request: HTTPRequest) -> [String] {
+        request.parameters.filter { $0.name == name }.flatMap { $0.value.split(separator: ",") }.map(String.init)
+    }
+
+    private static func response(_ data: JSON) -> HTTPResponse { HTTPResponse(json: (["data": data] as JSON).encoded) }
 
     /// Returns the weight of a media type in `Accept` (RFC 9110, section 12.4.2).
     private static func quality(of type: String, in request: HTTPRequest) -> Double {

@@ -22,7 +22,7 @@ struct OutgoingTransaction {
         }
         (self.request, self.context) = (request, context)
         self.request.from = sender
-        let isImpersonated: Bool = await context.developmentChain?.isImpersonated(sender) ?? false
+        let isImpersonated: Bool = await context.developmentChain?.impersonation.includes(sender) ?? false
         key = isImpersonated ? nil : try context.key(of: sender)
     }
 

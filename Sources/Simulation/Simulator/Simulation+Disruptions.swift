@@ -1,6 +1,7 @@
 package import Faults
 import Links
 package import NodeCore
+package import SansIO
 
 // The fault model that the simulator shares with clusters.
 extension Simulation {
@@ -11,7 +12,20 @@ extension Simulation {
         let hasEnded = network.disruptions.contains { !disruptions.contains($0) }
         network.disruptions = disruptions
         if hasEnded { releaseStreams() }
-        for node in nodes { try set(disruptions.fault(of: node.index), of: node) }
+        for node in nodes {
+            var fault = disruptions.fault(of: node.index)
+            fault.skew += clockOffset.inSeconds
+            try set(fault, of: node)
+        }
+    }
+
+    /// The time on a wall clock without a fault.
+    package var unixTime: Instant { now + clockOffset }
+
+    /// Sets the wall clocks of all nodes forward.
+    package func advanceClocks(by duration: Duration) throws(NodeError) {
+        clockOffset += duration
+        try disrupt(network.disruptions)
     }
 
     private func set(_ fault: NodeFault, of node: SimulatedNode) throws(NodeError) {

@@ -59,6 +59,8 @@ public final class Simulation {
     package var web: (FetchRequest) -> Result<[UInt8], FetchFailure> = { _ in .failure(FetchFailure("no such host")) }
 
     package internal(set) var crowd: DiscoveryCrowd?
+    /// How far all wall clocks are ahead of the virtual time.
+    package internal(set) var clockOffset: Duration = .zero
     var network: VirtualNetwork
     var queue = EventQueue<ScheduledInput>()
     var nodeByEndpoint: [Endpoint: Int] = [:]

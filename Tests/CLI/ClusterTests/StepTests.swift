@@ -28,7 +28,7 @@ struct StepTests {
         return try #require(try await PlaybookRun(scenario(text), options).run { Task.isCancelled }).verdicts
     }
 
-    private func verdicts(_ text: String, on driver: Driver) async throws -> [Report.Verdict] {
+    static func verdicts(_ text: String, on driver: Driver) async throws -> [Report.Verdict] {
         guard driver == .simulator else { return try await Self.onProcesses(text) }
         var scenario = try Self.scenario(text)
         scenario.prepareForSimulator(ExternalConsensus(socket: nil))
@@ -58,6 +58,9 @@ struct StepTests {
             "ban": "{ do: 'ban', nodes: 3, peers: 1 }", "unban": "{ do: 'unban', nodes: 1, peers: 2 }",
             "submit": "{ do: 'submit', nodes: 4 }", "end_load": "{ do: 'end_load' }",
             "misbehave": "{ do: 'misbehave', nodes: 4 }", "skew": "{ do: 'skew', by: 0, nodes: 1 }",
+            "reorg": "{ do: 'reorg', depth: 1 }",
+            "advance_time": "{ do: 'crash', nodes: 2, background: true }, { do: 'advance_time', by: '1d' }",
+            "fund": "{ do: 'fund', address: '0x000000000000000000000000000000000000f00d', ether: 2000000 }",
             "link": "{ do: 'link', delay_ms: 1, for: 2 }",
         ].merging(
             ["crash", "power", "wipe", "pause", "partition", "isolate", "loss", "drift", "disk"].map {
@@ -74,11 +77,12 @@ struct StepTests {
     func aStepWithoutAnEffectDoesNotPass(_ kind: String, _ driver: Driver) async throws {
         let steps = try #require(Self.ineffective[kind])
         let text = Self.playbook("transactions: { from: 2 }, steps: [\(steps), { do: 'wait', for: 0 }]")
-        guard driver == .simulator || !["misbehave", "power"].contains(kind) else {
-            await #expect(throws: ClusterError.self) { try await verdicts(text, on: driver) }
+        guard kind != "reorg", driver == .simulator || !["misbehave", "power"].contains(kind) else {
+            let refusal = await #expect(throws: (any Error).self) { try await Self.verdicts(text, on: driver) }
+            #expect(refusal.map { "\($0)" }?.contains(kind) == true)
             return
         }
-        let found = try await verdicts(text, on: driver).filter { $0.place != nil }
+        let found = try await Self.verdicts(text, on: driver).filter { $0.place != nil }
         #expect(found.contains { $0.name.hasPrefix(kind) && !$0.holds && !$0.found.hasPrefix("not run") })
         #expect(found.last?.found.hasPrefix("not run") == true)
     }
@@ -91,7 +95,7 @@ struct StepTests {
               blocks: { consensus: 'qbft', signers: 2, period: 1, fork: 'prague', hard_fork: { to: 'osaka', at: 1 } },
               faults: [{ kind: 'isolate', share: 0, at: 0 }], limits: { lost: 0, included_share: 0.5 } }
             """
-        let open = try await verdicts(text, on: driver).filter { $0.outcome == .inconclusive }.map(\.name)
+        let open = try await Self.verdicts(text, on: driver).filter { $0.outcome == .inconclusive }.map(\.name)
         #expect(Set(open.compactMap { OperatorWatch.Invariant(rawValue: $0)?.check }) == Set(Check.allCases))
         let others = [
             "the hard fork to osaka activates", "the fault 'isolate' at 0 s", "limits.lost", "limits.included_share",
@@ -105,7 +109,7 @@ struct StepTests {
             { nodes: 2, seconds: 60, start_within: 0, end_early: true, limits: { bytes_per_second: 1e6 },
               blocks: { consensus: 'qbft', signers: 2, period: 1, fork: 'prague', hard_fork: { to: 'osaka', at: 24 } } }
             """
-        let found = try await verdicts(text, on: driver)
+        let found = try await Self.verdicts(text, on: driver)
         #expect(found.exitCode == 0)
         #expect(found.contains { $0.name == "the hard fork to osaka activates" })
         #expect(found.contains { $0.limitKeys == ["limits.bytes_per_second"] })
@@ -123,7 +127,7 @@ struct StepTests {
             { do: 'isolate', nodes: 4 }, { do: 'heal' }, { do: 'restart', nodes: 4, options: { max_upload: 1000000 } },
             { do: 'vote', remove: 4 }, { do: 'end_load' }, { do: 'wait', until: 'synced == 4 && agree' }]
             """
-        let found = try await verdicts(Self.playbook(steps, seconds: 300), on: driver)
+        let found = try await Self.verdicts(Self.playbook(steps, seconds: 300), on: driver)
         #expect(found.filter { !$0.holds }.map(\.text) == [])
     }
 }

@@ -1,3 +1,5 @@
+import Chain
+import Faults
 import Files
 import Foundation
 import SansIO
@@ -17,17 +19,28 @@ actor BeaconDriver {
     /// The message about stalled finality; nil while the chain finalizes.
     private(set) var finalityStall: String?
 
-    private static var now: Instant { Instant(nanoseconds: Int64(Date().timeIntervalSince1970 * 1e9)) }
+    /// The seconds by which the cluster's clocks are ahead.
+    private var clockOffset: UInt64
 
-    init(_ schedule: SlotSchedule, logPath: String) {
-        chain = BeaconChain(schedule, now: Self.now)
+    private static var systemTime: Instant { Instant(nanoseconds: Int64(Date().timeIntervalSince1970 * 1e9)) }
+    private var now: Instant { Self.systemTime + .seconds(clockOffset) }
+
+    init(_ schedule: SlotSchedule, clockOffset: UInt64, logPath: String) {
+        chain = BeaconChain(schedule, now: Self.systemTime + .seconds(clockOffset))
+        self.clockOffset = clockOffset
         self.logPath = logPath
     }
 
+    func orphan(_ block: BlockID) throws(Misstatement) {
+        try chain.orphan(block, now: now)
+        advance()
+    }
+
     /// Replaces the nodes and the faults, and returns the messages for the user since the last call.
-    func update(_ network: BeaconNetwork, clients: [String: EngineClient]) -> [String] {
+    func update(_ network: BeaconNetwork, clients: [String: EngineClient], clockOffset: UInt64) -> [String] {
+        self.clockOffset = clockOffset
         self.clients = clients
-        chain.update(network, now: Self.now)
+        chain.update(network, now: now)
         advance()
         return exchange(&news, with: [])
     }
@@ -40,17 +53,17 @@ actor BeaconDriver {
 
     private func advance() {
         guard !isStopped else { return }
-        for call in chain.takeCalls(now: Self.now) {
+        for call in chain.takeCalls(now: now) {
             Task {
                 let response = await clients[call.node]?.perform(call.request) ?? .unanswered
-                chain.complete(call, with: response, now: Self.now)
+                chain.complete(call, with: response, now: now)
                 advance()
             }
         }
         for event in chain.takeEvents() { record(event) }
         timer?.cancel()
         timer = Task {
-            if (try? await Task.sleep(for: min(.seconds(1), chain.deadline - Self.now))) != nil { advance() }
+            if (try? await Task.sleep(for: min(.seconds(1), chain.deadline - now))) != nil { advance() }
         }
     }
 

@@ -40,7 +40,8 @@ struct ClusterBeacon {
     init(_ layout: ClusterLayout) {
         let schedule = SlotSchedule(
             layout.network.genesis, seconds: layout.record.blockTime, seed: layout.record.seed ?? 1)
-        driver = BeaconDriver(schedule, logPath: layout.root + "/beacon.log")
+        driver = BeaconDriver(
+            schedule, clockOffset: layout.record.clockOffset ?? 0, logPath: layout.root + "/beacon.log")
         secretPath = layout.root + "/jwtsecret"
     }
 
@@ -76,7 +77,8 @@ struct ClusterBeacon {
                     name: GethNode.name, index: nodes.count, validator: GethNode.feeRecipient, incarnation: 0,
                     isOnline: geth.pid != nil))
         }
-        return await driver.update(BeaconNetwork(nodes, faults: faults), clients: clients)
+        return await driver.update(
+            BeaconNetwork(nodes, faults: faults), clients: clients, clockOffset: layout.record.clockOffset ?? 0)
     }
 
     private func newClient(_ layout: ClusterLayout, avoiding other: UInt16?) throws(ClusterError) -> EngineClient {

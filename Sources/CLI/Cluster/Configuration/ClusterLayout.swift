@@ -281,17 +281,29 @@ struct ClusterLayout {
         next.record.ports = ports
         next.record[node: index] = settings
         next.fallbacks[index] = fallback
-        var stored = next.record
-        for (node, proven) in next.fallbacks { stored[node: node] = proven }
         next.nodes = try Self.nodes(options, next.record, ports, root)
         next.ids[next.nodes[index].key.publicKey.nodeID.hex] = index
         do {
             try makeFiles(of: Array(next.nodes[nodes.count...]))
-            try stored.write(to: root)
+            try next.storeRecord()
         } catch {
             throw .folder("\(root) can't be written: \(error)")
         }
         return next
+    }
+
+    func settingClockOffset(_ seconds: UInt64) throws(ClusterError) -> ClusterLayout {
+        var next = self
+        next.record.clockOffset = seconds
+        do { try next.storeRecord() } catch { throw .folder("\(root) can't be written: \(error)") }
+        return next
+    }
+
+    /// Writes the record, with the proven settings of each node.
+    private func storeRecord() throws {
+        var stored = record
+        for (node, proven) in fallbacks { stored[node: node] = proven }
+        try stored.write(to: root)
     }
 
     private func makeFiles(of nodes: [Node]) throws {

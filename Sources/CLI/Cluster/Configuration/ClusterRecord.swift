@@ -36,6 +36,8 @@ struct ClusterRecord: Codable, Equatable {
     var members: [Int: NodeSettings]?
     /// The `ClusterOptions.runOptions` of the last run, so that the next run can report the options that it lacks.
     var runOptions: [String: String]?
+    /// The seconds by which `advance-time` has set all clocks forward; nil for none.
+    var clockOffset: UInt64?
 
     static let name = "cluster.json"
 
@@ -74,6 +76,7 @@ struct ClusterRecord: Codable, Equatable {
         let path = folder + "/" + Self.name
         guard let data = FileManager.default.contents(atPath: path) else { return nil }
         guard let record = try? JSONDecoder().decode(Self.self, from: data), record.nodes > 0,
+            (try? ChainControl.checkOffset(record.clockOffset ?? 0)) != nil,
             (record.members ?? [:]).keys.allSatisfy((0..<ClusterOptions.maxNodes).contains)
         else {
             throw .folder("\(path) is not a valid cluster file: move it, or use another --datadir")
@@ -99,6 +102,7 @@ struct ClusterRecord: Codable, Equatable {
         record.signers = present.count { self[node: $0].isValidator }
         record.weights = weights.map { weights in present.filter(weights.indices.contains).map { weights[$0] } }
         record.members = nil
+        record.clockOffset = nil
         return record
     }
 

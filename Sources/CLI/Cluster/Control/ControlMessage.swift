@@ -1,10 +1,12 @@
+import Chain
 package import Faults
 import Foundation
+import Primitives
 
 /// A request from another terminal to a running cluster.
 package struct ControlRequest: Codable, Sendable {
     package enum Command: String, Codable, Sendable {
-        case status, info, stop, start, pause, resume, disrupt, join, add, remove, configure
+        case status, info, stop, start, pause, resume, disrupt, join, add, remove, configure, advance, orphan
     }
 
     package var command: Command
@@ -19,6 +21,12 @@ package struct ControlRequest: Codable, Sendable {
     /// Settings are *unproven* until the `MembershipChange` has seen the node work with them. If the cluster or the
     /// command is killed before that, the node returns to the fallback.
     var fallback: NodeSettings?
+    /// For `advance`, the seconds. For `orphan`, the number of the block.
+    var number: UInt64?
+    /// For `orphan`, the hash of the block.
+    var hash: String?
+
+    var block: BlockID { BlockID(number: number ?? 0, hash: hash.flatMap { Hash32(hex: $0) } ?? .zero) }
 
     package init(_ command: Command, nodes: [String] = []) {
         self.command = command
@@ -90,6 +98,8 @@ package struct ControlReply: Codable, Sendable {
     package var fork: ForkTree?
     /// A sentence for the user; nil unless a proof-of-stake chain has stopped finalizing.
     package var finalityStall: String?
+    /// Whether the cluster's directory outlasts it.
+    package var isKept: Bool?
     var roster: Roster?
     /// The dashboard's URL.
     var page: String?
@@ -126,6 +136,9 @@ package struct ControlReply: Codable, Sendable {
         highestBlock = heights.compactMap(\.self).max()
         unknownHeads = heights.indices.filter { heights[$0] == nil }.map(Roster.name)
     }
+
+    /// The indices of the cluster's own nodes that haven't been removed.
+    package var ownNodes: [Int] { nodes.indices.prefix(names.ownCount).filter { !nodes[$0].isRemoved } }
 
     /// The names of the nodes, and of groups of them.
     package var names: Roster { roster ?? Roster(nodes: nodes.count, signers: 0) }

@@ -114,7 +114,7 @@ struct Laboratory {
         if told != disruptions {
             told = disruptions
             for (place, guest) in guests.enumerated() { guest.board.set(sheet(of: roster.ownCount + place)) }
-            for index in members.indices { try tell(index, members[index].process) }
+            try tell(members)
         }
         for (index, node) in layout.nodes.enumerated() where !node.isRemoved {
             try await members[index].suffer(sheets[index]?.node.life ?? .running, datadir: node.datadir)
@@ -127,23 +127,44 @@ struct Laboratory {
         try await beacon?.update(layout, members, geth: geth, faults: faults.disruptions) ?? []
     }
 
-    private mutating func tell(_ index: Int, _ process: NodeProcess?) throws(ClusterError) {
-        let sheet = sheet(of: index)
-        guard sheet != sheets[index] else { return }
-        sheets[index] = sheet
-        do {
-            try FaultReceiver.leave(sheet, in: layout.nodes[index].datadir)
-        } catch {
-            throw .folder("\(error)")
+    /// Sets the clocks of the nodes and of the beacon chain forward, and returns the layout with the new offset.
+    mutating func advanceClocks(by seconds: UInt64) throws -> ClusterLayout {
+        guard supportsFaultInjection else {
+            throw Misstatement("this needs an --executable of Starling 0.2.0 or later")
         }
-        process?.send(FaultReceiver.signal)
+        if let guest = roster.names.dropFirst(roster.ownCount).first {
+            throw Misstatement("the clock of \(guest) can't be advanced; use a cluster without other clients")
+        }
+        try ChainControl.checkOffset(seconds)
+        let offset = seconds + (layout.record.clockOffset ?? 0)
+        try ChainControl.checkOffset(offset)
+        // The offset is stored first: after a crash, clocks that were behind the chain would halt it.
+        layout = try layout.settingClockOffset(offset)
+        // The caller's next `enforce` passes it to the nodes, and `updateBeacon` then to the beacon chain.
+        told = nil
+        return layout
+    }
+
+    /// Writes all sheets before it signals any node, so that a change reaches all at once.
+    private mutating func tell(_ members: [ClusterMember]) throws(ClusterError) {
+        var changed: [Int] = []
+        defer { for index in changed { members[index].process?.send(FaultReceiver.signal) } }
+        for index in members.indices {
+            let sheet = sheet(of: index)
+            guard sheet != sheets[index] else { continue }
+            sheets[index] = sheet
+            do { try FaultReceiver.leave(sheet, in: layout.nodes[index].datadir) } catch { throw .folder("\(error)") }
+            changed.append(index)
+        }
     }
 
     func sheet(of index: Int) -> FaultSheet {
         let disruptions = faults.disruptions
         var sheet = FaultSheet()
-        guard geography != nil || !disruptions.isEmpty else { return sheet }
         sheet.node = disruptions.fault(of: index)
+        sheet.node.skew += Double(layout.record.clockOffset ?? 0)
+        if layout.record.isProofOfStake { sheet.slotSeconds = layout.record.blockTime }
+        guard geography != nil || !disruptions.isEmpty else { return sheet }
         for (other, node) in layout.nodes.enumerated() where other != index {
             let way = way(index, other)
             let link = FaultSheet.Link(
@@ -171,6 +192,9 @@ struct Laboratory {
         guard layout.record.wiring == .discovery else {
             throw Misstatement(
                 "with --topology \(layout.record.wiring) the nodes accept no other peers; omit --topology")
+        }
+        guard layout.record.clockOffset == nil else {
+            throw Misstatement("the chain's time has been advanced, so another client would reject its blocks")
         }
         if !roster.names.dropFirst(roster.ownCount).contains(name) { try await open(name) }
         let place = (roster.names.firstIndex(of: name) ?? 0) - roster.ownCount

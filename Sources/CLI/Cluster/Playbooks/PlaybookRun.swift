@@ -139,11 +139,11 @@ package final class PlaybookRun: Sendable {
         var second = 0.0
         while true {
             try await Task.sleep(
-                until: start + .seconds(min(scenario.pollTime(in: second.rounded(.down) + 1), scenario.seconds)))
+                until: start + .seconds(conductor.withPlay { $0.pollTime(in: second.rounded(.down) + 1) }))
             second = (ContinuousClock.now - start).inSeconds
             let status = try await control.reply(to: ControlRequest(.status))
             failures += status.obituaries.filter { !failures.contains($0) }
-            var survey = await surveyor.survey(status)
+            var survey = await surveyor.survey(status, asking: conductor.withPlay(\.questions))
             survey.warnings = logs?.take()
             let wanted = conductor.withPlay { play in
                 survey.readings.reduce(into: [Int: [UInt64]]()) { wanted, entry in

@@ -81,7 +81,9 @@ final class PlaybookUsers: Sendable {
             return nil
         }
         let baseFee: UInt256 = UInt256(quantity(block["baseFeePerGas"]?.string) ?? 0)
-        return Workload.Market(baseFee: baseFee, unixTime: UInt64(Date().timeIntervalSince1970))
+        // After `advance_time`, the chain is ahead of the system's clock.
+        let time: UInt64 = max(UInt64(Date().timeIntervalSince1970), quantity(block["timestamp"]?.string) ?? 0)
+        return Workload.Market(baseFee: baseFee, unixTime: time)
     }
 
     private func poll(_ node: Int) async {

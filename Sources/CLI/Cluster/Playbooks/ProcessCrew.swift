@@ -10,12 +10,12 @@ import StarlingLab
 /// person would use.
 struct ProcessCrew: Sendable {
     private let nodes: [ClusterLayout.Node]
-    private let clients: [RPCClient?]
+    private let chain: ChainCrew
     private let control: ControlServer
 
     init(_ layout: ClusterLayout, _ control: ControlServer) {
         nodes = layout.nodes
-        clients = nodes.map(\.client)
+        chain = ChainCrew(nodes.map(\.client)) { try await control.reply(to: $0) }
         self.control = control
     }
 
@@ -31,23 +31,16 @@ struct ProcessCrew: Sendable {
             try? FileManager.default.removeItem(atPath: backupPath(of: node))
             try await copyDatabase("backup", of: node)
         case .restore(let source): try await restore(node, from: source)
-        case .resumeSigning: try await call(node, "admin_resumeSigning", [])
+        case .resumeSigning: try await chain.call(node, "admin_resumeSigning", [])
         case .vote(let method, let subject, let adds):
-            try await call(node, method, [.string("\(subject)"), .bool(adds)])
+            try await chain.call(node, method, [.string("\(subject)"), .bool(adds)])
         case .setPeer(let peer, let adds):
-            try await call(node, adds ? "admin_addPeer" : "admin_removePeer", [.string(nodes[peer].reference)])
+            try await chain.call(node, adds ? "admin_addPeer" : "admin_removePeer", [.string(nodes[peer].reference)])
         case .setBan(let peer, let bans):
-            try await call(node, bans ? "admin_banPeer" : "admin_unbanPeer", [.string(nodes[peer].reference)])
-        case .submit(let transaction):
-            try await call(node, "eth_sendRawTransaction", [.string("0x" + Hex.encode(transaction.encoded))])
+            try await chain.call(node, bans ? "admin_banPeer" : "admin_unbanPeer", [.string(nodes[peer].reference)])
+        case .submit, .dropOnReorganization, .signTwins, .orphan, .advanceClocks:
+            try await chain.perform(order.operation, at: node)
         case .misbehave: throw Misstatement("only simulated nodes can misbehave")
-        }
-    }
-
-    private func call(_ node: Int, _ method: String, _ parameters: [JSON]) async throws {
-        guard let client = clients[node] else { throw Misstatement("it has no JSON-RPC endpoint") }
-        do { _ = try await client.call(method, json: parameters, timeout: .seconds(60)) } catch {
-            throw error is RPCClient.Failure ? error : Misstatement(Order.unanswered)
         }
     }
 

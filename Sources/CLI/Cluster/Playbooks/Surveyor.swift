@@ -18,7 +18,7 @@ package struct Surveyor: Sendable {
     }
 
     /// - Parameter status: determines which nodes are expected to respond.
-    package func survey(_ status: ControlReply) async -> Survey {
+    package func survey(_ status: ControlReply, asking questions: Set<Survey.Question> = []) async -> Survey {
         let asked = zip(clients.indices, status.nodes).filter { !$1.isAway }.map(\.0)
         var survey = Survey()
         survey.readings = await each(asked) { node in
@@ -26,6 +26,7 @@ package struct Surveyor: Sendable {
             let withFinal = status.consensus == ProofOfStake.title || status.nodes[node].name != GethNode.name
             guard let (first, head) = await clients[node].reading(withFinal: withFinal) else { return nil }
             var reading = first
+            for question in questions { reading.answers[question] = await clients[node].answer(question) }
             guard isOwn else { return reading }
             reading.bytesSent = quantity(
                 (try? await clients[node].call("starling_bandwidth"))?.json["bytesSent"]?.string)
@@ -115,6 +116,23 @@ extension RPCClient {
             quantity((try? $0?.get())?.string)
         }
         if nonces?.count == calls.count { reading.nonces = nonces }
+    }
+
+    fileprivate func answer(_ question: Survey.Question) async -> Survey.Answer? {
+        func hash(_ value: JSON?) -> Hash32? { value?.string.flatMap { Hash32(hex: $0) } }
+        switch question {
+        case .block(let number):
+            let block = try? await block("0x" + String(number, radix: 16))
+            return hash(block?["hash"]).map {
+                .block($0, transactions: block?["transactions"]?.array?.compactMap(hash) ?? [])
+            }
+        case .nextNonce(let address):
+            let nonce = try? await call("eth_getTransactionCount", ["\(address)", "pending"])
+            return quantity(nonce?.string).map(Survey.Answer.nonce)
+        case .success(let hash):
+            let receipt = try? await call("eth_getTransactionReceipt", ["\(hash)"]).json
+            return quantity(receipt?["status"]?.string).map { .success($0 == 1) }
+        }
     }
 
     fileprivate func block(_ tag: String) async throws -> JSON {

@@ -1,8 +1,10 @@
+import Chain
 import EthCrypto
 import Faults
 import Foundation
 import Links
 import Primitives
+import StarlingLab
 
 extension LocalCluster {
     /// Handles a control request. If it is refused for one node, it has no effect on any.
@@ -20,6 +22,8 @@ extension LocalCluster {
                     members[index].hasUntestedSettings = !members[index].isAlive
                 }
             case .disrupt: if let change = request.change { try laboratory.apply(change, at: now) }
+            case .advance: layout = try laboratory.advanceClocks(by: request.number ?? 0)
+            case .orphan: try await laboratory.beacon?.driver.orphan(request.block)
             case .join:
                 let name = request.nodes.first ?? ""
                 reply.joinInfo = JoinInfo(name, layout, staticNodes: try await laboratory.admit(name))
@@ -28,7 +32,7 @@ extension LocalCluster {
             reply.refusal = "\(error)"
         }
         let assessment: ClusterHealth.Assessment = assess(at: now)
-        (reply.nodes, reply.stall, reply.page) = (controlNodes(assessment.rows), assessment.stall, pageURL)
+        (reply.nodes, reply.stall, reply.page) = (.init(assessment.rows, of: self), assessment.stall, pageURL)
         (reply.roster, reply.faults) = (laboratory.roster, laboratory.shown(at: now))
         reply.fork = assessment.fork
         reply.finalityStall = await laboratory.beacon?.driver.finalityStall
@@ -36,6 +40,7 @@ extension LocalCluster {
         reply.settings = layout.nodes.map(\.settings)
         reply.hasUnprovenSettings = !layout.fallbacks.isEmpty
         reply.setHeads(members.map(\.lastHeight))
+        reply.isKept = !layout.folder.isTemporary
         reply.blockTime = layout.record.blockTime
         reply.topology = layout.record.wiring.description
         return reply
@@ -116,16 +121,19 @@ extension LocalCluster {
         }
         return member.refusal(of: request.command, name: name)
     }
+}
 
-    private func controlNodes(_ rows: [StatusTable.Row]) -> [ControlReply.Node] {
-        zip(rows, members.map(\.pid) + [laboratory.geth?.pid]).map { row, pid in
-            let node = layout.nodes.first { $0.name == row.name }
+extension [ControlReply.Node] {
+    fileprivate init(_ rows: [StatusTable.Row], of cluster: LocalCluster) {
+        let (nodes, members) = (cluster.layout.nodes, cluster.members)
+        self = zip(rows, members.map(\.pid) + [cluster.laboratory.geth?.pid]).map { row, pid in
+            let node = nodes.first { $0.name == row.name }
             return ControlReply.Node(
                 name: row.name, state: row.state, note: row.note, rpc: row.url, pid: pid, height: row.height,
                 peers: row.height == nil ? nil : row.peers, condition: row.condition?.rawValue,
                 hash: row.hash.isEmpty ? nil : row.hash, validator: node?.signerKey?.publicKey.address.checksummed,
-                ipc: node?.socket, executable: node.map { $0.executable(options) },
-                finalized: zip(layout.nodes, members).first { $0.0.name == row.name }?.1.lastFinalized,
+                ipc: node?.socket, executable: node.map { $0.executable(cluster.options) },
+                finalized: zip(nodes, members).first { $0.0.name == row.name }?.1.lastFinalized,
                 id: node?.key.publicKey.nodeID.hex)
         }
     }
@@ -138,7 +146,7 @@ extension ClusterMember {
         case .start: if !isAlive { wait() }
         case .pause: process?.suspend()
         case .resume: process?.resume()
-        case .status, .info, .disrupt, .join, .add, .remove, .configure: break
+        case .status, .info, .disrupt, .join, .add, .remove, .configure, .advance, .orphan: break
         }
     }
 
@@ -150,7 +158,7 @@ extension ClusterMember {
             return isSuspended ? "\(name) is paused; use '\(ProgramName.invoked) cluster resume \(name)'" : nil
         case .pause, .resume:
             return isAlive ? nil : "\(name) isn't running; use '\(ProgramName.invoked) cluster start \(name)'"
-        case .stop, .status, .info, .disrupt, .join, .add, .remove, .configure: return nil
+        case .stop, .status, .info, .disrupt, .join, .add, .remove, .configure, .advance, .orphan: return nil
         }
     }
 }

@@ -15,7 +15,7 @@ extension RootCommand {
         case NodeCommand._commandName:
             if tokens.contains("-h") { throw CleanExit.message(NodeCommand.shortHelp) }
         case ClusterCommand._commandName:
-            if requestsClusterHelp(tokens) { throw CleanExit.message(ClusterCommand.shortHelp) }
+            if requestsClusterHelp(tokens) { throw CleanExit.message(ClusterHelp.short) }
             tokens = try InheritedOptions.check(tokens)
         default: break
         }

@@ -11,10 +11,9 @@ package enum AnvilFlags {
     ]
 
     private static let alternatives: [String: String] = [
-        "--allow-origin": "use --http.corsdomain", "--state": "use --datadir", "--balance": "use --fund",
+        "--allow-origin": "use --http.corsdomain", "--state": "use --datadir",
         "--auto-impersonate": "call anvil_autoImpersonateAccount with true", "-q": "use --silent",
-        "--base-fee": "call anvil_setNextBlockBaseFeePerGas", "--gas-price": "call anvil_setMinGasPrice",
-        "--disable-code-size-limit": "use --code-size-limit", "--steps-tracing": "opcode traces are always available",
+        "--disable-code-size-limit": "use --code-size-limit",
         "--order": "transactions are always ordered by fees",
     ]
 

@@ -79,6 +79,7 @@ package struct DevCommand: AsyncParsableCommand {
         help: "Data directory. Default: none; the chain is kept in memory and lost on exit.", completion: .directory)
     var datadir: String?
 
+    @OptionGroup(section: nil) var anvil: AnvilOptions
     @OptionGroup(section: nil) var cors: CORSOption
     @OptionGroup(section: nil) var requestSize: RequestSizeOption
     @OptionGroup(section: nil) var evmTimeout: EVMTimeoutOption
@@ -87,9 +88,12 @@ package struct DevCommand: AsyncParsableCommand {
     @OptionGroup var shutdown: ShutdownOption
 
     var setupOptions: DevelopmentSetup.Options {
-        DevelopmentSetup.Options(
+        var options = DevelopmentSetup.Options(
             mnemonic: shortMnemonic ?? chain.mnemonic, accountCount: shortAccounts ?? chain.accounts,
             codeSizeLimit: codeSizeLimit)
+        options.ether = anvil.balance
+        options.derivationPath = anvil.derivationPath
+        return options
     }
 
     private static func fork(named name: String) throws -> Fork {

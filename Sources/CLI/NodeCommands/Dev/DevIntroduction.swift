@@ -20,14 +20,18 @@ struct DevIntroduction {
         facts.append(command.noMining ? "blocks on request" : schedule)
         facts.append(command.datadir.map { "kept in \($0)" } ?? "in memory")
         var lines: [String] = ["JSON-RPC \(url)", facts.joined(separator: ", ")]
+        if case let ignored = command.anvil.ignored, !ignored.isEmpty {
+            lines.append("ignored, because all history and traces are available: \(ignored.joined(separator: ", "))")
+        }
         let warning: String = "THESE KEYS ARE PUBLIC: never send anything of value to them."
         if !setup.hasChosenAccounts {
             lines += ["", "Accounts with 1,000,000 test ether each. \(warning)"] + DevAccounts.funded.map(Self.line)
         }
+        let ether: String = setup.settings.ether?.description ?? "10,000"
         let heading: String =
             command.setupOptions.mnemonic == nil
-            ? "Accounts of anvil's and Hardhat's mnemonic, with 10,000 test ether each. \(warning)"
-            : "Accounts of --mnemonic, with 10,000 test ether each. Anyone who can connect can sign with these keys."
+            ? "Accounts of anvil's and Hardhat's mnemonic, with \(ether) test ether each. \(warning)"
+            : "Accounts of --mnemonic, with \(ether) test ether each. Anyone who can connect can sign with these keys."
         lines += ["", heading] + setup.mnemonicKeys.prefix(Self.maxAccounts).map(Self.line)
         let hidden: Int = setup.mnemonicKeys.count - Self.maxAccounts
         if hidden > 0 { lines.append("  and \(hidden) more, which eth_accounts lists") }

@@ -41,7 +41,8 @@ struct DevRun {
             settings: setup.settings)
         var genesis = try recipe.apply(to: base, start: start)
         try genesis.addApplications(command.applications.names)
-        var configuration = EthConfiguration.development(genesis)
+        try command.anvil.apply(to: &genesis)
+        var configuration = EthConfiguration.development(genesis, safeDepth: command.anvil.safeDepth)
         configuration.executor = try configuration.executor.map {
             try command.applications.executor(of: genesis, beside: $0)
         }
@@ -52,6 +53,7 @@ struct DevRun {
             let chain = try await DevelopmentChain(service, startsAtHead: command.timestamp != nil) {
                 OutputDescriptor.standardOutput.writeLine($0)
             }
+            if let price = command.anvil.gasPrice { await chain.setDefaultMinGasPrice(UInt256(price)) }
             await chain.setLogging(!command.isSilent)
             var node: RunningNode = try await RunningNode(service, developing: chain)
             node.profile.enableDevelopment(of: genesis, accounts: setup.listedKeys)

@@ -95,13 +95,9 @@ package struct ValidatorsCommand: AsyncParsableCommand {
             let risk = VoteRisk(
                 changes: changes, validators: validators, active: active ?? validators, isClique: api.isClique)
             guard let risk else { return }
-            let output = OutputDescriptor.standardError
-            output.writeLine("warning: \(risk.text)")
-            guard risk.mayHalt, !target.json, output.isScreen else { return }
-            output.writeLine("Cast the vote? [y/N]")
-            guard ["y", "yes"].contains(readLine()?.lowercased()) else {
-                throw CleanExit.failure("starling: the vote was not cast")
-            }
+            try confirm(
+                risk.text, question: risk.mayHalt && !target.json ? "Cast the vote?" : nil,
+                otherwise: "starling: the vote was not cast")
         }
     }
 

@@ -4,6 +4,8 @@ public struct ProvenBlob: Sendable {
     public let blob: ArraySlice<UInt8>
     /// KZG proofs of 48 bytes: one for the blob in version 0, one for each of its 128 cells in version 1.
     public let proofs: ArraySlice<ArraySlice<UInt8>>
+    /// Its KZG commitment; empty if the sidecar lacks it.
+    package let commitment: ArraySlice<UInt8>
 }
 
 extension BlobSidecar {
@@ -11,6 +13,8 @@ extension BlobSidecar {
     public func provenBlob(_ index: Int) -> ProvenBlob? {
         let count = Self.proofCount(version: version, blobs: 1)
         guard blobs.indices.contains(index), (index + 1) * count <= proofs.count else { return nil }
-        return ProvenBlob(blob: blobs[index], proofs: proofs[index * count..<(index + 1) * count])
+        return ProvenBlob(
+            blob: blobs[index], proofs: proofs[index * count..<(index + 1) * count],
+            commitment: commitments.dropFirst(index).first ?? [])
     }
 }

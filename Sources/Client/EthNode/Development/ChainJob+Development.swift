@@ -9,7 +9,10 @@ extension ChainJob {
     func apply(_ change: DevelopmentChange, _ result: inout ChainJobResult) {
         do throws(ExecutionError) {
             switch change {
-            case .mine(let plan): return result.change = .success(try mine(plan, &result.update))
+            case .mine(let plan):
+                let mined = try mine(plan, &result.update)
+                try settleFinality(below: mined.head.number)
+                return result.change = .success(mined)
             case .preview(let plan):
                 return result.change = .success(DevelopmentResult(head: head, preview: try preview(plan)))
             case .mineEmpty(let count, let interval):
@@ -20,7 +23,9 @@ extension ChainJob {
             case .rewind(let hash): try rewind(to: hash)
             case .restart: try restart()
             }
-            result.change = .success(DevelopmentResult(head: try reportHead(&result)))
+            let head = try reportHead(&result)
+            try settleFinality(below: head.number)
+            result.change = .success(DevelopmentResult(head: head))
         } catch {
             // A run of blocks may have failed halfway.
             _ = try? reportHead(&result)
@@ -60,19 +65,30 @@ extension ChainJob {
         try store.store.restore(EthConfiguration.columns, from: snapshot)
     }
 
-    /// Development blocks are final immediately, so the finalized block must be rewound first.
+    /// The importer refuses to undo a finalized block, so finality is rewound first.
     private func rewind(to hash: Hash32) throws(ExecutionError) {
-        try setFinalized(hash)
+        var number: UInt64?
+        try mappingStorageError { () throws(StorageError) in number = try store.number(of: hash) }
+        try settleFinality(below: number ?? head.number)
         guard let failure = importer.setHead(hash, now: now).failure else { return }
-        try setFinalized(head.hash)
+        try settleFinality(below: head.number)
         if case .execution(let error) = failure.error.reason { throw error }
         throw .refused("\(failure.error)")
     }
 
-    private func setFinalized(_ hash: Hash32) throws(ExecutionError) {
-        var batch = WriteBatch()
-        batch.put(.finalized, hash)
-        try mappingStorageError { () throws(StorageError) in try store.store.write(batch, durable: false) }
+    /// Stores the safe and the finalized block that belong to a head, unless the store has them.
+    private func settleFinality(below head: UInt64) throws(ExecutionError) {
+        let depth = (importer.rules as? DevelopmentRules)?.safeDepth ?? 0
+        try mappingStorageError { () throws(StorageError) in
+            var batch = WriteBatch()
+            for (finality, lag) in [(Finality.finalized, 2 * depth), (.safe, depth)] {
+                guard let hash = try store.canonicalHash(head - min(head, lag)),
+                    try store.newest(finality)?.hash != hash
+                else { continue }
+                batch.put(finality, hash)
+            }
+            if !batch.isEmpty { try store.store.write(batch, durable: false) }
+        }
     }
 
     private func restart() throws(ExecutionError) {

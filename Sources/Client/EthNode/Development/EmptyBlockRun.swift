@@ -21,12 +21,14 @@ struct EmptyBlockRun {
     private let store: ChainStore
     private let config: ChainConfig
     private let executor: any BlockExecutor
+    private let isFinalAtOnce: Bool
 
     /// - Parameter head: an empty block, whose gas limit and coinbase the new blocks inherit.
     init(on head: ChainHead, importer: ChainImporter) throws(ExecutionError) {
         guard let executor = importer.executor else { throw .notExecuting }
         guard head.header.transactionsRoot == .emptyTrieRoot else { throw .refused("the head isn't an empty block") }
         (start, store, config, self.executor) = (head, importer.chain, importer.config, executor)
+        isFinalAtOnce = importer.rules.isFinalAtOnce
     }
 
     /// - Parameter interval: the seconds between two blocks.
@@ -96,7 +98,7 @@ struct EmptyBlockRun {
         if let accessList { batch.put(accessList: accessList, number: block.number, hash: block.hash) }
         batch.putCanonical(block)
         batch.putHead(block.hash)
-        batch.put(.finalized, block.hash)
+        if isFinalAtOnce { batch.put(.finalized, block.hash) }
         let id = BlockID(number: block.number, hash: block.hash)
         do throws(StateError) {
             try store.put(diff, after: id, parent: block.header.parentHash, isHead: true, into: &batch)

@@ -14,6 +14,8 @@ package import SansIO
 ///                   v  |       v
 ///                   mined    replaced, dropped
 package struct LocalTransactions: Sendable {
+    /// The mined transactions, local or not, that `reclaim` drops.
+    package var unwanted: Set<Hash32> = []
     /// The time from acceptance until a parked transaction expires. With an `Obstacle` that isn't transient, such as a
     /// nonce gap or a lack of funds, `PoolLimits.queuedLifetime` applies instead.
     private static let lifetime: Duration = .seconds(24 * 3_600)
@@ -238,7 +240,7 @@ package struct LocalTransactions: Sendable {
     /// replaced. Blob transactions get their sidecars back, and are omitted if those are gone. Local transactions
     /// become active again.
     package mutating func reclaim(_ abandoned: [Transaction], now: Instant) -> [PooledTransaction] {
-        let revived = mined.takeReplaced(by: abandoned)
+        let revived = mined.takeReplaced(by: abandoned.filter { !unwanted.contains($0.hash) })
         for pooled in revived {
             track(pooled.transaction, sender: nil, now: now)
             report.revived.append(pooled)
@@ -246,8 +248,10 @@ package struct LocalTransactions: Sendable {
         return revived
             + mined.remove(abandoned).compactMap { pooled, isLocal in
                 if isLocal { active[pooled.hash] = now }
-                guard pooled.transaction.type == .blob, pooled.sidecar == nil else { return pooled }
-                let reason: String = "its block has left the chain, and the node no longer has its blobs; send it again"
+                let isUnwanted: Bool = unwanted.contains(pooled.hash)
+                guard isUnwanted || pooled.transaction.type == .blob && pooled.sidecar == nil else { return pooled }
+                let cause: String = isUnwanted ? "the operator has dropped it" : "the node no longer has its blobs"
+                let reason: String = "its block has left the chain, and \(cause); send it again"
                 if isLocal {
                     finish(pooled.transaction, sender: try? pooled.transaction.sender(), as: .dropped(reason: reason))
                 }

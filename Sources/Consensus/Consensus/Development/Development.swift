@@ -16,13 +16,16 @@ package struct Development: ConsensusDriver {
     package static let name = CapabilityName("develop", version: 1)
     package static let versions: [UInt64] = []
 
-    package let rules = DevelopmentRules()
+    package let rules: DevelopmentRules
     package var chain = ChainPort()
     package var needsSideBranches: Bool { false }
     /// The account that gets the fees.
     package let producer: Address?
 
-    package init(producer: Address) { self.producer = producer }
+    package init(producer: Address, safeDepth: UInt64 = 0) {
+        self.producer = producer
+        rules = DevelopmentRules(safeDepth: safeDepth)
+    }
 
     /// It makes no requests.
     package mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>) {}
@@ -30,8 +33,9 @@ package struct Development: ConsensusDriver {
 
 /// The rules of `Development`: those that all post-merge headers share, without any check of the proposer.
 package struct DevelopmentRules: ConsensusRules {
-    /// Clients that ask for safe or finalized blocks get the newest one.
-    package var isFinalAtOnce: Bool { true }
+    /// The number of blocks by which the safe block trails the head, and the finalized block trails the safe one.
+    package let safeDepth: UInt64
+    package var isFinalAtOnce: Bool { safeDepth == 0 }
     /// There is no fixed block time.
     package var period: UInt64? { 0 }
 

@@ -30,6 +30,8 @@ package final class FaultBoard: Sendable {
         for changed in observers { changed() }
     }
 
+    package var slotSeconds: UInt64? { state.withLock(\.sheet.slotSeconds) }
+
     func link(to endpoint: Endpoint) -> FaultSheet.Link {
         state.withLock { endpoint.ip.isLoopback || ownAddress != nil ? $0.sheet.links[Int(endpoint.port)] : nil }
             ?? FaultSheet.Link()

@@ -86,7 +86,8 @@ extension DevelopmentChain {
         while head.number < last {
             guard !Task.isCancelled else { throw .stopping }
             let length: UInt64 = min(last - head.number, Self.runLengths.upperBound)
-            if head.number >= first, Self.runLengths.contains(length), staysInFork(for: length, interval: step),
+            if head.number >= first, Self.runLengths.contains(length),
+                config.keepsFork(after: head, for: length, interval: step),
                 try await staysEmpty()
             {
                 try await apply(.mineEmpty(count: length, interval: step))
@@ -99,11 +100,6 @@ extension DevelopmentChain {
             try await mineBlock(try await node.candidates(), allowsEmpty: true)
         }
         try await automine()
-    }
-
-    private func staysInFork(for count: UInt64, interval: UInt64) -> Bool {
-        config.fork(number: head.number + count, time: head.timestamp + count * interval)
-            == config.fork(number: head.number, time: head.timestamp)
     }
 
     /// Whether the blocks after the head will be empty. Falling fees may make underpriced transactions executable.
@@ -130,5 +126,12 @@ extension DevelopmentChain {
         settings.mined(head, now: Self.now)
         try await updatePool()
         return result
+    }
+}
+
+extension ChainConfig {
+    fileprivate func keepsFork(after head: ChainHead, for count: UInt64, interval: UInt64) -> Bool {
+        fork(number: head.number + count, time: head.timestamp + count * interval)
+            == fork(number: head.number, time: head.timestamp)
     }
 }

@@ -1,9 +1,23 @@
 import Chain
 import EthNode
+import Gossip
 import KeyValue
 package import Primitives
 package import StarlingJSONRPC
 import Storage
+
+/// A state of a development chain that `evm_revert` can return to.
+struct DevelopmentSnapshot {
+    let id: UInt64
+    let store: any KeyValueReader
+    let pool: [PoolEntry]
+    let settings: BlockSettings
+    /// The system time at which it was taken.
+    let time: Int64
+    let head: BlockID
+    /// A block in both the snapshot and the chain: the snapshot's head, unless the chain was rewound below it.
+    var ancestor: BlockID
+}
 
 // Snapshots, rewinds and resets.
 extension DevelopmentChain {
@@ -17,7 +31,7 @@ extension DevelopmentChain {
         guard snapshots.count < Self.maxSnapshots else {
             throw .failed("the limit of \(Self.maxSnapshots) snapshots is reached: revert to one of them first")
         }
-        let snapshot: Snapshot = Snapshot(
+        let snapshot: DevelopmentSnapshot = DevelopmentSnapshot(
             id: lastSnapshot + 1, store: try node.read { (chain) throws(StorageError) in try chain.store.snapshot() },
             pool: try await node.pooled(), settings: settings, time: Self.now, head: head.id, ancestor: head.id)
         snapshots.append(snapshot)
@@ -30,7 +44,7 @@ extension DevelopmentChain {
         await lock()
         defer { unlock() }
         guard let index = snapshots.firstIndex(where: { $0.id == id }) else { return false }
-        let snapshot: Snapshot = snapshots[index]
+        let snapshot: DevelopmentSnapshot = snapshots[index]
         snapshots.removeSubrange(index...)
         try await node.clearPool()
         try await rewind(to: snapshot.ancestor, by: .restore(snapshot.store))
@@ -53,16 +67,28 @@ extension DevelopmentChain {
         try await automine()
     }
 
+    /// Removes the newest blocks with their transactions. The next block differs from the one that it replaces.
+    func rollBack(_ depth: UInt64) async throws(RPCError) {
+        await lock()
+        defer { unlock() }
+        let old: ChainHead = head
+        guard depth <= old.number else { throw .failed("the depth \(depth) exceeds the chain's height, \(old.number)") }
+        guard depth > 0 else { return }
+        let ancestor: BlockID = try node.block(old.number - depth)
+        try await rewind(to: ancestor, by: .rewind(ancestor.hash))
+        settings.randomness = settings.randomness ?? old.hash
+    }
+
     /// Resets the chain to the genesis block. Snapshots, impersonated accounts and the settings of blocks are cleared.
     func restart() async throws(RPCError) {
         await lock()
         defer { unlock() }
-        (snapshots, impersonated, impersonatesAll) = ([], [], false)
+        (snapshots, impersonation) = ([], Impersonation())
         try await node.clearPool()
-        let genesis: Hash32 = try node.read { (chain) throws(StorageError) in try chain.canonicalHeader(0).hash }
-        try await rewind(to: BlockID(number: 0, hash: genesis), by: .restart)
+        try await rewind(to: try node.block(0), by: .restart)
         settings = BlockSettings(after: head, coinbase: defaultCoinbase, startsAtHead: startsAtHead, now: Self.now)
-        instanceID = Self.newInstanceID()
+        settings.minGasPrice = defaultMinGasPrice
+        instanceID = .newInstanceID()
         try await updatePool()
     }
 

@@ -25,21 +25,6 @@ package actor DevelopmentChain: DevelopmentControl {
         package init(isInstant: Bool, interval: Duration?) { (self.isInstant, self.interval) = (isInstant, interval) }
     }
 
-    struct Snapshot {
-        let id: UInt64
-        let store: any KeyValueReader
-        let pool: [PoolEntry]
-        let settings: BlockSettings
-        /// The system time at which it was taken.
-        let time: Int64
-        let head: BlockID
-        /// A block in both the snapshot and the chain: the snapshot's head, unless the chain was rewound below it.
-        var ancestor: BlockID
-    }
-
-    /// An account that counts as impersonated in the current task, for `eth_sendUnsignedTransaction`.
-    @TaskLocal static var unsignedSender: Address?
-
     package nonisolated let rewinds: RewindLog = RewindLog()
     let node: DevelopmentNode
     let config: ChainConfig
@@ -48,15 +33,16 @@ package actor DevelopmentChain: DevelopmentControl {
     /// Whether the clock starts at the head's timestamp even if that is in the past.
     let startsAtHead: Bool
     /// Identifies this run of the chain until the next reset, so that tools can discard their caches.
-    var instanceID: Hash32 = newInstanceID()
+    var instanceID: Hash32 = .newInstanceID()
     var head: ChainHead
     var settings: BlockSettings
+    /// The minimum gas price after a reset.
+    private(set) var defaultMinGasPrice: UInt256 = .zero
     var mining: Mining = Mining(isInstant: false, interval: nil)
     var ticking: Task<Void, Never>?
-    var snapshots: [Snapshot] = []
+    var snapshots: [DevelopmentSnapshot] = []
     var lastSnapshot: UInt64 = 0
-    var impersonated: Set<Address> = []
-    var impersonatesAll: Bool = false
+    var impersonation: Impersonation = Impersonation()
     /// The limits that the pool was last given.
     private var poolLimits: ChosenLimits = ChosenLimits()
     // An actor is reentrant, so operations that await the node need this lock.
@@ -83,8 +69,6 @@ package actor DevelopmentChain: DevelopmentControl {
 
     /// The system time in seconds since the Unix epoch.
     static var now: Int64 { NodeClock.systemTime() / 1_000_000_000 }
-
-    static func newInstanceID() -> Hash32 { Hash32((0..<32).map { _ in UInt8.random(in: 0...255) }) ?? .zero }
 
     func lock() async {
         if isBusy { await withCheckedContinuation { waiting.append($0) } }
@@ -123,6 +107,11 @@ package actor DevelopmentChain: DevelopmentControl {
     package var time: UInt64 { settings.clock.time(now: Self.now) }
     package var isAutomining: Bool { mining.isInstant }
     package var minGasPrice: UInt256 { settings.minGasPrice }
+
+    package func setDefaultMinGasPrice(_ price: UInt256) {
+        defaultMinGasPrice = price
+        settings.minGasPrice = price
+    }
 
     package func pendingBlock() async throws(RPCError) -> PendingBlock {
         await lock()
@@ -179,16 +168,7 @@ package actor DevelopmentChain: DevelopmentControl {
         return try await node.remove(where: isDropped)
     }
 
-    /// Whether transactions are executed in the name of an account without its signature.
-    func isImpersonated(_ address: Address) -> Bool {
-        impersonatesAll || impersonated.contains(address) || address == Self.unsignedSender
-    }
-
-    func impersonate(_ address: Address, _ flag: Bool) {
-        if flag { impersonated.insert(address) } else { impersonated.remove(address) }
-    }
-
-    func impersonateAll(_ flag: Bool) { impersonatesAll = flag }
+    func impersonate(_ change: @Sendable (inout Impersonation) -> Void) { change(&impersonation) }
 
     // MARK: State
 
@@ -213,4 +193,8 @@ package actor DevelopmentChain: DevelopmentControl {
 
 extension RPCContext {
     var developmentChain: DevelopmentChain? { node.development as? DevelopmentChain }
+}
+
+extension Hash32 {
+    static func newInstanceID() -> Hash32 { Hash32((0..<32).map { _ in UInt8.random(in: 0...255) }) ?? .zero }
 }

@@ -104,6 +104,11 @@ struct DevelopmentNode: Sendable {
         do throws(StorageError) { return try body(store) } catch { throw .internalError("\(error)") }
     }
 
+    func block(_ number: UInt64) throws(RPCError) -> BlockID {
+        try read { (store) throws(StorageError) in BlockID(number: number, hash: try store.canonicalHeader(number).hash)
+        }
+    }
+
     /// The canonical blocks after `ancestor` that have logs, by ascending number.
     ///
     /// If they exceed `RewindLog.maxBytes`, only the oldest are returned.

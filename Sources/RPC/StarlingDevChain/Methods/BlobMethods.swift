@@ -1,4 +1,4 @@
-import Chain
+package import Chain
 import Gossip
 import KeyValue
 package import Primitives
@@ -15,13 +15,15 @@ extension RPCMethod {
             let hash = try arguments.hash(0)
             // The head's transactions may not have left the pool yet.
             do throws(RPCError) {
-                if let blob = try await context.blobs(in: .latest, matching: [hash]).blobs.first { return .data(blob) }
+                if let blob = try await context.blobs(in: .latest, matching: [hash]).blobs.first {
+                    return .data(blob.blob)
+                }
             } catch {
                 if error.isInternal { throw error }
             }
             for pooled in await context.node.minedWithSidecars() where pooled.transaction.blobHashes.contains(hash) {
                 guard let mined = try await context.minedTransaction(pooled.hash) else { continue }
-                return .optional(try await context.blobs(of: [mined], matching: [hash]).first) { .data($0) }
+                return .optional(try await context.blobs(of: [mined], matching: [hash]).first) { .data($0.blob) }
             }
             return .null
         },
@@ -32,7 +34,7 @@ extension RPCMethod {
             guard let mined = try await context.minedTransaction(try arguments.hash(0)), mined.type == .blob else {
                 return .null
             }
-            return .array(try await context.blobs(of: [mined], matching: []).map { .data($0) })
+            return .array(try await context.blobs(of: [mined], matching: []).map { .data($0.blob) })
         },
         RPCMethod("anvil_getGenesisTime", [], "Returns the timestamp of the genesis block, as a number.") {
             (context, _) async throws(RPCError) in
@@ -48,14 +50,14 @@ extension RPCContext {
 
     /// Returns a block's blobs with these versioned hashes, or all of them if `hashes` is empty.
     package func blobs(in selector: BlockSelector, matching hashes: Set<Hash32>) async throws(RPCError) -> (
-        blobs: [ArraySlice<UInt8>], isFinal: Bool
+        blobs: [ProvenBlob], block: Block, isFinal: Bool
     ) {
         let (block, isFinal): (Block, Bool) = try await read { (chain) throws(RPCError) in
             guard let block = try chain.block(selector) else { throw .failed("Block not found") }
             let finalized = try chain.load { () throws(StorageError) in try chain.store.newest(.finalized) }
             return (block, try chain.id(.number(block.number)) == block.id && block.number <= finalized?.number ?? 0)
         }
-        return (try await blobs(of: block.transactions, matching: hashes), isFinal)
+        return (try await blobs(of: block.transactions, matching: hashes), block, isFinal)
     }
 
     fileprivate func minedTransaction(_ hash: Hash32) async throws(RPCError) -> Transaction? {
@@ -64,17 +66,19 @@ extension RPCContext {
 
     /// - Throws: if a blob is missing, because a shorter list would look like a complete one.
     fileprivate func blobs(of transactions: [Transaction], matching hashes: Set<Hash32>) async throws(RPCError)
-        -> [ArraySlice<UInt8>]
+        -> [ProvenBlob]
     {
         // Read the pool first: a block is stored just before its transactions move from the pool to
         // `minedWithSidecars`, so the other order could miss them.
         let wanted = transactions.flatMap(\.blobHashes).filter { hashes.isEmpty || hashes.contains($0) }
-        var found: [Hash32: ArraySlice<UInt8>] = [:]
+        var found: [Hash32: ProvenBlob] = [:]
         for version: UInt8 in [0, 1] {
-            found.merge(await node.pooledBlobs(Set(wanted), version: version).mapValues(\.blob)) { $1 }
+            found.merge(await node.pooledBlobs(Set(wanted), version: version)) { $1 }
         }
         for pooled in await node.minedWithSidecars() {
-            found.merge(zip(pooled.transaction.blobHashes, pooled.sidecar?.blobs ?? [])) { $1 }
+            for (index, hash) in pooled.transaction.blobHashes.enumerated() {
+                found[hash] = pooled.sidecar?.provenBlob(index) ?? found[hash]
+            }
         }
         if let missing = wanted.first(where: { found[$0] == nil }) {
             throw .failed(

@@ -5,7 +5,7 @@ package import StarlingJSONRPC
 // return an error that names the method.
 extension RPCMethod {
     package static let development: [RPCMethod] = Array(
-        [time, mining, nextBlock, pool, history, state, metadata].joined())
+        [time, mining, nextBlock, pool, history, reorganization, state, metadata].joined())
 
     /// The namespaces of these methods.
     package static let developmentNamespaces = Set(development.map { String($0.namespace) }).sorted()

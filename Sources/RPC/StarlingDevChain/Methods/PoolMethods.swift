@@ -10,21 +10,24 @@ extension RPCMethod {
                 "hardhat_impersonateAccount", "anvil_impersonateAccount", parameters: ["address"],
                 "Lets `eth_sendTransaction` send from an account or contract without its key."
             ) { (chain, arguments, _) async throws(RPCError) in
-                await chain.impersonate(try arguments.address(0), true)
+                let address: Address = try arguments.address(0)
+                await chain.impersonate { $0.set(address, true) }
                 return true
             },
             named(
                 "hardhat_stopImpersonatingAccount", "anvil_stopImpersonatingAccount", parameters: ["address"],
                 "Ends `hardhat_impersonateAccount`."
             ) { (chain, arguments, _) async throws(RPCError) in
-                await chain.impersonate(try arguments.address(0), false)
+                let address: Address = try arguments.address(0)
+                await chain.impersonate { $0.set(address, false) }
                 return true
             },
             named(
                 "hardhat_autoImpersonateAccount", "anvil_autoImpersonateAccount", parameters: ["flag"],
                 "Enables or disables impersonation for all accounts."
             ) { (chain, arguments, _) async throws(RPCError) in
-                await chain.impersonateAll(try arguments.flag(0))
+                let flag: Bool = try arguments.flag(0)
+                await chain.impersonate { $0.includesAll = flag }
                 return true
             },
             named(
@@ -60,7 +63,7 @@ extension RPCMethod {
             let sender: Address = try arguments.value(0) { (value) throws(ArgumentError) in
                 try ObjectReader(value, "a transaction object").address("from")
             }
-            return try await DevelopmentChain.$unsignedSender.withValue(sender) {
+            return try await Impersonation.$unsignedSender.withValue(sender) {
                 () async -> Result<[UInt8], RPCError> in
                 do throws(RPCError) { return .success(try await send.call([transaction], context)) } catch {
                     return .failure(error)

@@ -26,7 +26,7 @@ package struct CallRequest: Sendable {
     /// The original JSON object, from which `validated(at:)` reads the fields that calls ignore.
     let source: JSON
 
-    init(_ json: JSON) throws(ArgumentError) {
+    package init(_ json: JSON) throws(ArgumentError) {
         let object = try ObjectReader(json, "a transaction object")
         source = json
         from = try object.optionalAddress("from")

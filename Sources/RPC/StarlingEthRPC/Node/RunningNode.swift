@@ -224,6 +224,12 @@ extension RunningNode: NodeAccess {
         do throws(NodeServiceError) { return try await service.requestSigning() } catch { throw .failed("\(error)") }
     }
 
+    package func dropOnReorganization(_ hashes: [Hash32]) async throws(RPCError) {
+        do throws(NodeServiceError) {
+            try await service.send(ChainCommand.dropOnReorganization(hashes), to: EthNode.name)
+        } catch { throw .failed("\(error)") }
+    }
+
     package func addPeer(_ node: NodeReference) async throws(RPCError) {
         do throws(NodeServiceError) { try await service.addPeer(node) } catch { throw .failed("\(error)") }
     }

@@ -100,6 +100,9 @@ package protocol NodeAccess: Sendable {
 
     /// Asks a waiting validator to sign again (admin_resumeSigning).
     func resumeSigning() async throws(RPCError) -> SigningStatus
+
+    /// Sets the mined transactions that don't return to the pool if their blocks leave the chain.
+    func dropOnReorganization(_ hashes: [Hash32]) async throws(RPCError)
 }
 
 // Default implementations for test nodes, which have a small pool, no peers and no bad blocks.

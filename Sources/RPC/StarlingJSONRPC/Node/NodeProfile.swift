@@ -38,6 +38,8 @@ package struct NodeProfile: Sendable {
     package var isAlone: Bool = false
     /// Whether the node serves the blobs of recent blocks.
     package var servesBlobs: Bool = false
+    /// The slot time of a cluster's simulated beacon chain; nil if the node knows of no slots.
+    package var slotSeconds: UInt64?
     /// The database directory; nil if the chain is in memory.
     package var databaseFolder: String?
     /// Nil if the chain is in memory.

@@ -74,6 +74,15 @@ extension RPCMethod {
             "Lets a waiting validator sign, unless a peer has later blocks. Returns the `outcome` and the known heights.",
             changesNode: true
         ) { (context, _) async throws(RPCError) in try await context.node.resumeSigning().json },
+        RPCMethod(
+            "admin_dropOnReorg", ["hashes"],
+            "Sets the mined transactions that are dropped if a reorganization removes them, for `cluster reorg --drop`.",
+            changesNode: true
+        ) { (context, arguments) async throws(RPCError) in
+            let hashes = try arguments.value(0) { (value) throws(ArgumentError) in try value.hashes() }
+            try await context.node.dropOnReorganization(hashes)
+            return true
+        },
         RPCMethod("admin_datadir", [], "Returns the data directory, or null if the chain is in memory.") {
             (context, _) async throws(RPCError) in
             .optional(context.node.profile.databaseFolder) { folder in

@@ -24,6 +24,7 @@ extension RPCMethod {
             "Returns a node summary: name, network, head, peer count, pool size, sync state and uptime in seconds. "
                 + "`period` is the block time in seconds, 0 if blocks are produced on demand, or null. "
                 + "`emptyBlockPeriod` is the longer block time of an idle chain, or null. "
+                + "`slotTime` is the slot time of a proof-of-stake cluster, or null. "
                 + "`problems` lists the reasons why `GET /health` fails. `unknownFork` is a fork that "
                 + "other nodes announce but this node's configuration lacks, or null. `reach` reports "
                 + "inbound reachability (docs/guides/nat.md), and is null on loopback or behind a proxy."
@@ -45,6 +46,7 @@ extension RPCMethod {
                     .quantity($0)
                 },
                 "emptyBlockPeriod": .optional(chain.stallFacts.emptyBlockPeriod) { .quantity($0) },
+                "slotTime": .optional(profile.slotSeconds) { .quantity($0) },
                 "uptime": .double((context.now() - node.status.startedAt).inSeconds),
                 "unknownFork": .optional(chain.unknownFork) { .unknownFork($0) },
                 "reach": .optional(node.reach) { .reach($0) },

@@ -79,6 +79,7 @@ extension NodeInput {
         case 66: try .kernel(.changeBans(.lift(required(BanTarget(fields.take(String.self))))))
         case 80: try .command(fields.take(), ChainCommand.awaitReady(after: fields.take(), ReplyTo { _ in }))
         case 48: try .command(fields.take(), ChainCommand.allowSenders(fields.take()))
+        case 81: try .command(fields.take(), ChainCommand.dropOnReorganization(fields.take()))
         case 49: try .command(fields.take(), ChainCommand.resumeSigning(ReplyTo { _ in }))
         default: throw MalformedField()
         }
@@ -136,6 +137,7 @@ extension ChainCommand {
         case .follow(let hash, let blocks, _): out.byte(14).put(name).byte(3).put(hash).put(blocks)
         case .allowSenders(let senders): out.byte(48).put(name).put(senders)
         case .awaitReady(let count, _): out.byte(80).put(name).put(count)
+        case .dropOnReorganization(let hashes): out.byte(81).put(name).put(hashes)
         case .resumeSigning: out.byte(49).put(name)
         case .historyStored: out.byte(38).put(name)
         case .development: throw UnrecordableCommand(type: DevelopmentCommand.self, recipient: name)

@@ -20,7 +20,8 @@ extension NodeInput {
             case .submit(let submission):
                 "submit " + submission.transactions.map(\.hash.description).joined(separator: " ")
             case .call(let call): "call \(call.method)"
-            case .request, .follow, .development, .historyStored, .allowSenders, .awaitReady, .resumeSigning, nil:
+            case .request, .follow, .development, .historyStored, .allowSenders, .awaitReady, .resumeSigning,
+                .dropOnReorganization, nil:
                 "command to \(name)"
             }
         case .start, .accepted, .dialFailed, .dialPostponed, .congested, .resolved, .textsResolved, .addPeer,

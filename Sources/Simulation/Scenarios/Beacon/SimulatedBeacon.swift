@@ -39,12 +39,15 @@ final class SimulatedBeacon {
         engines[node] = SimulatedEngine()
     }
 
+    func orphan(_ block: BlockID) throws(Misstatement) { try chain.orphan(block, now: simulation.unixTime) }
+
     /// Runs the simulation and the beacon chain.
     func run(until end: Instant, faults: [Disruption]) {
         while simulation.now < end {
             step(faults)
             let isBusy = engines.indices.contains { engines[$0].call != nil && isOnline($0) }
-            let next = min(end, isBusy ? simulation.now + Self.pollInterval : chain.deadline)
+            let next = min(
+                end, isBusy ? simulation.now + Self.pollInterval : chain.deadline + simulation.clockOffset * -1)
             simulation.run(for: next - simulation.now)
         }
     }
@@ -54,7 +57,7 @@ final class SimulatedBeacon {
     }
 
     private func step(_ faults: [Disruption]) {
-        let now = simulation.now
+        let now = simulation.unixTime
         let nodes = names.enumerated().map { index, name in
             BeaconNetwork.Node(
                 name: name, index: index, validator: index < validators.count ? validators[index] : nil,
@@ -72,7 +75,7 @@ final class SimulatedBeacon {
         }
         for event in chain.takeEvents() {
             switch event {
-            case .proposed(_, _, let block, _): blocks.begin(block.hash, now: now)
+            case .proposed(_, _, let block, _): blocks.begin(block.hash, now: simulation.now)
             case .rejected: firstRejection = firstRejection ?? event
             case .missed, .failed, .finalityStalled, .finalityResumed: break
             }

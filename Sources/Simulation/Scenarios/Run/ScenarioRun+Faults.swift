@@ -89,7 +89,7 @@ extension ScenarioRun {
             for (index, disk) in disks.enumerated() { disk.faults = play.writes(of: index) }
             if !scenario.steps.isEmpty { disturbances = play.record.disturbances(recovery: Scenario.recovery) }
             try enforce(disruptions, startingAll: restartsAll)
-        case .order(let order): crew.perform(order)
+        case .order(let order): crew.perform(order, beacon)
         case .endLoad: users?.endLoad(at: elapsed)
         }
     }

@@ -94,6 +94,7 @@ extension ScenarioRun {
             for height in survey.heads(upTo: survey.readings[node.index]?.height ?? 0) {
                 survey.readings[node.index]?.hashes[height] = try? ChainStore(node.store).canonicalHash(height)
             }
+            for question in play.questions { survey.readings[node.index]?.answers[question] = node.answer(question) }
         }
         return survey
     }

@@ -142,7 +142,7 @@ public final class ScenarioRun {
             planned.append((scenario.isNewcomer(index) ? scenario.newcomers?.at ?? start : start, .start(index)))
         }
         for second in stride(from: 1, through: scenario.seconds.rounded(.down), by: 1) {
-            planned.append((scenario.pollTime(in: second), .sample))
+            planned.append((play.pollTime(in: second), .sample))
         }
         if let load = scenario.load { planned += [(load.from, .transaction), (load.from, .tick)] }
         for case .schedule(let cue, let at) in play.takeActions() { planned.append((at, .cue(cue))) }

@@ -97,7 +97,7 @@ final class SimulatedCrew {
         var rule = SigningRule(key: address, isFinalAtOnce: rules.isFinalAtOnce, head: head)
         rule.isRestored = isRestored
         let copies = record.signed.withLock { $0.map { [SignedHeight.Copy($0, .writable)] } ?? [] }
-        try rule.record(from: SigningRecord.read(from: store), copies, unixTime: simulation.now.unixSeconds)
+        try rule.record(from: SigningRecord.read(from: store), copies, unixTime: simulation.unixTime.unixSeconds)
             .write(to: store, and: record)
     }
 
@@ -172,12 +172,12 @@ final class SimulatedCrew {
     /// Returns the results of the orders that have been completed since the last call.
     func takeResults() -> [(order: Int, refusal: String?)] { results.list.withLock { exchange(&$0, with: []) } }
 
-    func perform(_ order: Order) {
+    func perform(_ order: Order, _ beacon: SimulatedBeacon?) {
         guard let node = simulation.nodes.dropFirst(order.node).first else {
             return results.add(order.id, Order.unanswered)
         }
         do {
-            if try perform(order.operation, at: node, reply: { [results] in results.add(order.id, $0) }) {
+            if try perform(order.operation, at: node, beacon, reply: { [results] in results.add(order.id, $0) }) {
                 results.add(order.id, nil)
             }
         } catch {
@@ -187,7 +187,8 @@ final class SimulatedCrew {
 
     /// Returns whether the operation is complete. Otherwise the node calls `reply`, with nil or its refusal.
     private func perform(
-        _ operation: Order.Operation, at node: SimulatedNode, reply: @escaping @Sendable (String?) -> Void
+        _ operation: Order.Operation, at node: SimulatedNode, _ beacon: SimulatedBeacon?,
+        reply: @escaping @Sendable (String?) -> Void
     )
         throws -> Bool
     {
@@ -198,6 +199,10 @@ final class SimulatedCrew {
         case .misbehave:
             let validator = network.validatorKeys[node.index].map { FaultyValidator(key: $0, seed: simulation.seed) }
             simulation.setBehaviour(validator ?? KeylessRelay(seed: simulation.seed), of: node)
+        case .orphan(let block): try beacon?.orphan(block)
+        case .advanceClocks(let seconds):
+            try ChainControl.checkOffset(UInt64(simulation.clockOffset.inSeconds) + seconds)
+            try simulation.advanceClocks(by: .seconds(seconds))
         case _ where !node.isRunning || node.isPaused: throw Misstatement(Order.unanswered)
         case .resumeSigning: simulation.handle(.chain(.resumeSigning(ReplyTo { _ in })), at: node)
         case .setPeer(let peer, true): simulation.handle(.addPeer(.contact(network.contact(peer))), at: node)
@@ -212,11 +217,18 @@ final class SimulatedCrew {
             let change: BanChange = bans ? .ban(target, nil) : .lift(target)
             if let obstacle = change.obstacle(in: node.core) { throw Misstatement(obstacle) }
             simulation.handle(.kernel(.changeBans(change)), at: node)
-        case .vote(let method, let subject, let adds):
-            let receiver = ReplyTo<Result<ConsensusValue, ConsensusCallError>> { result in
-                if case .failure(let error) = result { reply("\(error)") } else { reply(nil) }
+        case .dropOnReorganization(let hashes):
+            journals[node.index]?.removeAll { hashes.contains($0.hash) }
+            simulation.handle(.chain(.dropOnReorganization(hashes)), at: node)
+        case .signTwins(let block):
+            let keys = network.validatorKeys.compactMap {
+                $0.map { ConsensusValue.string("0x" + Hex.encode($0.bytes)) }
             }
-            simulation.handle(.chain(.call(ConsensusCall(method, [.data(subject), .bool(adds)], receiver))), at: node)
+            let number = ConsensusValue.string("0x" + String(block.number, radix: 16))
+            call("clique_reorganize", [number, .data(block.hash), .list(keys)], at: node, reply: reply)
+            return false
+        case .vote(let method, let subject, let adds):
+            call(method, [.data(subject), .bool(adds)], at: node, reply: reply)
             return false
         case .submit(let transaction):
             let receiver = Submission.Receiver { result in
@@ -231,6 +243,16 @@ final class SimulatedCrew {
             return false
         }
         return true
+    }
+
+    private func call(
+        _ method: String, _ arguments: [ConsensusValue], at node: SimulatedNode,
+        reply: @escaping @Sendable (String?) -> Void
+    ) {
+        let receiver = ReplyTo<Result<ConsensusValue, ConsensusCallError>> { result in
+            if case .failure(let error) = result { reply("\(error)") } else { reply(nil) }
+        }
+        simulation.handle(.chain(.call(ConsensusCall(method, arguments, receiver))), at: node)
     }
 
     private func restore(_ node: SimulatedNode, from source: Step.Restoration) throws {

@@ -113,7 +113,7 @@ struct Users {
     private mutating func collect(from index: Int, in simulation: Simulation, at now: Double) {
         takeReplies(of: index, at: now)
         let baseFee: UInt256? = available(index, in: simulation).map { $0.chain.transactionPool.head.baseFee ?? .zero }
-        workload.set(baseFee.map { Workload.Market(baseFee: $0, unixTime: simulation.now.unixSeconds) }, at: index)
+        workload.set(baseFee.map { Workload.Market(baseFee: $0, unixTime: simulation.unixTime.unixSeconds) }, at: index)
     }
 
     private mutating func takeReplies(of index: Int, at now: Double) {

@@ -1,5 +1,6 @@
-import Chain
+package import Chain
 import EthNode
+package import Faults
 import Primitives
 package import SansIO
 
@@ -115,6 +116,26 @@ package struct BeaconChain<Body: Sendable>: Sendable {
         case (.verify, _): miss(index, "which couldn't import its block")
         case (.deliver, _): break
         case (.readHead, _), (.fetch, _): reset(index, .failed(node: call.node, "\(operation): unexpected response"))
+        }
+    }
+
+    /// Abandons a block and its descendants, as if all validators had attested to its parent instead.
+    package mutating func orphan(_ id: BlockID, now: Instant) throws(Misstatement) {
+        let heads = clients.compactMap(\.head)
+        guard let newest, var parent = tree[id.hash]?.payload.flatMap({ tree[$0.parent] }) else {
+            throw Misstatement("block \(id.number) is from before the cluster started; choose a smaller depth")
+        }
+        guard tree.isAncestor(newest.safe, of: parent) else {
+            throw Misstatement("block \(newest.safe.number) is safe (justified); choose a smaller depth")
+        }
+        self.now = now
+        parent.checkpoints = newest
+        parent.weight = (heads.map(\.weight).max() ?? 0) + 1
+        tree.add(parent)
+        for index in clients.indices {
+            clients[index].adopt(parent)
+            // A block that is being built on the old head is abandoned too.
+            (clients[index].session, clients[index].call) = (nil, nil)
         }
     }
 

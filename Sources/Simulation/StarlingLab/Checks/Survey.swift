@@ -6,6 +6,23 @@ import RLP
 
 /// The result of one poll of all nodes of a network, by node index.
 package struct Survey: Sendable {
+    /// Something that a running step wants to know from each node.
+    package enum Question: Hashable, Sendable {
+        case block(UInt64)
+        /// The nonce after the account's pooled transactions.
+        case nextNonce(of: Address)
+        case success(of: Hash32)
+    }
+
+    package enum Answer: Equatable, Sendable {
+        case block(Hash32, transactions: [Hash32])
+        case nonce(UInt64)
+        case success(Bool)
+
+        var hash: Hash32? { if case .block(let hash, _) = self { hash } else { nil } }
+        var transactions: [Hash32] { if case .block(_, let hashes) = self { hashes } else { [] } }
+    }
+
     package struct Reading: Sendable {
         package var height: UInt64
         /// The newest block that the consensus has declared final; nil if it declares none.
@@ -18,6 +35,8 @@ package struct Survey: Sendable {
         package var timestamp: UInt64 = 0
         /// The bytes that the node has sent; nil if it doesn't report them. A restart may reset them.
         package var bytesSent: UInt64?
+        /// A question has no answer if the node lacks the block or the receipt.
+        package var answers: [Question: Answer] = [:]
 
         // The details, which a driver reads only if `Scenario.needsDetails` is true. Nil means unknown.
 

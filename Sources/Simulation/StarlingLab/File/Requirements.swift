@@ -49,6 +49,11 @@ package struct Requirements {
         if scenario.separatesKeys == true, scenario.consensus.usesNodeKey, title != QBFT.title {
             return "\(title) signs with the node key; remove blocks.separate_keys"
         }
+        if let step = scenario.steps.first(where: \.reorganizes),
+            let refusal = ControlRun.reorganizationRefusal(by: title)
+        {
+            return "\(step.place): \(refusal)"
+        }
         guard Step.Ballot.method(of: title) == nil else { return nil }
         if let step = scenario.steps.first(where: \.misbehaves) {
             return "\(step.place): 'misbehave' forges messages of Clique and QBFT, and the consensus is \(title)"

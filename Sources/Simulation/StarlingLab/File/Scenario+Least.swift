@@ -1,13 +1,5 @@
 // The minimum duration of a run, in seconds, for each invariant check to be conclusive.
 extension Scenario {
-    /// The time of the poll in a whole second.
-    ///
-    /// For steps, its place in the second varies. Otherwise each poll might fall into the moment in which a new block
-    /// spreads, and a condition such as `lag == 0` would never be seen.
-    package func pollTime(in second: Double) -> Double {
-        steps.isEmpty ? second : min(seconds, second + second.truncatingRemainder(dividingBy: 5) / 10)
-    }
-
     /// The minimum number of due blocks for a meaningful share.
     private static let leastBlocks = 10.0
     /// The seconds for which a node must have been up before it is expected to receive new messages.

@@ -44,6 +44,8 @@ extension Scenario {
         if let roundTimeout {
             genesis.config.sections[QBFT.title]?.numbers["requesttimeoutseconds"] = UInt64(roundTimeout)
         }
-        if !steps.isEmpty { genesis.setAlloc(genesis.alloc + Submitter.allocations) }
+        if !steps.isEmpty {
+            genesis.setAlloc(genesis.alloc + Submitter.allocations(withFaucet: steps.contains(where: \.funds)))
+        }
     }
 }

@@ -7,7 +7,9 @@ struct StepReader {
     enum Verb: String, CaseIterable {
         case wait, finish, heal, start, restart, backup, restore, resume, vote, connect, disconnect, ban, unban, submit
         case endLoad = "end_load"
-        case misbehave
+        case misbehave, reorg
+        case advanceTime = "advance_time"
+        case fund
 
         var keys: [String] {
             switch self {
@@ -19,6 +21,9 @@ struct StepReader {
             case .vote: ["add", "remove", "by", "method"]
             case .connect, .disconnect, .ban, .unban: ["nodes", "peers"]
             case .submit: ["kind", "count", "nodes"]
+            case .reorg: ["depth", "drop"]
+            case .advanceTime: ["by"]
+            case .fund: ["address", "ether"]
             }
         }
     }
@@ -120,7 +125,25 @@ struct StepReader {
             guard scenario.load != nil else { throw field.error("needs a 'transactions' section") }
             return [.endLoad]
         case .misbehave: return [.misbehave(try nodes())]
+        case .reorg, .advanceTime, .fund: return [.control(try control(verb, field, members))]
         }
+    }
+
+    private func control(_ verb: Verb, _ field: ScenarioField, _ members: [String: ScenarioField])
+        throws(ScenarioError) -> ChainControl
+    {
+        guard let main = members[verb.keys[0]] else { throw field.error("needs '\(verb.keys[0])'") }
+        guard verb == .reorg else {
+            let ether = members["ether"]?.text ?? ChainControl.defaultEther
+            return try (verb == .fund ? field : main).checking { () throws(Misstatement) in
+                verb == .fund ? try .fund(main.text, ether: ether) : try .advanceTime(by: main.text)
+            }
+        }
+        let drops = try members.bool("drop")
+        guard !drops || scenario.load == nil else {
+            throw field.error("can't drop transactions beside a 'transactions' section, which checks that none is lost")
+        }
+        return .reorganize(depth: UInt64(try main.whole(ChainControl.depths)), drops: drops)
     }
 
     private func wait(_ field: ScenarioField, _ members: [String: ScenarioField]) throws(ScenarioError) -> Step.Kind {

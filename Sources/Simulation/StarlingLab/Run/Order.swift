@@ -19,6 +19,14 @@ package struct Order: Sendable {
         case submit(Transaction)
         /// Turns the node into a faulty validator, or into a malicious relay if it has no validator key.
         case misbehave
+        /// `admin_dropOnReorg`.
+        case dropOnReorganization([Hash32])
+        /// `clique_reorganize`, with the keys of all signers.
+        case signTwins(of: BlockID)
+        /// Makes the beacon chain abandon a block and its descendants. It concerns all nodes.
+        case orphan(BlockID)
+        /// Sets the clocks of all nodes and of the beacon chain forward.
+        case advanceClocks(seconds: UInt64)
     }
 
     /// The result of an order to a node that is stopped or silent.

@@ -49,9 +49,19 @@ package struct Play: Sendable {
     package var disruptions: [Disruption] { stage.director.disruptions }
     /// The nodes that a step has made misbehave. Surveys omit them.
     package var faulty: Set<Int> { stage.faulty }
+    /// What the next survey must answer.
+    package var questions: Set<Survey.Question> { sequence.questions }
     package func writes(of node: Int) -> DiskFaults { stage.director.writes(of: node) }
 
     package mutating func takeActions() -> [Action] { exchange(&stage.actions, with: []) }
+
+    /// The time of the poll in a whole second.
+    ///
+    /// For steps, its place in the second varies. Otherwise each poll might fall into the moment in which a new block
+    /// spreads, and a condition such as `lag == 0` would never be seen.
+    package func pollTime(in second: Double) -> Double {
+        min(record.seconds, second + (record.steps.isEmpty ? 0 : second.truncatingRemainder(dividingBy: 5) / 10))
+    }
 
     /// Begins or ends a fault.
     ///
@@ -86,7 +96,8 @@ package struct Play: Sendable {
         watch.update(record)
         // Without finality, restored validators may build a long branch, which is abandoned once they meet the others.
         stage.noteRejoined()
-        watch.judge.agreement.allowsDeepReorganizations = !stage.rejoining.isEmpty && stepsEndedAt == nil
+        watch.judge.agreement.allowsDeepReorganizations =
+            (!stage.rejoining.isEmpty || sequence.isReorganizing) && stepsEndedAt == nil
     }
 
     /// Whether the run may end now, if no transaction is still missing.

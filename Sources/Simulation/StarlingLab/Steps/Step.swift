@@ -23,6 +23,7 @@ package struct Step: Sendable {
         case submit(Submission)
         case endLoad
         case misbehave(Set<Int>)
+        case control(ChainControl)
     }
 
     /// What replaces a node's database.
@@ -64,5 +65,8 @@ package struct Step: Sendable {
     var ballot: Ballot? { if case .vote(let ballot) = kind { ballot } else { nil } }
     var submission: Submission? { if case .submit(let submission) = kind { submission } else { nil } }
     var options: MemberOptions? { if case .start(_, let options) = kind { options } else { nil } }
+    var control: ChainControl? { if case .control(let control) = kind { control } else { nil } }
+    var funds: Bool { if case .fund? = control { true } else { false } }
+    var reorganizes: Bool { if case .reorganize? = control { true } else { false } }
     var misbehaves: Bool { if case .misbehave = kind { true } else { false } }
 }

@@ -33,6 +33,7 @@ struct StepRun {
     /// For transactions, the senders' nonces after the current batch, and the height at which they were reached.
     private var nonces: [UInt64] = []
     private var minedAt: UInt64?
+    private(set) var control: ControlRun?
 
     init(_ step: Step, _ stage: Stage) {
         self.step = step
@@ -82,6 +83,7 @@ struct StepRun {
             stage.endLoad()
             return .done("")
         case .misbehave(let nodes): return misbehave(nodes, &stage)
+        case .control(let change): return apply(change, &stage)
         }
     }
 
@@ -236,6 +238,26 @@ struct StepRun {
     }
 
     // MARK: The chain
+
+    private mutating func apply(_ change: ChainControl, _ stage: inout Stage) -> Status {
+        let network = ControlRun.Network(
+            consensus: stage.scenario.consensus.title, genesis: stage.submitter.genesis, faucet: Submitter.faucet,
+            makesBlocks: true)
+        var run = control ?? ControlRun(change, network)
+        defer { control = run }
+        if !step.funds { stage.hadFault = true }
+        switch run.advance(stage.survey, at: stage.now) {
+        case .orders(let orders): return give(orders, &stage)
+        case .waiting(let subject): return .waiting(for: subject)
+        case .failed(let reason): return .failed(reason)
+        case .done(let result):
+            if case .reorganize(_, true) = change, let mined = stage.survey.readings[stage.scenario.gateways[0]]?.nonces
+            {
+                stage.submitter.rewind(to: mined)
+            }
+            return .done(result)
+        }
+    }
 
     private mutating func vote(_ ballot: Step.Ballot, _ stage: inout Stage) -> Status {
         guard let validators = stage.survey.validators else { return .waiting(for: "a node to report the validators") }

@@ -21,6 +21,9 @@ struct StepSequence {
 
     var isFinished: Bool { next == steps.count && running.isEmpty && !hasFailed }
 
+    var questions: Set<Survey.Question> { Set(running.flatMap { $0.run.control?.questions ?? [] }) }
+    var isReorganizing: Bool { running.contains(where: \.run.step.reorganizes) }
+
     /// Advances the running steps, and begins those that are due.
     ///
     /// - Parameter hasPlannedEvents: whether entries of `faults` are still to begin or end.

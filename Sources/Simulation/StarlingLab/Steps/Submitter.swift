@@ -26,10 +26,8 @@ package struct Submitter: Sendable {
     }
 
     package static let senders: [Address] = keys.map(\.publicKey.address)
-    static let allocations: [GenesisAllocation] = senders.map {
-        GenesisAllocation(
-            address: $0, account: GenesisAccount(balance: UInt256(1_000_000_000_000_000_000) &* 1_000_000))
-    }
+    /// Pays for `fund` steps.
+    static let faucet: PrivateKey = DevAccounts.key(107)
     private static let keys: [PrivateKey] = (100..<107).map(DevAccounts.key)
     /// Init code that calls `ecrecover` until its gas is used up.
     private static let busyCode: [UInt8] =
@@ -39,7 +37,7 @@ package struct Submitter: Sendable {
     /// `JUMPDEST PUSH1 0 JUMP`
     private static let endlessCode: [UInt8] = [0x5b, 0x60, 0x00, 0x56]
 
-    private let genesis: Genesis
+    let genesis: Genesis
     let driver: Driver
     private var random: NodeRandom
     /// The next nonce of each sender.
@@ -50,6 +48,16 @@ package struct Submitter: Sendable {
         self.driver = driver
         random = NodeRandom(seed: seed, stream: 0x7375_626d)
     }
+
+    static func allocations(withFaucet: Bool) -> [GenesisAllocation] {
+        (senders + (withFaucet ? [faucet.publicKey.address] : [])).map {
+            GenesisAllocation(
+                address: $0, account: GenesisAccount(balance: UInt256(1_000_000_000_000_000_000) &* 1_000_000))
+        }
+    }
+
+    /// Continues from the chain's nonces, after a reorganization has dropped transactions.
+    mutating func rewind(to mined: [UInt64]) { nonces = mined }
 
     /// Whether a chain with these nonces lacks a transaction that should be mined.
     func hasUnmined(_ mined: [UInt64]) -> Bool {

@@ -57,6 +57,8 @@ struct ConformanceNode: NodeAccess {
 
     func submit(_ transaction: PooledTransaction) async throws(RPCError) -> Hash32 { transaction.hash }
     func pooledTransaction(_ hash: Hash32) async -> Transaction? { nil }
+    func dropOnReorganization(_ hashes: [Hash32]) async throws(RPCError) { throw .failed("this node has no pool") }
+
     func pooledBlobs(_ hashes: Set<Hash32>, version: UInt8) async -> [Hash32: ProvenBlob] { [:] }
     func nextNonce(of address: Address) async -> UInt64? { nil }
     func pool(limit: Int) async -> PoolContent { PoolContent(pending: [], queued: []) }

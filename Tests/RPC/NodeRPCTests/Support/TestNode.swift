@@ -204,6 +204,8 @@ final class TestNode: NodeAccess {
     }
 
     func pooledTransaction(_ hash: Hash32) async -> Transaction? { look { $0.pool[hash]?.transaction } }
+    func dropOnReorganization(_ hashes: [Hash32]) async throws(RPCError) { throw .failed("this node has no pool") }
+
     func pooledBlobs(_ hashes: Set<Hash32>, version: UInt8) async -> [Hash32: ProvenBlob] {
         look { $0.pool.blobs(hashes, version: version) }
     }

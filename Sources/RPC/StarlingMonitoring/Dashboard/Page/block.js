@@ -79,7 +79,9 @@ export async function open({ connection, name, cluster }) {
   const item = await find(connection, name);
   if (!item) return { element: make("article", {}, make("h1", {}, "Block not found"), note(`The chain has no block ${name}.`)) };
   const height = Number(item.number);
-  const [receiptList] = await connection.batch([["eth_getBlockReceipts", item.hash]]);
+  const [receiptList, node, genesis] = await connection.batch([["eth_getBlockReceipts", item.hash], ["starling_status"], ["eth_getBlockByNumber", "0x0", false]]);
+  const slotTime = Number(given(node)?.slotTime);
+  const slot = slotTime && given(genesis) ? number((Number(item.timestamp) - Number(genesis.timestamp)) / slotTime) : null;
   const receipts = new Map((given(receiptList) ?? []).map((receipt) => [receipt.transactionHash, receipt]));
   const status = make("p");
   const propagation = height === 0 ? null : cluster ? clusterPropagation(cluster, item) : await nodePropagation(connection, item);
@@ -107,6 +109,7 @@ export async function open({ connection, name, cluster }) {
         ["Hash", make("span", { class: "hex" }, item.hash)],
         ["Parent", height > 0 ? blockHash(item.parentHash, true) : null],
         ["Proposer", proposer(producer, cluster, true)],
+        ["Slot", slot],
         ["Round", round(item)],
         ["Turn", isInTurn(item) === null ? null : isInTurn(item) ? "in turn" : "out of turn"],
         ["Timestamp", moment(Number(item.timestamp))],

@@ -1,8 +1,9 @@
 import CommandSupport
 
-extension ClusterCommand {
+/// The help of `cluster` that the argument parser doesn't generate.
+package enum ClusterHelp {
     /// The text of `cluster -h`, which fits a terminal of 80 columns and 24 lines.
-    package static let shortHelp: String = """
+    package static let short: String = """
         USAGE: \(Program.name) cluster [<options>] [-- <node options> ...]
                \(Program.name) cluster <subcommand>
 
@@ -20,6 +21,7 @@ extension ClusterCommand {
           status, info, logs            Show its nodes, accounts and logs.
           stop, start, pause, resume    Control single nodes.
           add, remove, restart          Change or upgrade the nodes.
+          reorg, advance-time, fund     Change the chain, as a test needs it.
           disrupt, assert, run          Inject faults, and check the outcome.
           join-info, export             Attach other clients, or deploy elsewhere.
 

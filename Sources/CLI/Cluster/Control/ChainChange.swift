@@ -1,0 +1,54 @@
+import Chain
+import EthCrypto
+import Faults
+import SansIO
+package import StarlingLab
+
+/// Applies a `ChainControl` to a running cluster, from another terminal.
+package struct ChainChange {
+    private let client: ControlClient
+
+    package init(_ client: ControlClient) { self.client = client }
+
+    /// Returns the result for the user, once every node that responds shows the effect.
+    ///
+    /// - Parameter waiting: receives what the change waits for.
+    package func apply(_ control: ChainControl, waiting: (String) -> Void) async throws -> String {
+        let first = try client.ask(ControlRequest(.status))
+        let network = ControlRun.Network(
+            consensus: first.consensus ?? "", genesis: try ClusterRecord.storedGenesis(in: first.folder),
+            faucet: DevAccounts.key(DevAccounts.count - 1), makesBlocks: first.blockTime != 0)
+        var run = ControlRun(control, network)
+        let surveyor = Surveyor(first, readsDetails: false)
+        let crew = ChainCrew(first.nodes.prefix(first.names.ownCount).map(\.client)) { [client] in try client.ask($0) }
+        let patience = 60 + 4 * Double(first.blockTime ?? 0)
+        let start = ContinuousClock.now
+        while true {
+            var status = try client.ask(ControlRequest(.status))
+            // The surveyor has no client for a node that is added meanwhile.
+            status.nodes.removeAll { node in !first.nodes.contains { $0.name == node.name } }
+            let survey = await surveyor.survey(status, asking: run.questions)
+            let second = (ContinuousClock.now - start).inSeconds
+            switch run.advance(survey, at: second) {
+            case .done(let result): return result
+            case .failed(let reason): throw Misstatement(reason)
+            case .orders(let orders): try await perform(orders, by: crew, names: first.nodes.map(\.name))
+            case .waiting(let subject):
+                guard second < patience else {
+                    throw Misstatement(
+                        "waited \(Int(patience)) s for \(subject); see '\(ProgramName.invoked) cluster status'")
+                }
+                if second >= 2 { waiting(subject) }
+                try await Task.sleep(for: .milliseconds(second < 0.2 ? 10 : 100))
+            }
+        }
+    }
+
+    private func perform(_ orders: [(node: Int, Order.Operation)], by crew: ChainCrew, names: [String]) async throws {
+        for (node, operation) in orders {
+            do { try await crew.perform(operation, at: node) } catch {
+                throw error is ClusterError ? error : Misstatement("\(names[node]): \(error)")
+            }
+        }
+    }
+}

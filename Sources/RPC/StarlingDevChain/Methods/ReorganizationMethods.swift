@@ -1,0 +1,82 @@
+import Chain
+import StarlingEthRPC
+import StarlingJSONRPC
+
+// anvil's methods that replace or remove the newest blocks.
+extension RPCMethod {
+    static let reorganization: [RPCMethod] = list(
+        named(
+            "anvil_rollback", parameters: ["depth?"],
+            "Removes the newest blocks, by default one, and their transactions."
+        ) { (chain, arguments, _) async throws(RPCError) in
+            try await chain.rollBack(try arguments.optionalCount(0) ?? 1)
+            return .null
+        },
+        named(
+            "anvil_reorg", parameters: ["depth", "transactions?"],
+            "Replaces the newest blocks with as many new ones. `transactions` lists pairs of a signed transaction or a "
+                + "request, and the index of its new block."
+        ) { (chain, arguments, context) async throws(RPCError) in
+            let reorganization: Reorganization = try Reorganization(arguments)
+            let wasAutomining: Bool = await chain.isAutomining
+            await chain.setMining { $0.isInstant = false }
+            var failure: RPCError?
+            do throws(RPCError) { try await reorganization.apply(to: chain, context) } catch { failure = error }
+            await chain.setMining { $0.isInstant = wasAutomining }
+            if let failure { throw failure }
+            return .null
+        })
+}
+
+/// The arguments of `anvil_reorg`, which anvil takes as two parameters or as one object.
+private struct Reorganization {
+    private enum Entry {
+        case signed(PooledTransaction)
+        case request(CallRequest)
+    }
+
+    private let depth: UInt64
+    /// By the index of their new block.
+    private var entries: [UInt64: [Entry]] = [:]
+
+    init(_ arguments: RPCArguments) throws(RPCError) {
+        let options: JSON? = arguments[0]?["depth"] == nil ? nil : arguments[0]
+        let depth: UInt64 = try arguments.value(0) { (value) throws(ArgumentError) in
+            try (value["depth"] ?? value).looseQuantity()
+        }
+        self.depth = depth
+        let pairs: JSON = options?["txBlockPairs"] ?? options?["tx_block_pairs"] ?? arguments[1] ?? .null
+        do throws(ArgumentError) {
+            guard pairs == .null || pairs.array != nil else { throw .wrongKind("a list of pairs") }
+            for pair in pairs.array ?? [] {
+                guard let parts = pair.array, parts.count == 2 else { throw .wrongKind("[transaction, block index]") }
+                let index: UInt64 = try parts[1].looseQuantity()
+                guard index < depth else { throw .wrongKind("a block index below \(depth)") }
+                entries[index, default: []].append(try Self.entry(parts[0]))
+            }
+        } catch {
+            throw .invalidArgument(options == nil ? 1 : 0, "\(error)")
+        }
+    }
+
+    private static func entry(_ value: JSON) throws(ArgumentError) -> Entry {
+        guard value.string != nil else { return .request(try CallRequest(value)) }
+        guard let signed = try? PooledTransaction(encoded: value.bytes()[...]) else {
+            throw .wrongKind("a signed transaction")
+        }
+        return .signed(signed)
+    }
+
+    func apply(to chain: DevelopmentChain, _ context: RPCContext) async throws(RPCError) {
+        try await chain.rollBack(depth)
+        for index in 0..<depth {
+            for entry in entries[index] ?? [] {
+                switch entry {
+                case .signed(let transaction): _ = try await chain.submit(transaction)
+                case .request(let request): _ = try await OutgoingTransaction(request, context).send()
+                }
+            }
+            try await chain.mine()
+        }
+    }
+}
