@@ -373,8 +373,8 @@ let cli = layer(
             "Cluster",
             """
             StarlingLibC Primitives SansIO EthCrypto Files NodeRecord Discovery PeerBook StarlingAdmission Faults \
-            NodeCore Chain EVM Execution Applications Consensus EthNode StarlingAssets Networks NodeNIO EthService \
-            NodeRPC StarlingQUIC Links StarlingLab NIOCore NIOHTTP1 NIOPosix
+            NodeCore Chain Storage EVM Execution Applications Consensus EthNode StarlingAssets Networks NodeNIO \
+            EthService NodeRPC StarlingQUIC Links StarlingLab NIOCore NIOHTTP1 NIOPosix
             """),
         module(
             "CommandSupport",

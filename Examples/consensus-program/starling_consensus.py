@@ -52,6 +52,7 @@ class Consensus:
     """One life of one node. Keep all state in the instance, and use no other clock than `now`, no other randomness than `random`."""
 
     sealing = "quorum"  # "author" for chains with the consensus program-solo.
+    fault_divisor = 3  # 5 for a protocol that needs 5f+1 validators.
 
     now: int  # Unix time in milliseconds.
     account: str | None  # None if this node is no validator. With program-dynamic, also check that it is in `validators`.
@@ -59,7 +60,9 @@ class Consensus:
     failed_index: int | None  # In `on_failed`, the transaction that `build` couldn't include.
     validators: list[str]  # Ascending.
     weights: dict[str, int]
-    quorum: int  # Two thirds of all weights, rounded up.
+    quorum: int  # By default two thirds of all weights, rounded up.
+    faulty: int  # The greatest faulty weight that the fault bound allows.
+    skipped: list[str]  # In `on_built`, the transactions that `skip` has left out.
     period: int  # The minimum time between the timestamps of blocks, in seconds.
     random: random.Random
     head: Block
@@ -123,14 +126,21 @@ class Consensus:
         empty: bool = True,
         *,
         transactions: list[str] | None = None,
+        skip: bool | None = None,
         vote: Vote | None = None,
     ) -> None:
-        """Builds a block without storing it: with `transactions` in that order, or else with the pool's best."""
-        self._ask("build", parent=parent, timestamp=timestamp, content=content, empty=empty, transactions=transactions, vote=vote)
+        """Builds a block without storing it: with `transactions` in that order (with `skip`, those that fit), or the pool's best."""
+        self._ask(
+            "build", parent=parent, timestamp=timestamp, content=content, empty=empty, transactions=transactions, skip=skip, vote=vote
+        )
 
-    def fetch(self, block: str) -> None:
-        """Downloads a committed block and its missing ancestors from peers."""
-        self._ask("fetch", block=block)
+    def fetch(self, block: str, author: str | None = None) -> None:
+        """Downloads a committed block and its missing ancestors from peers. `author` is the validator whose message has named it."""
+        self._ask("fetch", block=block, **{"from": author})
+
+    def cancel_fetch(self, block: str) -> None:
+        """Makes the pending fetch of a block fail."""
+        self._ask("cancel_fetch", block=block)
 
     def judge(self, block: str) -> None:
         """Checks whether a block lacks nothing but seals."""
@@ -184,7 +194,7 @@ class Consensus:
         self._ask("report", text=text)
 
     def has_quorum(self, accounts: Iterable[str]) -> bool:
-        """Whether these validators have two thirds of the weight."""
+        """Whether these validators have the weight of a quorum."""
         return sum(self.weights.get(account, 0) for account in set(accounts)) >= self.quorum
 
     def __init_subclass__(cls) -> None:
@@ -202,6 +212,8 @@ class Consensus:
             name = "program" if self.sealing == "quorum" else "program-solo"
             raise ValueError(f"{type(self).__name__} is for chains with the consensus {name}")
         self.account, self.period, self.epoch_length = event["account"], event["period"], event.get("epoch")
+        if self.fault_divisor != 3 or "faulty" in event:  # Earlier nodes know only a third.
+            self._ask("fault_bound", divisor=self.fault_divisor)
         self.random = random.Random(event["seed"])
         unused = [name for name in _ARGUMENTS if getattr(type(self), "on_" + name) is getattr(Consensus, "on_" + name)]
         self._ask("mute", events=[name for name in unused if name not in ("head", "validators")])
@@ -213,9 +225,12 @@ class Consensus:
             self._start(event)
         if name == "failed":
             self.failed_index = event.get("index")
+        if name == "built":
+            self.skipped = event.get("skipped", [])
         if "validators" in event:
             self.weights = {validator["account"]: validator["weight"] for validator in event["validators"]}
             self.validators, self.quorum = list(self.weights), event["quorum"]
+            self.faulty = event.get("faulty", (sum(self.weights.values()) - 1) // 3)
         if "head" in event:
             self.head, self.safe, self.final, self.syncing = (event[key] for key in ("head", "safe", "final", "syncing"))
         if name in _ARGUMENTS:

@@ -1,4 +1,5 @@
 package import ArgumentParser
+import Chain
 import CommandSupport
 package import Consensus
 import EthService
@@ -63,8 +64,20 @@ package struct ExternalConsensus: Sendable {
         var contender: Contender = Contender(plugin)
         guard let socket else { return contender }
         let program: LockstepPlugin = LockstepPlugin(path: socket)
-        (contender.driver, contender.isLost) = (program.driver, { program.isLost })
+        let bound: FaultBound = faultBound(of: plugin)
+        contender.faultBound = bound
+        contender.isLost = { program.isLost }
+        contender.driver = { genesis, key in
+            var genesis: Genesis = genesis
+            bound.write(to: &genesis, title: plugin.title)
+            return program.driver(genesis: genesis, key: key)
+        }
         return contender
+    }
+
+    /// Returns the fault bound that the external plugin declares, or else that of the consensus.
+    package func faultBound(of plugin: any ConsensusPlugin.Type) -> FaultBound {
+        socket.flatMap { LockstepPlugin(path: $0).faultBound(as: plugin) } ?? plugin.faultBound
     }
 }
 

@@ -23,7 +23,9 @@ package struct ConsensusChoice {
         keepsUnexecuted: Bool = false
     ) throws(SetupError) {
         for plugin in Program.plugins {
-            if let obstacle = plugin.obstacleOfWeights(in: network.genesis) {
+            if let obstacle = plugin.obstacleOfFaultBound(in: network.genesis)
+                ?? plugin.obstacleOfWeights(in: network.genesis)
+            {
                 throw SetupError("Starling can't follow the \(plugin.title) chain of \(network.name): \(obstacle)")
             }
             guard let consensus = plugin.init(genesis: network.genesis, key: key) else { continue }

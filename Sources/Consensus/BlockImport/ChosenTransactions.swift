@@ -3,28 +3,31 @@ import ConsensusPort
 import Execution
 import Primitives
 
-/// The transactions that an engine has chosen for a block (`BlockDraft.transactions`). None may be left out.
+/// The transactions that an engine has chosen for a block (`BlockDraft.transactions`).
 struct ChosenTransactions {
     private(set) var all: [RecoveredTransaction] = []
+    private let allowsSkipping: Bool
 
     /// Returns nil if the draft leaves the choice to the node.
     ///
     /// - Parameter known: transactions whose senders need no recovery.
     init?(_ draft: BlockDraft, at fork: Fork, known: [RecoveredTransaction]) throws(BuildError) {
         guard let chosen = draft.transactions else { return nil }
+        allowsSkipping = draft.allowsSkipping
         let senders = SenderRecovery(
             chosen, at: fork, known: Dictionary(known.map { ($0.transaction.hash, $0.sender) }) { first, _ in first })
         defer { senders.cancel() }
         for index in chosen.indices {
             do { all.append(try senders.transaction(at: index)) } catch {
+                if allowsSkipping { continue }
                 throw Self.failure(of: chosen[index], at: index, "\(error)")
             }
         }
     }
 
-    /// Throws for the first chosen transaction that the block doesn't include.
+    /// Throws for the first chosen transaction that the block doesn't include, unless the draft allows that.
     func check(included: [Transaction], skipped: [SkippedTransaction]) throws(BuildError) {
-        guard included.count < all.count else { return }
+        guard !allowsSkipping, included.count < all.count else { return }
         let index = included.indices.first { included[$0] != all[$0].transaction } ?? included.count
         let error = skipped.first { $0.transaction == all[index].transaction }?.error
         throw Self.failure(

@@ -84,12 +84,14 @@ public struct ConsensusVerdict: Sendable {
         package internal(set) var schedules = 0
         var systematic = 0
         var states = 0
+        var beyondBound: Int = 0
         var forgeries = 0
         var signatureChecks = 0
         var recoveries: [Duration] = []
 
         mutating func add(_ outcome: Trial.Outcome) {
             schedules += 1
+            beyondBound += outcome.isBeyondBound ? 1 : 0
             forgeries += outcome.forgeries
             signatureChecks = max(signatureChecks, outcome.signatureChecks)
             if let recovery = outcome.recovery { recoveries.append(recovery) }
@@ -176,25 +178,24 @@ public struct ConsensusVerdict: Sendable {
         _ text: String, with contender: Contender, isUnguarded: Bool = false
     ) throws(ScheduleError) -> (failure: Failure?, chart: String) {
         guard let schedule = Schedule(text) else { throw ScheduleError(description: "it isn't a schedule") }
-        if let why = schedule.faultModelViolation { throw ScheduleError(description: why) }
+        if let why = contender.faultModel.violation(by: schedule) { throw ScheduleError(description: why) }
         var runner = TrialRunner(contender)
-        guard runner.usesWeights || !schedule.isWeighted else {
-            throw ScheduleError(description: "this consensus has no weights")
-        }
-        runner.needsFinality = runner.run(Schedule()) { $0.blocks = 30 }.hasFinalBlocks
+        runner.needsFinality = runner.run(runner.model.base) { $0.blocks = 30 }.hasFinalBlocks
         let outcome = runner.run(schedule) { ($0.chartRows, $0.isUnguarded) = (1000, isUnguarded) }
         return (outcome.finding.map { Failure($0, schedule, chart: outcome.chart, number: 1) }, outcome.chart)
     }
 
-    /// Runs four validators without faults, which shows whether the consensus finalizes blocks.
+    /// Runs a few validators without faults, which shows whether the consensus finalizes blocks.
     ///
     /// - Returns: nil if that run fails.
     private mutating func begin(_ contender: Contender, until isOver: @escaping @Sendable () -> Bool) -> TrialRunner? {
         var runner = TrialRunner(contender)
-        let baseline = runner.run(Schedule()) { $0.blocks = 30 }
+        let baseline = runner.run(runner.model.base) { $0.blocks = 30 }
         (hasFinalBlocks, runner.needsFinality) = (baseline.hasFinalBlocks, baseline.hasFinalBlocks)
         if let finding = baseline.finding {
-            add(finding, in: Schedule(healing: finding.kind == .standstill ? 30_000 : 0), number: 0, runner)
+            var schedule = runner.model.base
+            schedule.healing = finding.kind == .standstill ? 30_000 : 0
+            add(finding, in: schedule, number: 0, runner)
         } else {
             measure(contender, [4], until: isOver)
         }

@@ -50,6 +50,17 @@ struct ExportTests {
         #expect(network.warnings.isEmpty == (quorum < signers))
     }
 
+    @Test(arguments: [(3, 1, 4), (5, 1, 5), (3, 5, 6)] as [(UInt64, UInt64, Int)])
+    func theBudgetFollowsTheFaultBoundAndTheWeights(divisor: UInt64, lastWeight: UInt64, quorum: Int) {
+        let plugin = ProgramConsensus<QuorumSealing>.self
+        let accounts = (0..<6).map { DevAccounts.address($0) }.sorted()
+        var genesis = Genesis.devnet()
+        plugin.configure(&genesis, producers: accounts, period: 1)
+        FaultBound(divisor: divisor).write(to: &genesis, title: plugin.title)
+        GenesisValidators.setWeights([accounts[5]: lastWeight], in: &genesis, title: plugin.title)
+        #expect(ExportedNetwork.quorum(of: plugin, in: genesis) == quorum)
+    }
+
     @Test func aValidatorKeepsItsSignedHeightOutsideItsDataDirectory() throws {
         func text(_ engine: ExportOptions.Engine) throws -> String {
             try Self.network(engine) { _, _ in }.files.values.joined()

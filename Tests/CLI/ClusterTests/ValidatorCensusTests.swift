@@ -30,6 +30,21 @@ struct ValidatorCensusTests {
         }
     }
 
+    @Test func aRemovalLeavesTheQuorumOfACustomConsensus() throws {
+        let nodes = (0..<6).map {
+            ControlReply.Node(name: "node\($0 + 1)", state: .up, rpc: "", height: 9, validator: "\($0)")
+        }
+        let census = ValidatorCensus(
+            status: ControlReply(folder: "", nodes: nodes, consensus: "fast"),
+            quorum: ValidatorQuorum(
+                ConsensusName(title: "fast"), validators: nodes.compactMap(\.validator), reported: 5))
+        try census.checkRemoval(of: ["node1"], skipsVote: true)
+        let error = #expect(throws: ClusterError.self) {
+            try census.checkRemoval(of: ["node1", "node2"], skipsVote: true)
+        }
+        #expect(error?.description.contains("5 of 6 validators, with 4 available") == true)
+    }
+
     @Test func theSummaryFollowsVotesRatherThanKeys() {
         let nodes = [NodeState.up, .stopped, .up, .removed].enumerated().map {
             ControlReply.Node(name: "node\($0 + 1)", state: $1, rpc: "", validator: "\($0)")

@@ -28,4 +28,12 @@ struct GenesisValidatorsTests {
     func periods(seconds: UInt64) throws {
         #expect((GenesisValidators(try genesis(period: seconds), title: External.title) != nil) == (seconds <= 86_400))
     }
+
+    @Test(arguments: [(3, nil), (5, "set config.external.faultDivisor to 3"), (0, "2 to 7")] as [(UInt64, String?)])
+    func aGenesisWithAnotherFaultBoundIsRefused(divisor: UInt64, reason: String?) throws {
+        var genesis = try genesis(period: 1)
+        genesis.config.sections[External.title]?.numbers["faultDivisor"] = divisor
+        let obstacle = External.obstacleOfFaultBound(in: genesis)
+        #expect(reason.map { obstacle?.hasSuffix($0) == true } ?? (obstacle == nil))
+    }
 }

@@ -180,4 +180,37 @@ struct SimulatedProgramTests {
         #expect(faults(simulation).count { $0.contains("no peer has sent the block") } == 4)
         #expect(!simulation.nodes.flatMap(\.events).contains { if case .offence = $0 { true } else { false } })
     }
+
+    @Test func aCancelledFetchFailsAtOnce() throws {
+        let program = try ExampleProgram(
+            methods: """
+                def on_started(self, *_):
+                    for author in self.validators: self.fetch("0x" + "ab" * 32, author)
+                    self.cancel_fetch("0x" + "ab" * 32)
+                def on_failed(self, request, block, error): raise Exception(error)
+                """)
+        defer { program.end() }
+        let simulation = try network([LockstepPlugin(path: program.path)])
+        simulation.run(for: .seconds(1))
+        #expect(faults(simulation).count { $0.contains("cancelled") } == 4)
+    }
+
+    @Test(arguments: [3, 5] as [UInt64])
+    func aPluginsFaultBoundMustBeThatOfTheGenesis(divisor: UInt64) throws {
+        let program = try ExampleProgram(
+            methods: """
+                fault_divisor = 5
+                def on_started(self, *_): self.timer("end", 1)
+                def on_timer(self, name): raise Exception(f"f {self.faulty}, quorum {self.quorum}")
+                """)
+        defer { program.end() }
+        let plugin = LockstepPlugin(path: program.path)
+        #expect(plugin.faultBound(as: ProgramConsensus<QuorumSealing>.self) == FaultBound(divisor: 5))
+        var genesis = Committee.genesis()
+        FaultBound(divisor: divisor).write(to: &genesis, title: QuorumSealing.title)
+        let simulation = try network([plugin], genesis: genesis)
+        simulation.run(for: .seconds(1))
+        let expected = divisor == 5 ? "f 0, quorum 4" : "set config.program.faultDivisor to 5"
+        #expect(faults(simulation).count { $0.contains(expected) } == 4)
+    }
 }

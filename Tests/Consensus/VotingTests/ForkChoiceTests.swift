@@ -52,6 +52,7 @@ private struct Obedient: ConsensusPlugin {
         case .forget:
             node.deadline = node.now + .milliseconds(100)
             node.run("nothing") { true }
+            chain.fetch(chain.head.hash)
         case .publish: node.publish([1], on: Topic("obedient"))
         }
     }
@@ -139,6 +140,6 @@ struct ForkChoiceTests {
         tell(0, .forget)
         tell(1, .publish)
         let hooks = network.failures(0).compactMap { $0.firstMatch(of: /has no method (\w+)/).map { String($0.1) } }
-        #expect(hooks == ["jobCompleted", "deadlineReached", "topicMessage"])
+        #expect(hooks.sorted() == ["blockFetched", "deadlineReached", "jobCompleted", "topicMessage"])
     }
 }

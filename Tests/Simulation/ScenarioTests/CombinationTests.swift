@@ -70,4 +70,14 @@ struct CombinationTests {
         }
         #expect(started.map { $0?.seed } == [1, 3, nil, 2, 4, nil])
     }
+
+    @Test func aNetworkHasEnoughValidatorsForItsFaultBound() throws {
+        let bound = FaultBound(divisor: 5)
+        var combination = try Combination(seed: 1, features: "qbft,crashes,partitions,restores", driver: .simulator)
+        combination.faultBound = bound
+        #expect(try combination.scenario().signers == 6)
+        for seed in UInt64(1)...10 {
+            #expect(try ChaosPlaybook(seed: seed, consensus: ["qbft"], bound: bound).scenario().signers >= 6)
+        }
+    }
 }

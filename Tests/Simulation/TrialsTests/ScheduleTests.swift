@@ -1,3 +1,4 @@
+import Consensus
 import SansIO
 import Testing
 
@@ -9,17 +10,22 @@ struct ScheduleTests {
         Wave(start: 1000 + 11 * $0, kind: $0 % 2 == 0 ? "vote" : "block", senders: .all)
     }
 
-    private static func generated(_ count: Int) -> [Schedule] {
-        var source = RandomSchedules(usesWeights: true, waves: waves, random: NodeRandom(seed: 3))
+    private static func generated(_ count: Int, _ model: FaultModel) -> [Schedule] {
+        var source = RandomSchedules(model: model, waves: waves, random: NodeRandom(seed: 3))
         return (0..<count).flatMap { _ in
             let fresh = source.fresh()
             return [fresh, source.variation(of: fresh, at: 1030), source.forgeries(in: fresh)]
-        } + SystematicSchedules(waves: waves, usesWeights: true).all
+        } + SystematicSchedules(waves: waves, model: model).all
     }
 
-    @Test func generatedSchedulesAreValidAndRoundTrip() {
-        for schedule in Self.generated(500) {
-            #expect(schedule.faultModelViolation == nil, "\(schedule)")
+    @Test(arguments: [2, 3, 5, 7] as [UInt64])
+    func generatedSchedulesAreValidAndRoundTrip(divisor: UInt64) {
+        let model = FaultModel(bound: FaultBound(divisor: divisor), usesWeights: true)
+        let schedules = Self.generated(divisor == 3 ? 500 : 50, model).map(model.restricting)
+        #expect(schedules.count { !$0.faulty.isEmpty } > schedules.count / 2)
+        #expect(schedules.contains(where: \.isByzantine) == (divisor > 2))
+        for schedule in schedules {
+            #expect(model.violation(by: schedule) == nil, "\(schedule)")
             #expect(Schedule("\(schedule)") == schedule)
         }
     }
@@ -53,6 +59,15 @@ struct ScheduleTests {
         "0", "9", "3 faulty=A", "4 faulty=A,B", "4 weighted faulty=C", "4 faulty=E", "4 faulty=A; wipe B 0-5",
     ])
     func schedulesOutsideTheFaultModelAreDetected(text: String) throws {
-        #expect(try #require(Schedule(text)).faultModelViolation != nil)
+        #expect(FaultModel(usesWeights: true).violation(by: try #require(Schedule(text))) != nil)
+    }
+
+    @Test(arguments: [
+        (5, "6 faulty=A twins", true), (5, "5 faulty=A", false), (5, "7 faulty=A,B", false),
+        (2, "5 faulty=A,B", true), (2, "4 faulty=A,B", false), (2, "5 faulty=A twins", false),
+    ])
+    func theBoundLimitsTheFaults(divisor: UInt64, text: String, isValid: Bool) throws {
+        let model = FaultModel(bound: FaultBound(divisor: divisor))
+        #expect((model.violation(by: try #require(Schedule(text))) == nil) == isValid)
     }
 }

@@ -108,8 +108,10 @@ struct ValidatorCensus {
         }
         guard !leaving.isEmpty else { return }
         if knowsRules, !skipsVote { try checkVote() }
+        // The cluster can't vote in a custom consensus, so its validators and its quorum stay as the node reports them.
         let after = quorum.map {
-            ValidatorQuorum(consensus, validators: $0.validators.dropLast(skipsVote ? 0 : leaving.count))
+            isBuiltIn
+                ? ValidatorQuorum(consensus, validators: $0.validators.dropLast(skipsVote ? 0 : leaving.count)) : $0
         }
         // Removing only offline validators halts nothing as long as the others can return, so in that case the
         // remaining validators count even if they are offline.

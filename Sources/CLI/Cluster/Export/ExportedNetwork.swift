@@ -7,6 +7,7 @@ import Links
 import Networks
 import NodeCore
 import Primitives
+import Storage
 
 /// A cluster's network, prepared for deployment: its keys, its genesis, and the command line of each node.
 package struct ExportedNetwork {
@@ -31,6 +32,7 @@ package struct ExportedNetwork {
     private let accounts: [PrivateKey]
     private let neighbours: [[Int]]?
     private let sentryPlan: SentryPlan?
+    private let declaredQuorum: Int?
 
     /// - Parameter given: the cluster options. If `datadir` holds a cluster, its stored parameters are used.
     package init(_ given: ClusterOptions, _ export: ExportOptions) throws(ClusterError) {
@@ -48,7 +50,8 @@ package struct ExportedNetwork {
         sentryPlan = try record.sentryPlan()
         var random = SystemRandomNumberGenerator()
         func key(_ known: PrivateKey) -> PrivateKey { export.hasTestKeys ? known : .generate(using: &random) }
-        let usesNodeKey = options.plugins.first { $0.title == record.consensusName }?.usesNodeKey == true
+        let plugin = options.plugins.first { $0.title == record.consensusName }
+        let usesNodeKey = plugin?.usesNodeKey == true
         nodes = (0..<record.nodes).map { index in
             let own = key(DevAccounts.nodeKey(index))
             let signerKey = usesNodeKey ? own : key(DevAccounts.signerKey(index))
@@ -65,6 +68,7 @@ package struct ExportedNetwork {
         genesis.setAlloc(genesis.alloc.filter { !omitted.contains($0.address) })
         genesis.setAlloc(
             genesis.alloc.map { GenesisAllocation(address: owners[$0.address] ?? $0.address, account: $0.account) })
+        declaredQuorum = plugin.flatMap { Self.quorum(of: $0, in: genesis) }
         self.genesis = NetworkDefinition(name: export.name, genesis: genesis).genesisJSON
         try check()
     }
@@ -120,14 +124,26 @@ package struct ExportedNetwork {
     var baseRPCPort: Int { options.baseHTTPPort.flatMap { $0 == 0 ? nil : $0 } ?? 8_545 }
     static let baseMetricsPort = 6_060
 
-    /// The number of validators that must run for the chain to advance; all of them for an unknown consensus.
+    /// The number of validators that must run for the chain to advance; all of them if the consensus doesn't say.
     var quorum: Int {
         switch record.consensusName {
         case Clique.title: record.signerCount / 2 + 1
         case QBFT.title: BFTExtraData.quorum(of: record.signerCount)
         case ProofOfWork.title: 1
-        default: record.signerCount
+        default: declaredQuorum ?? record.signerCount
         }
+    }
+
+    /// Returns how many validators of a custom consensus must run, even if they are the lightest; nil if its rules don't say.
+    static func quorum(of plugin: any ConsensusPlugin.Type, in genesis: Genesis) -> Int? {
+        let header = genesis.header(stateRoot: .zero)
+        let head = ChainHead(hash: header.hash, header: header, totalDifficulty: header.difficulty)
+        guard let validators = GenesisValidators(genesis, title: plugin.title),
+            let rules = plugin.init(genesis: genesis, key: nil)?.rules,
+            let producers = try? rules.producers(after: head, chain: ChainPort().store)
+        else { return nil }
+        // A chain that grows with fewer validators still needs a quorum for finality.
+        return max(producers.needed, validators.quorumCount(by: <))
     }
 
     /// Returns a node's arguments for `starling`.

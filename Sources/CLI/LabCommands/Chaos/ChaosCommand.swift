@@ -133,8 +133,14 @@ package struct ChaosCommand: AsyncParsableCommand {
     }
 
     private func combination(_ seed: UInt64) throws(Misstatement) -> Combination {
-        guard let features else { return Combination(seed: seed, driver: driver, consensus: plugin) }
-        return try Combination(seed: seed, features: features, driver: driver, consensus: plugin)
+        var combination: Combination =
+            if let features {
+                try Combination(seed: seed, features: features, driver: driver, consensus: plugin)
+            } else {
+                Combination(seed: seed, driver: driver, consensus: plugin)
+            }
+        combination.faultBound = faultBound
+        return combination
     }
 
     private var driver: Driver { processes ? .processes : .simulator }
@@ -146,6 +152,8 @@ package struct ChaosCommand: AsyncParsableCommand {
 
     private var external: ExternalConsensus { ExternalConsensus(socket: consensusProgram) }
 
+    private var faultBound: FaultBound { plugin.map(external.faultBound) ?? .third }
+
     /// The consensus implementations that the seeds alternate between.
     private var consensusNames: [String] {
         (consensus ?? external.impliedConsensus).map { [$0] } ?? [Clique.title, QBFT.title]
@@ -154,7 +162,7 @@ package struct ChaosCommand: AsyncParsableCommand {
     private func playbook(_ seed: UInt64) -> ChaosPlaybook {
         var playbook: ChaosPlaybook = ChaosPlaybook(
             seed: seed, consensus: consensusNames, nodes: nodes, topology: topology.flatMap(NetworkShape.init),
-            seconds: seconds)
+            seconds: seconds, bound: faultBound)
         // A failed write disconnects a plugin, and only a real node reconnects to it.
         if consensusProgram != nil, !processes { playbook.removeDiskFaults() }
         return playbook

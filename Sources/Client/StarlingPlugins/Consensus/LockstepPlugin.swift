@@ -1,6 +1,7 @@
 package import Chain
 package import Consensus
 package import EthCrypto
+import Primitives
 import Synchronization
 
 /// An external consensus plugin for engines that run in virtual time.
@@ -56,5 +57,13 @@ package final class LockstepPlugin: Sendable {
             return driver
         }
         return nil
+    }
+
+    /// Returns the fault bound that the plugin declares, in a session of its own. Nil if it declares none, or fails.
+    package func faultBound(as consensus: any ConsensusPlugin.Type) -> FaultBound? {
+        var genesis: Genesis = .devnet()
+        let accounts: [Address] = (0..<4).map { DevAccounts.signerKey($0).publicKey.address }
+        consensus.configure(&genesis, producers: accounts.sorted(), period: 1)
+        return (driver(genesis: genesis, key: DevAccounts.signerKey(0)) as? any ProgramPlugin)?.declaredFaultBound()
     }
 }

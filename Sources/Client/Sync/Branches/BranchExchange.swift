@@ -19,19 +19,30 @@ package struct BranchExchange: Capability {
         case fetched(Hash32, isStored: Bool)
     }
 
+    /// The origin of a fetch. Each has an equal claim to the capacity and to the downloads.
+    private struct Share: Hashable, Sendable {
+        /// The peer that the engine has named.
+        var peer: NodeID?
+        var hasReplies: Bool = false
+    }
+
     private struct Wanted: Sendable {
         let hash: Hash32
         /// The peer that has announced the block; nil if the engine needs it.
         let source: ConnectionID?
         var due: Instant
         var expiry: Instant = .distantFuture
+        /// Nil unless the engine needs the block.
+        var share: Share?
+        /// Whether a lookup in the store has begun. No fetch is displaced before that.
+        var isLookedUp: Bool = false
         var attempts: Int = 0
         /// The peers that were asked in the current round.
         var asked: Set<NodeID> = []
         /// The number of `fetched` events to emit.
         var replies: Int = 0
 
-        /// Returns the most responsive peer that hasn't been asked in this round.
+        /// Returns the named peer, or else the most responsive one, of those that haven't been asked in this round.
         mutating func nextSource(of downloader: BlockDownloader) -> ConnectionID? {
             let peers = downloader.branchSources.map { entry in
                 let record = downloader.responses(of: entry.peer)
@@ -39,9 +50,9 @@ package struct BranchExchange: Capability {
                 return (peer: entry.peer, cost: (1 - (record?.successRate ?? 1), record?.p95 ?? Duration.seconds(1)))
             }
             if peers.allSatisfy({ asked.contains($0.peer.id) }) { asked = [] }
-            guard let best = peers.filter({ !asked.contains($0.peer.id) }).min(by: { $0.cost < $1.cost }) else {
-                return nil
-            }
+            let open = peers.filter { !asked.contains($0.peer.id) }
+            guard let best = open.first(where: { $0.peer.id == share?.peer }) ?? open.min(by: { $0.cost < $1.cost })
+            else { return nil }
             asked.insert(best.peer.id)
             return best.peer.connection
         }
@@ -65,7 +76,7 @@ package struct BranchExchange: Capability {
     private static let delay: Duration = .milliseconds(500)
     private static let pollInterval: Duration = .milliseconds(100)
     private static let fetchTime: Duration = .seconds(30)
-    private static let maxFetches: Int = 64
+    private static let maxFetches: Int = 256
 
     private let store: ChainStore
     private let isAnnouncing: Bool
@@ -74,6 +85,7 @@ package struct BranchExchange: Capability {
     private var tips: [BlockID]
     private var stored: RecentSet<Hash32> = RecentSet(capacity: 1_024)
     private var finalized: UInt64
+    /// Oldest first.
     private var wanted: [Wanted] = []
     private var turns: [ConnectionID: Turn] = [:]
     private var isEnginesTurn: Bool = true
@@ -107,18 +119,20 @@ package struct BranchExchange: Capability {
         updateDeadline(&node)
     }
 
-    package mutating func fetch(_ hash: Hash32, replies: Bool, _ node: inout Context) {
-        if let index = wanted.firstIndex(where: { $0.hash == hash && $0.source == nil }) {
-            wanted[index].replies += replies ? 1 : 0
-        } else if wanted.count(where: { $0.source == nil && ($0.replies > 0) == replies }) < Self.maxFetches {
-            wanted.append(
-                Wanted(
-                    hash: hash, source: nil, due: node.now, expiry: node.now + Self.fetchTime * timeoutScale,
-                    replies: replies ? 1 : 0)
-            )
-        } else if replies {
-            node.emit(.fetched(hash, isStored: false))
-        }
+    /// - Parameter peer: the peer to ask first.
+    package mutating func fetch(_ hash: Hash32, from peer: NodeID? = nil, replies: Bool, _ node: inout Context) {
+        let share = Share(peer: peer, hasReplies: replies)
+        var entry =
+            wanted.firstIndex { $0.hash == hash && $0.share == share }.map { wanted.remove(at: $0) }
+            ?? Wanted(
+                hash: hash, source: nil, due: node.now, expiry: node.now + Self.fetchTime * timeoutScale, share: share)
+        entry.replies += replies ? 1 : 0
+        wanted.append(entry)
+        updateDeadline(&node)
+    }
+
+    package mutating func cancelFetch(_ hash: Hash32, _ node: inout Context) {
+        remove(where: { $0.hash == hash && $0.source == nil }, isStored: false, &node)
         updateDeadline(&node)
     }
 
@@ -141,7 +155,11 @@ package struct BranchExchange: Capability {
 
     private func nextIndex(_ peers: [PeerClaim], head: ChainHead, now: Instant) -> Int? {
         let due = wanted.indices.filter { wanted[$0].due <= now }.sorted { wanted[$0].attempts < wanted[$1].attempts }
-        let fetch = due.first { wanted[$0].source == nil }
+        // A fetch waits in proportion to the size of its share. Among equals, the newest is first.
+        let sizes = shareSizes
+        let fetch = due.compactMap { index in
+            wanted[index].share.map { (rank: (wanted[index].attempts + 1) * sizes[$0, default: 1], index: index) }
+        }.min { ($0.rank, $1.index) < ($1.rank, $0.index) }?.index
         let announced = peers.compactMap { peer -> (turn: Instant, index: Int)? in
             guard let turn = turns[peer.peer.connection]?.next, turn <= now else { return nil }
             // A better head is left to gossip or block sync.
@@ -190,7 +208,9 @@ package struct BranchExchange: Capability {
         }
         if lookupTime ?? .distantFuture <= node.now {
             nextLookup = nil
-            let hashes = wanted.filter { [now = node.now] in $0.due <= now }.map(\.hash)
+            let due = wanted.indices.filter { [now = node.now] in wanted[$0].due <= now }
+            for index in due { wanted[index].isLookedUp = true }
+            let hashes = due.map { wanted[$0].hash }
             node.run("look up wanted blocks") { [store] in
                 hashes.compactMap { try? store.head($0) }.map {
                     Found(block: $0.id, isCanonical: (try? store.canonicalHash($0.number)) == $0.hash)
@@ -210,8 +230,28 @@ package struct BranchExchange: Capability {
         }
         resolve(found.map(\.block.hash), &node)
         remove(where: { [now = node.now] in $0.expiry <= now }, isStored: false, &node)
+        displaceFetches(&node)
         if !wanted.isEmpty { node.emit(.needsDownloader) }
         updateDeadline(&node)
+    }
+
+    /// The number of fetches in each share that are known to be missing from the store.
+    private var shareSizes: [Share: Int] {
+        Dictionary(wanted.lazy.filter(\.isLookedUp).compactMap(\.share).map { ($0, 1) }, uniquingKeysWith: +)
+    }
+
+    /// Ends the oldest fetches of the largest shares, until the others are within the capacity.
+    private mutating func displaceFetches(_ node: inout Context) {
+        var sizes = shareSizes
+        for _ in 0..<max(0, sizes.values.reduce(0, +) - Self.maxFetches) {
+            let largest = sizes.values.max()
+            guard let index = wanted.firstIndex(where: { $0.isLookedUp && $0.share.flatMap { sizes[$0] } == largest }),
+                let share = wanted[index].share
+            else { return }
+            sizes[share, default: 1] -= 1
+            let entry = wanted.remove(at: index)
+            for _ in 0..<entry.replies { node.emit(.fetched(entry.hash, isStored: false)) }
+        }
     }
 
     private mutating func resolve(_ hashes: [Hash32], _ node: inout Context) {

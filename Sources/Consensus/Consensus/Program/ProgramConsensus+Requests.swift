@@ -15,11 +15,7 @@ extension ProgramConsensus {
         _ name: StaticString, _ node: inout CapabilityContext<Self>, _ work: @escaping @Sendable () throws -> Outcome
     ) {
         isWorking = true
-        node.run(name) {
-            do { return ProgramJobResult(outcome: try work()) } catch {
-                return ProgramJobResult(outcome: .fault(ProgramFault("the node's database failed: \(error)")))
-            }
-        }
+        node.run(name) { ProgramJobResult(catching: work) }
     }
 
     mutating func load(_ node: inout CapabilityContext<Self>) {
@@ -64,6 +60,7 @@ extension ProgramConsensus {
         case .signers(let signers):
             guard exchange(&rules.signers, with: signers).current != signers.current else { break }
             if life?.hasStarted == true { life?.newValidators = .validators(signers.current) }
+            relays = relays.filter { rules.isSigner($0.key) }
             strangers.signersChanged()
             chain.validatorRequests.append(.resume)
         case .event(let event): tell(event, &node)
@@ -101,11 +98,17 @@ extension ProgramConsensus {
         switch order {
         case .timer(let name, let after):
             do { try life?.setTimer(name, after: after) } catch { end(error, &node) }
-        case .fetch(let hash): if life?.fetching.insert(hash).inserted == true { chain.fetch(hash) }
+        case .fetch(let hash, let author):
+            life?.fetching[hash, default: 0] += 1
+            chain.queries.append(.fetch(hash, from: author.flatMap { relays[$0] }, replies: true))
+        case .cancelFetch(let hash): chain.cancelFetch(hash)
+        case .faultBound(let bound):
+            let mismatch = bound.mismatch(with: rules.validators.faultBound, title: Self.title)
+            if let mismatch { end(ProgramFault(mismatch), &node) }
         case .pool: request { $0.listTransactions() }
         case .build(let building):
             var draft = try building.draft(by: ownKey.publicKey.address, rules, listed: life?.listed ?? [:])
-            if draft.transactions == nil || chain.hasLegacyPeers {
+            if draft.transactions == nil || draft.allowsSkipping || chain.hasLegacyPeers {
                 draft.maxTransactionBytes = maxProposalBytes(isRetry: proposedOn == building.parent)
             }
             request { $0.build(draft) }

@@ -13,6 +13,18 @@ package protocol ProgramPlugin: ConsensusPlugin {
     var link: (any ProgramLink)? { get set }
 }
 
+extension ProgramPlugin {
+    /// Starts a session through `link`, and returns the bound that the plugin declares in its first response.
+    package func declaredFaultBound() -> FaultBound? {
+        guard let link, let rules = rules as? ProgramRules else { return nil }
+        defer { link.close() }
+        let event = ProgramEvent.started(rules, account: producer, seed: Hash32.zero.bytes, ProgramRecord(), chain)
+        let requests = try? ProgramRequest.all(in: link.answer(to: event.line(at: Instant(nanoseconds: 0))))
+        for case .faultBound(let bound) in requests ?? [] { return bound }
+        return nil
+    }
+}
+
 /// The consensus engine that delegates to an external plugin (docs/specs/consensus-plugin.md). Type names call the
 /// plugin a *program*.
 ///
@@ -29,10 +41,6 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
     package static var usesWeights: Bool { true }
     package static var versions: [UInt64] { [] }
     package static var validatorTopic: Topic { Topic("program/messages") }
-
-    /// The maximum number of events that one call sends through `link`. Only a plugin in a loop exceeds it, for example
-    /// one that repeats each failed request.
-    private static var maxTurns: Int { 10_000 }
 
     package internal(set) var rules: ProgramRules
     package var chain = ChainPort()
@@ -53,6 +61,8 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
     /// The head after which `rules.signers` were read.
     var signersHead: Hash32?
     var strangers: UnknownSigners = .init()
+    /// The peer that has delivered each validator's last message.
+    var relays: [Address: NodeID] = [:]
     private var rates = MessageRates()
     /// The head and the sync status that were last reported to the plugin.
     private var shown = (head: Hash32(), isSyncing: false)
@@ -66,11 +76,8 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
         else {
             return nil
         }
-        let epochLength =
-            genesis.config.sections[Self.title]?["epoch"] ?? max(16, 4 * UInt64(validators.accounts.count))
-        rules = ProgramRules(
-            validators: validators, needsQuorum: Sealing.needsQuorum, epochLength: Sealing.hasEpochs ? epochLength : nil
-        )
+        let epochLength = Sealing.epochLength(in: genesis, validators: validators.accounts.count)
+        rules = ProgramRules(validators: validators, needsQuorum: Sealing.needsQuorum, epochLength: epochLength)
         self.key = key.flatMap { Sealing.hasEpochs || validators.contains($0.publicKey.address) ? $0 : nil }
     }
 
@@ -133,7 +140,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
     }
 
     package mutating func blockFetched(_ hash: Hash32, isStored: Bool, _ node: inout CapabilityContext<Self>) {
-        if life?.fetching.remove(hash) != nil { tell(.fetched(hash, isStored: isStored), &node) }
+        if life?.endFetch(of: hash, isStored: isStored) == true { tell(.fetched(hash, isStored: isStored), &node) }
         advance(&node)
     }
 
@@ -143,7 +150,9 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
         guard !strangers.checks.isExceeded(by: message.peer.connection, now: node.now) else {
             return discard(message.id)
         }
-        do { return try take(message.bytes, now: node.now) ? .accept : discard(message.id) } catch {
+        do {
+            return try take(message.bytes, from: message.peer.id, now: node.now) ? .accept : discard(message.id)
+        } catch {
             guard Sealing.hasEpochs, error == .unknownSigner else { return .reject }
             strangers.insert(message, now: node.now)
             return postpone(message)
@@ -154,7 +163,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
     ///
     /// - Returns: false if its author exceeds the rate limit.
     /// - Throws: if it is invalid, so that no honest node would have relayed it.
-    mutating func take(_ bytes: [UInt8], now: Instant) throws(ProgramFault) -> Bool {
+    mutating func take(_ bytes: [UInt8], from peer: NodeID? = nil, now: Instant) throws(ProgramFault) -> Bool {
         let envelope = try ProgramMessage.Envelope(bytes, rules)
         let (author, stamp) = (envelope.main.author, envelope.main.statement.stamp)
         let cost = envelope.inlineBytes + (bytes.count - envelope.inlineBytes) / 8
@@ -162,6 +171,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
             return false
         }
         let message = try envelope.opened(rules)
+        relays[author] = peer
         if let block = message.block {
             blocks.keep(block, from: author)
             proposedOn = block.header.parentHash
@@ -217,7 +227,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
                     return
                 }
                 turns += 1
-                turns > Self.maxTurns
+                turns > ProgramLife.maxTurns
                     ? end(ProgramFault("it keeps triggering events without becoming idle"), &node) : ask(event, &node)
             }
         }

@@ -59,7 +59,9 @@ struct ProgramEvent: Sendable {
         let list = set.accounts.map { account -> ConsensusValue in
             ["account": .data(account), "weight": .integer(set.weight(of: account))]
         }
-        return Self("validators", ["validators": .list(list), "quorum": .integer(set.quorumWeight)])
+        return Self(
+            "validators",
+            ["validators": .list(list), "quorum": .integer(set.quorumWeight), "faulty": .integer(set.faultyWeight)])
     }
 
     static func pool(_ candidates: some Sequence<RecoveredTransaction>) -> Self {
@@ -83,7 +85,7 @@ struct ProgramEvent: Sendable {
     static func fetched(_ hash: Hash32, isStored: Bool) -> Self {
         isStored
             ? Self("done", ["request": .string("fetch"), "block": .data(hash)])
-            : .failed("fetch", hash, "no peer has sent the block, or too many fetches are pending")
+            : .failed("fetch", hash, "no peer has sent the block, or the fetch was cancelled or displaced")
     }
 
     static func timer(_ name: String) -> Self { Self("timer", ["name": .string(name)]) }
@@ -110,7 +112,14 @@ struct ProgramEvent: Sendable {
         return Self("message", ["message": .object(members(message.main) + rest)])
     }
 
-    static func built(_ block: Block) -> Self { Self("built", ["block": .block(block.header, block.hash)]) }
+    static func built(_ block: Block, _ draft: BlockDraft) -> Self {
+        var event = Self("built", ["block": .block(block.header, block.hash)])
+        guard draft.allowsSkipping, let chosen = draft.transactions else { return event }
+        let included = Set(block.transactions.map(\.hash))
+        event.members.append(
+            .init("skipped", .list(chosen.map(\.hash).filter { !included.contains($0) }.map { .data($0) })))
+        return event
+    }
 
     static func judged(_ block: Block) -> Self { Self("judged", ["block": .block(block.header, block.hash)]) }
 
@@ -138,7 +147,7 @@ struct ProgramEvent: Sendable {
             return Self("done", ["request": .string(request.name), "block": hash.map { .data($0) } ?? .null])
         }
         return switch response {
-        case .built(let built, _): .built(built.block)
+        case .built(let built, let draft): .built(built.block, draft)
         case .notBuilt(let error, let draft): .notBuilt(error, on: draft.parent)
         case .judged(let block, nil): .judged(block)
         case .judged(let block, let error): outcome(.judge(block.hash), block.hash, error)

@@ -49,3 +49,12 @@ extension ProgramJobResult.Outcome {
         return .event(.ancestors(Array(heads.prefix(count))))
     }
 }
+
+extension ProgramJobResult {
+    /// Runs a job's work. An error ends the plugin's session.
+    init(catching work: () throws -> Outcome) {
+        do { self.init(outcome: try work()) } catch {
+            self.init(outcome: .fault(ProgramFault("the node's database failed: \(error)")))
+        }
+    }
+}

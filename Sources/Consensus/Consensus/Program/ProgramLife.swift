@@ -18,6 +18,9 @@ struct ProgramLife: Sendable {
         case asked
     }
 
+    /// The maximum number of events that one call sends through a `ProgramLink`. Only a plugin in a loop exceeds it, for example
+    /// one that repeats each failed request.
+    static let maxTurns: Int = 10_000
     private static let maxListed: Int = 8_192
     private static let maxTimers = 64
     /// Messages may fill only half of the queue. The rest is reserved for events that must not be lost.
@@ -39,8 +42,8 @@ struct ProgramLife: Sendable {
     private(set) var listed: [Hash32: Transaction] = [:]
     /// The transactions for the next `pool` event.
     var listing: [RecoveredTransaction]?
-    /// The blocks that it has asked to fetch.
-    var fetching: Set<Hash32> = []
+    /// The number of its pending fetches of each block. One event ends them all.
+    var fetching: [Hash32: Int] = [:]
     private var timers = DeadlineHeap<String>()
     private var events = BoundedQueue<ProgramEvent>(maxCount: 2 * Self.maxMessages)
 
@@ -66,6 +69,13 @@ struct ProgramLife: Sendable {
         guard events.count < Self.maxMessages, events.bytes + bytes <= Self.maxMessageBytes else { return }
         let event = ProgramEvent.message(message)
         if !muted.contains(event.name) { _ = events.append(event, bytes: bytes) }
+    }
+
+    /// Records the end of one fetch, and returns whether the plugin is due its result.
+    mutating func endFetch(of hash: Hash32, isStored: Bool) -> Bool {
+        guard let pending = fetching[hash] else { return false }
+        fetching[hash] = isStored || pending == 1 ? nil : pending - 1
+        return fetching[hash] == nil
     }
 
     mutating func setTimer(_ name: String, after: Duration?) throws(ProgramFault) {

@@ -8,7 +8,9 @@ import Storage
 enum ProgramRequest: Sendable {
     case timer(String, after: Duration?)
     case build(Building)
-    case fetch(Hash32)
+    case fetch(Hash32, from: Address?)
+    case cancelFetch(Hash32)
+    case faultBound(FaultBound)
     case pool
     case judge(Hash32)
     case send(Sending)
@@ -29,6 +31,7 @@ enum ProgramRequest: Sendable {
         var allowsEmptyBlock: Bool
         /// Hashes from the last `pool` event, or encoded transactions; nil for the pool's best.
         var transactions: [[UInt8]]?
+        var allowsSkipping: Bool
     }
 
     /// A message to the validators.
@@ -55,6 +58,8 @@ enum ProgramRequest: Sendable {
         case .timer: "timer"
         case .build: "build"
         case .fetch: "fetch"
+        case .cancelFetch: "cancel_fetch"
+        case .faultBound: "fault_bound"
         case .pool: "pool"
         case .judge: "judge"
         case .send: "send"
@@ -75,7 +80,9 @@ enum ProgramRequest: Sendable {
         case .judge(let hash), .commit(let hash, _, _): [hash]
         case .send(let sending): sending.block.map { [$0] } ?? []
         case .save(_, let blocks): blocks
-        case .timer, .build, .fetch, .pool, .setHead, .chooseHead, .declare, .ancestors, .mute, .report: []
+        case .timer, .build, .fetch, .cancelFetch, .faultBound, .pool, .setHead, .chooseHead, .declare, .ancestors,
+            .mute, .report:
+            []
         }
     }
 
@@ -107,8 +114,11 @@ enum ProgramRequest: Sendable {
                         json: fields.json("content", limit: ProgramRules.maxContentBytes),
                         vote: fields.optional("vote", .vote)),
                     allowsEmptyBlock: fields.optional("empty", .flag) ?? true,
-                    transactions: fields.optional("transactions", .transactions)))
-        case "fetch": self = .fetch(try fields.required("block", .hash))
+                    transactions: fields.optional("transactions", .transactions),
+                    allowsSkipping: fields.optional("skip", .flag) ?? false))
+        case "fetch": self = try .fetch(fields.required("block", .hash), from: fields.optional("from", .account))
+        case "cancel_fetch": self = .cancelFetch(try fields.required("block", .hash))
+        case "fault_bound": self = .faultBound(try fields.required("divisor", .faultBound))
         case "pool": self = .pool
         case "judge": self = .judge(try fields.required("block", .hash))
         case "send": self = .send(try Self.sending(&fields))
@@ -161,6 +171,7 @@ extension ProgramRequest.Building {
         }
         var draft = rules.draft(on: parent, timestamp: timestamp, author: author, content: content.bytes)
         draft.allowsEmptyBlock = allowsEmptyBlock
+        draft.allowsSkipping = allowsSkipping
         draft.transactions = try transactions?.enumerated().map { (index, bytes) throws(ProgramFault) in
             if let hash = Hash32(bytes) {
                 guard let transaction = listed[hash] else {

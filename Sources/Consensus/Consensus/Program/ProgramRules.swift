@@ -49,11 +49,7 @@ package struct ProgramRules: ConsensusRules {
 
     package func producers(after head: ChainHead, chain: ChainStore) -> BlockProducers? {
         guard let validators = try? validators(after: head, chain: chain) else { return nil }
-        var (needed, weight) = (0, UInt64(0))
-        for next in validators.accounts.map(validators.weight).sorted(by: >) where weight < validators.quorumWeight {
-            (needed, weight) = (needed + 1, weight + next)
-        }
-        return BlockProducers(all: validators.accounts, next: validators.accounts, needed: needsQuorum ? needed : 1)
+        return BlockProducers(quorumOf: validators.withQuorum(needsQuorum ? validators.quorumWeight : 1))
     }
 
     package func isBetter(_ candidate: ChainHead, than current: ChainHead, chain: ChainStore, choice: ForkChoice)

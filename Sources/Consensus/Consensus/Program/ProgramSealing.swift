@@ -14,6 +14,11 @@ package protocol ProgramSealing: Sendable {
 extension ProgramSealing {
     package static var hasEpochs: Bool { false }
 
+    /// The number of blocks of an epoch; nil if the validators never change.
+    static func epochLength(in genesis: Genesis, validators: Int) -> UInt64? {
+        hasEpochs ? genesis.config.sections[title]?["epoch"] ?? max(16, 4 * UInt64(validators)) : nil
+    }
+
     static func validate(genesis: Genesis) -> String? {
         if hasEpochs, let section = genesis.config.sections[title],
             section["epoch"] == 0 || section.others["epoch"] != nil

@@ -87,6 +87,16 @@ extension RequestFields.Form where Value == UInt64 {
     }
 }
 
+extension RequestFields.Form where Value == FaultBound {
+    static var faultBound: Self {
+        Self(words: "an integer from 2 to 7") { value in
+            RequestFields.Form.integer.read(value).flatMap {
+                FaultBound.divisors.contains($0) ? FaultBound(divisor: $0) : nil
+            }
+        }
+    }
+}
+
 extension RequestFields.Form where Value == Bool {
     static var flag: Self { Self(words: "true or false") { if case .bool(let flag) = $0 { flag } else { nil } } }
 }

@@ -37,6 +37,9 @@ public struct BlockDraft: Hashable, Sendable {
     /// The block's transactions, in order; nil to select the best from the pool. They needn't be in the pool. If one is
     /// invalid at its position or exceeds a block limit, the build fails with an error that has its index and hash.
     public var transactions: [Transaction]?
+    /// Whether those of `transactions` that are invalid or don't fit are left out, instead of failing the build. The others keep
+    /// their order.
+    public var allowsSkipping: Bool = false
 
     public init(parent: Hash32, timestamp: UInt64, author: Address) {
         self.parent = parent

@@ -1,4 +1,5 @@
 public import Chain
+public import DevP2P
 import KeyValue
 public import Primitives
 public import Storage
@@ -61,9 +62,19 @@ public struct ChainPort: Sendable {
 
     /// Downloads a committed block and its missing ancestors from peers, on any branch, and then calls `blockFetched`.
     ///
-    /// The node tries for 30 s, for up to 64 blocks at a time. It does the same by itself when `build`, `judge`, `commit` or `setHead`
-    /// fails for an unknown block.
+    /// It always succeeds for a stored block. Otherwise the node tries for 30 s. It does the same by itself when `build`, `judge`,
+    /// `commit` or `setHead` fails for an unknown block.
     public mutating func fetch(_ hash: Hash32) { queries.append(.fetch(hash, replies: true)) }
+
+    /// Fetches a block that a peer's message has named. That peer is asked first.
+    ///
+    /// Above 256 pending fetches, the oldest of the peer with the most fail. So one peer's hashes can't displace another's.
+    public mutating func fetch(_ hash: Hash32, from peer: Peer) {
+        queries.append(.fetch(hash, from: peer.id, replies: true))
+    }
+
+    /// Ends the pending fetches of a block. Each still calls `blockFetched`, with `isStored` false.
+    public mutating func cancelFetch(_ hash: Hash32) { queries.append(.cancelFetch(hash)) }
 
     /// Calls `transactionsListed` with the pool's candidates for the block after the head.
     public mutating func listTransactions() { queries.append(.transactions) }

@@ -38,10 +38,10 @@ public protocol ConsensusDriver: Capability {
     mutating func transactionsReady(_ node: inout CapabilityContext<Self>)
 
     /// Called in response to `chain.listTransactions`. The order is by descending profit, and by ascending nonce for
-    /// each sender.
+    /// each sender. The list is for the block after the `chain.head` of this call, which may be newer than at the request.
     mutating func transactionsListed(_ transactions: [RecoveredTransaction], _ node: inout CapabilityContext<Self>)
 
-    /// Called once for each `chain.fetch`, when the block is stored or the node has given up.
+    /// Called once for each `chain.fetch`, when the block is stored, the node has given up, or the fetch is cancelled.
     mutating func blockFetched(_ hash: Hash32, isStored: Bool, _ node: inout CapabilityContext<Self>)
 
     /// Whether nodes download each other's side branches (docs/specs/tips-1.md). True by default, unless the rules have
@@ -61,7 +61,6 @@ public protocol ConsensusDriver: Capability {
 extension ConsensusDriver {
     public var producer: Address? { nil }
     public var needsSideBranches: Bool { !rules.isFinalAtOnce }
-    public mutating func blockFetched(_ hash: Hash32, isStored: Bool, _ node: inout CapabilityContext<Self>) {}
 
     public mutating func chainChanged(_ node: inout CapabilityContext<Self>) {}
     public mutating func transactionsReady(_ node: inout CapabilityContext<Self>) {}
@@ -89,6 +88,22 @@ extension ConsensusDriver {
         _ transactions: [RecoveredTransaction], _ node: inout CapabilityContext<Self>
     ) {
         chain.reportMissing("transactionsListed", after: "the pool's transactions are listed")
+    }
+
+    /// Reports that the engine lacks this method.
+    public mutating func blockFetched(_ hash: Hash32, isStored: Bool, _ node: inout CapabilityContext<Self>) {
+        chain.reportMissing("blockFetched", after: "a fetch has ended")
+    }
+
+    /// Reports that the engine lacks this method.
+    public mutating func talkEnded(ticket: UInt64, _ response: [UInt8]?, _ node: inout CapabilityContext<Self>) {
+        chain.reportMissing("talkEnded", after: "a talk request has ended")
+    }
+
+    /// Reports that the engine lacks this method.
+    public mutating func talkRequested(_ request: TalkRequest, _ node: inout CapabilityContext<Self>) -> [UInt8] {
+        chain.reportMissing("talkRequested", after: "a talk request has arrived")
+        return []
     }
 
     public static var methods: [ConsensusMethod] { [] }

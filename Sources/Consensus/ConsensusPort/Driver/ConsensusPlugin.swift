@@ -39,12 +39,17 @@ public protocol ConsensusPlugin: ConsensusDriver {
     /// Whether validators are weighted (`GenesisValidators.weight(of:)`). False by default, which rejects a genesis
     /// with weights.
     static var usesWeights: Bool { get }
+
+    /// The share of faulty validators that the protocol tolerates; less than a third by default. It sets the quorum of
+    /// `GenesisValidators`, and the faults of the fuzzer and of `chaos`. Your own `configure` must write its `faultDivisor`.
+    static var faultBound: FaultBound { get }
 }
 
 extension ConsensusPlugin {
     public static var title: String { name.name }
     public static var usesNodeKey: Bool { false }
     public static var usesWeights: Bool { false }
+    public static var faultBound: FaultBound { .third }
     public static func validate(genesis: Genesis) -> String? { obstacle(in: genesis) }
     public static func obstacle(in genesis: Genesis) -> String? { nil }
 
@@ -72,6 +77,7 @@ extension ConsensusPlugin {
     public static func configure(_ genesis: inout Genesis, producers: [Address], period: UInt64) {
         genesis.config.clique = nil
         genesis.config.sections[title] = ["period": period]
+        faultBound.write(to: &genesis, title: title)
         genesis.mixHash = .bftMixHash
         genesis.extraData = BFTExtraData(validators: producers).rlp
     }

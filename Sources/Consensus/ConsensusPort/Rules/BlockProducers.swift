@@ -14,4 +14,9 @@ public struct BlockProducers: Hashable, Sendable {
         self.next = next
         self.needed = needed
     }
+
+    /// The producers of a consensus in which any validator may propose, and a block needs a quorum.
+    public init(quorumOf validators: some Validators) {
+        self.init(all: validators.accounts, next: validators.accounts, needed: validators.quorumCount(by: >))
+    }
 }

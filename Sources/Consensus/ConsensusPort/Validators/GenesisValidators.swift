@@ -21,17 +21,21 @@ public struct GenesisValidators: Validators {
     /// Reads the validators of a chain.
     ///
     /// - Parameter title: the name of the consensus (`ConsensusPlugin.title`).
-    /// - Returns: nil if the genesis selects another consensus, lacks a value, or has an invalid weight.
+    /// - Returns: nil if the genesis selects another consensus, lacks a value, or has an invalid weight or fault bound.
     public init?(_ genesis: Genesis, title: String) {
         let header = genesis.header(stateRoot: .zero)
         guard let period = genesis.config.sections[title]?["period"], period <= 86_400,
-            let accounts = header.bft?.validators, let weights = Self.weights(in: genesis, title: title)
+            let accounts = header.bft?.validators, let weights = Self.weights(in: genesis, title: title),
+            let bound = genesis.config.sections[title].flatMap(FaultBound.init)
         else { return nil }
-        // The hash of the genesis block covers neither the chain id nor the weights.
-        let identity = [
-            header.rlp, genesis.config.chainID.rlp, Array(title.utf8), accounts.map { weights[$0] ?? 0 }.rlp,
-        ]
-        guard let members = EpochValidators(weights, domain: Keccak256.hash(identity.rlp)) else { return nil }
+        // The hash of the genesis block covers neither the chain id, nor the weights, nor the fault bound.
+        let identity: [[UInt8]] =
+            [
+                header.rlp, genesis.config.chainID.rlp, Array(title.utf8), accounts.map { weights[$0] ?? 0 }.rlp,
+            ] + (bound == .third ? [] : [bound.divisor.rlp])
+        guard let members = EpochValidators(weights, domain: Keccak256.hash(identity.rlp), faultBound: bound) else {
+            return nil
+        }
         (self.accounts, self.period, self.members, config) = (accounts, period, members, genesis.config)
     }
 
@@ -69,14 +73,15 @@ public struct GenesisValidators: Validators {
 
     public var totalWeight: UInt64 { members.totalWeight }
     public var domain: Hash32 { members.domain }
+    public var faultBound: FaultBound { members.faultBound }
     public func weight(of account: Address) -> UInt64 { members.weight(of: account) }
 
     /// Returns the validator for a turn in round-robin order.
     public func inTurn(_ turn: UInt64) -> Address { accounts[Int(turn % UInt64(accounts.count))] }
 
-    /// The number of validators that must agree. Two different blocks can't both reach it while less than a third of
-    /// the validators are faulty. With weights, use `quorumWeight`.
-    public var quorum: Int { BFTExtraData.quorum(of: accounts.count) }
+    /// The number of validators that must agree. Two different blocks can't both reach it while the faulty
+    /// validators are within `faultBound`. With weights, use `quorumWeight`.
+    public var quorum: Int { Int(faultBound.quorumWeight(of: UInt64(accounts.count))) }
 
     /// Checks the timestamp of a header against the period and the clock. Call it last: a block that is only too early is kept
     /// until its timestamp.

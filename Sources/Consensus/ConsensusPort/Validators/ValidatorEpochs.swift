@@ -76,7 +76,8 @@ public struct ValidatorEpochs: Sendable {
         if header.number % length == 0 {
             let weights = try next(header.number / length, current, entry.ballots, parent, chain)
             entry.ballots = []
-            if let next = EpochValidators(weights, domain: first.domain), next != current {
+            if let next = EpochValidators(weights, domain: first.domain, faultBound: first.faultBound), next != current
+            {
                 entry.changed = hash
                 let list = next.accounts.map { ValidatorWeight(account: $0, weight: next.weight(of: $0)) }
                 verified.put(Self.weights, list, of: hash)
@@ -96,7 +97,7 @@ public struct ValidatorEpochs: Sendable {
         guard !entry.changed.isZero else { return first }
         let list = try chain.get(Self.weights, of: entry.changed) ?? []
         let weights = Dictionary(list.map { ($0.account, $0.weight) }) { first, _ in first }
-        guard let validators = EpochValidators(weights, domain: first.domain) else {
+        guard let validators = EpochValidators(weights, domain: first.domain, faultBound: first.faultBound) else {
             throw .unknownAncestor(entry.changed)
         }
         return validators

@@ -11,14 +11,38 @@ public protocol Validators: Sendable {
     var totalWeight: UInt64 { get }
     /// The signature domain, which prevents replay of a vote on another chain.
     var domain: Hash32 { get }
+    /// The share of the weight that may be faulty; less than a third by default.
+    var faultBound: FaultBound { get }
+    /// The weight that `VoteTally`, certificates and seals need: the total without `faultyWeight`. With the default bound, it is
+    /// two thirds of the total, rounded up.
+    var quorumWeight: UInt64 { get }
 
     /// The weight of a validator, at least 1; 0 for other accounts.
     func weight(of account: Address) -> UInt64
 }
 
 extension Validators {
-    /// Two thirds of the total weight, rounded up. Two quorums share an honest validator while less than a third is faulty.
-    public var quorumWeight: UInt64 { totalWeight - totalWeight / 3 }
+    public var faultBound: FaultBound { .third }
+    public var quorumWeight: UInt64 { faultBound.quorumWeight(of: totalWeight) }
+
+    /// The greatest faulty weight that the bound allows: a protocol's f.
+    public var faultyWeight: UInt64 { faultBound.faultyWeight(of: totalWeight) }
+
+    /// Returns the same validators with another quorum, such as `2 * faultyWeight + 1`, for a tally or a check of signatures.
+    ///
+    /// - Parameter weight: 0 counts as 1, so that a certificate without signatures never passes.
+    public func withQuorum(_ weight: UInt64) -> any Validators {
+        CustomQuorum(base: self, quorumWeight: max(1, weight))
+    }
+
+    /// The number of validators, taken in this order of their weights, that forms a quorum.
+    package func quorumCount(by order: (UInt64, UInt64) -> Bool) -> Int {
+        var sum: UInt64 = 0
+        return accounts.map(weight).sorted(by: order).count { weight in
+            defer { sum += weight }
+            return sum < quorumWeight
+        }
+    }
 
     /// Whether an account is a validator.
     public func contains(_ account: Address) -> Bool { weight(of: account) > 0 }
@@ -74,6 +98,17 @@ extension Validators {
         }
         return sum >= quorumWeight
     }
+}
+
+private struct CustomQuorum: Validators {
+    let base: any Validators
+    let quorumWeight: UInt64
+
+    var accounts: [Address] { base.accounts }
+    var totalWeight: UInt64 { base.totalWeight }
+    var domain: Hash32 { base.domain }
+    var faultBound: FaultBound { base.faultBound }
+    func weight(of account: Address) -> UInt64 { base.weight(of: account) }
 }
 
 extension Signature {

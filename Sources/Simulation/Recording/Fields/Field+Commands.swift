@@ -44,7 +44,11 @@ extension ChainRequest: Field {
     func write(to out: FieldWriter) {
         switch self {
         case .build(let draft):
-            if let chosen = draft.transactions { out.byte(7).put(draft).put(chosen) } else { out.byte(0).put(draft) }
+            if let chosen = draft.transactions {
+                out.byte(draft.allowsSkipping ? 8 : 7).put(draft).put(chosen)
+            } else {
+                out.byte(0).put(draft)
+            }
         case .judge(let block): out.byte(1).put(block)
         case .commit(let block): out.byte(2).put(block)
         case .insert(let handed): out.byte(3).put(handed)
@@ -63,14 +67,18 @@ extension ChainRequest: Field {
         case 4: try .setHead(fields.take())
         case 5: try .declare(fields.take(), fields.take())
         case 6: try .reportFailure(fields.take())
-        case 7: try .build(readDraftWithTransactions(from: &fields))
+        case 7: try .build(readDraftWithTransactions(from: &fields, allowsSkipping: false))
+        case 8: try .build(readDraftWithTransactions(from: &fields, allowsSkipping: true))
         default: throw MalformedField()
         }
     }
 
-    private static func readDraftWithTransactions(from fields: inout FieldReader) throws(MalformedField) -> BlockDraft {
+    private static func readDraftWithTransactions(from fields: inout FieldReader, allowsSkipping: Bool)
+        throws(MalformedField) -> BlockDraft
+    {
         var draft: BlockDraft = try fields.take()
         draft.transactions = try [Transaction].read(from: &fields)
+        draft.allowsSkipping = allowsSkipping
         return draft
     }
 }

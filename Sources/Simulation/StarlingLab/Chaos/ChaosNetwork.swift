@@ -14,6 +14,7 @@ struct ChaosNetwork: Sendable {
     /// topology.
     private let firstGateway: Int
     private let consensus: String
+    private let bound: FaultBound
     private let topology: String
     private let poolSlots: [Int]?
     private let gasLimit: Int
@@ -23,14 +24,18 @@ struct ChaosNetwork: Sendable {
 
     /// Draws a network. If `nodes` is nil it has 5 to 13, and if `topology` is nil it has a random one without
     /// sentries.
-    init(consensus: String, nodes: Int?, topology: NetworkShape?, _ random: inout NodeRandom) {
-        let wanted: Int = consensus == Clique.title ? random.one(of: 1, 1, 3, 4, 5) : random.one(of: 4, 4, 5)
+    init(consensus: String, nodes: Int?, topology: NetworkShape?, bound: FaultBound, _ random: inout NodeRandom) {
+        let wanted: Int =
+            consensus == Clique.title ? random.one(of: 1, 1, 3, 4, 5) : random.one(of: 0, 0, 1) + bound.testValidators
         let drawn: Int = max(5, 2 * wanted + 1) + .random(in: 0...2, using: &random)
         let count: Int = nodes ?? drawn
-        (self.nodes, self.consensus) = (count, consensus)
-        // A consensus that votes needs four validators to tolerate a fault.
+        self.nodes = count
+        self.consensus = consensus
+        self.bound = bound
+        // A consensus that votes needs enough validators to tolerate a fault.
         signers =
-            consensus == Clique.title ? min(wanted, (count - 1) / 2) : min(count, max(4, min(wanted, (count - 1) / 2)))
+            consensus == Clique.title
+            ? min(wanted, (count - 1) / 2) : min(count, max(bound.testValidators, min(wanted, (count - 1) / 2)))
         firstGateway = max(min(signers, count - 2), count - .random(in: 1...3, using: &random))
         let drawnTopology = random.one(of: "discovery", "discovery", "line", "line", "star", "ring", "random-3")
         self.topology = topology?.description ?? drawnTopology
@@ -43,10 +48,11 @@ struct ChaosNetwork: Sendable {
 
     /// The node whose disk may be wiped; nil if there is none.
     ///
-    /// It must not be one that accepts users' transactions. A validator that forgets its votes counts as faulty, so one
-    /// is chosen only if there are at least four.
+    /// It must not be one that accepts users' transactions. A validator that forgets its votes counts as Byzantine, so one
+    /// is chosen only if the consensus tolerates that.
     var wipeable: Int? {
-        signers >= 4 && signers <= firstGateway ? signers - 1 : signers < firstGateway ? signers : nil
+        bound.isByzantine && signers >= bound.testValidators && signers <= firstGateway
+            ? signers - 1 : signers < firstGateway ? signers : nil
     }
 
     /// Returns the lines of the playbook file that describe the network and the load.

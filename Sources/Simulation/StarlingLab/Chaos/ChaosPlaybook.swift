@@ -1,3 +1,4 @@
+package import ConsensusPort
 import Faults
 package import Links
 import SansIO
@@ -30,11 +31,13 @@ package struct ChaosPlaybook: RandomPlaybook {
     ///   - topology: nil for a random one.
     ///   - seconds: the time to fill with storms and calms. There is always one storm.
     package init(
-        seed: UInt64, consensus: [String], nodes: Int? = nil, topology: NetworkShape? = nil, seconds: Int = minSeconds
+        seed: UInt64, consensus: [String], nodes: Int? = nil, topology: NetworkShape? = nil, seconds: Int = minSeconds,
+        bound: FaultBound = .third
     ) {
         var random = NodeRandom(seed: seed, stream: 0x6368_616f)
         let network: ChaosNetwork = ChaosNetwork(
-            consensus: consensus[Int(seed % UInt64(consensus.count))], nodes: nodes, topology: topology, &random)
+            consensus: consensus[Int(seed % UInt64(consensus.count))], nodes: nodes, topology: topology, bound: bound,
+            &random)
         let storm: Int =
             Int.random(in: 0..<5, using: &random) == 0 ? .random(in: 120...240, using: &random) : Self.storm
         let starts: [Int] = Array(

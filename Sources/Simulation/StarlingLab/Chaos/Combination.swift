@@ -16,6 +16,8 @@ package struct Combination: RandomPlaybook, CustomStringConvertible {
     private let customConsensus: String?
     /// Whether the nodes have public addresses.
     package var hasPublicAddresses: Bool = true
+    /// The fault bound of the consensus, which sets the number of validators.
+    package var faultBound: FaultBound = .third
 
     /// Draws the features. A seed has the same ones everywhere, except for those that the driver or the consensus lacks.
     ///

@@ -1,19 +1,21 @@
+import ConsensusPort
 import Faults
 import Links
 import SansIO
 
 /// The nodes and the settings of a `Combination`, as lines of a playbook.
 ///
-/// The nodes are, in order: four validators, a validator candidate (with `votes`), the nodes without a validator key, a
+/// The nodes are, in order: the validators, a validator candidate (with `votes`), the nodes without a validator key, a
 /// malicious relay (with `keylessRelay`), and the newcomers, which start late and must sync.
 struct PrivateNetwork {
-    static let validatorCount: Int = 4
     /// The number of blocks that a pruning node keeps.
     static let history: Int = 128
     /// The bandwidth of the `slowLinks` feature: 10 Mbit/s, in bytes per second.
     private static let slowBandwidth: Int = 1_250_000
 
     let combination: Combination
+    /// Enough to tolerate exactly one fault.
+    let validatorCount: Int
     /// The first node without a validator key.
     let firstRelay: Int
     /// The node that users submit to. It never crashes.
@@ -29,7 +31,8 @@ struct PrivateNetwork {
         let drawnPeriod: Int = random.one(of: 2, 2, 4)
         // Both features need a short period: pruning to get many blocks, and slow execution to outlast the period.
         period = combination.features.isDisjoint(with: [.pruning, .slowExecution]) ? drawnPeriod : 1
-        firstRelay = Self.validatorCount + (combination.has(.votes) ? 1 : 0)
+        validatorCount = combination.faultBound.testValidators
+        firstRelay = validatorCount + (combination.has(.votes) ? 1 : 0)
         gateway = firstRelay + (combination.has(.sentries) ? 3 : 1)
         let firstNewcomer = gateway + (combination.has(.keylessRelay) ? 2 : 1)
         newcomers = firstNewcomer..<firstNewcomer + (combination.has(.newcomers) ? 3 : 1)
@@ -96,7 +99,7 @@ struct PrivateNetwork {
             (has(.largeBlocks) && !has(.freeGas), "gas_limit: 65000000"),
         ]
         return [
-            "consensus: \"\(combination.consensus)\", signers: \(Self.validatorCount), period: \(period)",
+            "consensus: \"\(combination.consensus)\", signers: \(validatorCount), period: \(period)",
             "fork: \"london\", separate_keys: \(has(.validatorKeys))",
         ] + optional.filter(\.0).map(\.1)
     }

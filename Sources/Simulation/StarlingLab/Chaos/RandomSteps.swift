@@ -65,7 +65,7 @@ struct RandomSteps {
 
     private mutating func faults() -> [String] {
         // The first validator is the hub of a star.
-        let victims = (1..<PrivateNetwork.validatorCount).shuffled(using: &random)
+        let victims = (1..<network.validatorCount).shuffled(using: &random)
         let delay: Int = .random(in: 0...10, using: &random)
         // The longest outage is one that `/health` must report.
         let outage = sleep(random.one(of: 3, 20, 100))
@@ -108,7 +108,7 @@ struct RandomSteps {
     /// Backs up and restores a random set of validators, and restarts them in random order. At first they may be able to
     /// reach only each other.
     private mutating func restores() -> [String] {
-        let order = (0..<PrivateNetwork.validatorCount).shuffled(using: &random)
+        let order = (0..<network.validatorCount).shuffled(using: &random)
         let nodes = order.prefix(random.one(of: 1, 2, 3, 3, 4, 4))
         let isApart = random.chance(0.6)
         var lines: [String] = []

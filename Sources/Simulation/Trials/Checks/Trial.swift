@@ -17,6 +17,8 @@ final class Trial: @unchecked Sendable {
         /// The time from the healing until all honest validators had a new block, finalized if the consensus has
         /// finality.
         var recovery: Duration?
+        /// Whether a finding was dropped, because more validators were Byzantine than the consensus tolerates.
+        var isBeyondBound: Bool = false
         var hasFinalBlocks = false
         var forgeries = 0
         /// The most signature checks that one forgery caused in one event.
@@ -57,6 +59,8 @@ final class Trial: @unchecked Sendable {
     private var outcome = Outcome()
     /// Whether a head or a finalized block has changed since `recover` last checked.
     private var hasChanged = false
+    /// The faulty validators that have been stopped since the healing.
+    private var silenced: [Replica] = []
 
     init(_ schedule: Schedule, _ committee: Committee, _ options: Options) {
         self.options = options
@@ -99,7 +103,8 @@ final class Trial: @unchecked Sendable {
                 .trap,
                 "signal \(ending) crashes a consensus engine, its rules or a job at \(Words.time(network.elapsed))")
         }
-        (outcome.finding, outcome.hasFinalBlocks) = (referee.finding, referee.hasFinalBlocks)
+        outcome.finding = outcome.isBeyondBound ? nil : referee.finding
+        outcome.hasFinalBlocks = referee.hasFinalBlocks
         (outcome.schedule, outcome.forgeries) = (injector.schedule, injector.forger.made.count)
         outcome.chart = chart?.text(of: network, isStall: referee.finding?.kind == .standstill) ?? ""
         if ending == guard_returned { network.end() }
@@ -111,6 +116,7 @@ final class Trial: @unchecked Sendable {
             network.fate = { [injector] in injector.fate(of: $0, $1) }
             network.observer = { [unowned self] in note($1, at: $0) }
             network.begin()
+            defer { outcome.isBeyondBound = isBeyondFaultBound }
             // Run in short slices, because `TugOfWar` can move the healing to one second from now.
             while network.elapsed < healing {
                 guard !network.run(for: .milliseconds(min(500, healing - network.elapsed)), until: { isOver }) else {
@@ -156,14 +162,54 @@ final class Trial: @unchecked Sendable {
 
     /// Stops the twins. Stops the faulty validators too, unless the rules say that the chain needs them.
     private func heal() {
-        let honest = network.replicas.filter(\.isHonest)
-        let needed = honest.first.flatMap { $0.chain.producers?.needed } ?? 0
+        let isNeeded = needsFaulty
         chart?.heal(at: network.elapsed)
-        for replica in network.replicas where !replica.isHonest && (replica.isTwin || needed <= honest.count) {
+        for replica in network.replicas where !replica.isHonest && (replica.isTwin || !isNeeded) {
+            if !replica.isTwin { silenced.append(replica) }
             replica.observe(.suffered("falls silent"))
             replica.stop()
         }
         network.reconnect()
+    }
+
+    /// The validators after a block, as indices, and whether the faulty ones among them are within the bound.
+    private func validators(after block: ChainHead, at replica: Replica) -> (
+        members: [Int], needed: Int, isTolerated: Bool
+    )? {
+        guard let producers = replica.chain.producers(after: block) else { return nil }
+        let members = producers.all.compactMap(network.committee.addresses.firstIndex)
+        let model = network.committee.contender.faultModel
+        return (members, producers.needed, model.tolerates(injector.schedule, among: members))
+    }
+
+    /// Whether the honest validators after some honest node's head are too few. Those that were voted out don't count.
+    private var needsFaulty: Bool {
+        guard !injector.schedule.faulty.isEmpty else { return false }
+        return network.replicas.contains { replica in
+            guard replica.isHonest, let set = validators(after: replica.chain.head, at: replica) else { return false }
+            return !set.isTolerated || set.members.count { network.replicas[$0].isHonest } < set.needed
+        }
+    }
+
+    /// Whether the finding is a conflict or a stall after the validator set has shrunk so far that its Byzantine members exceed
+    /// the bound. No consensus can prevent that.
+    private var isBeyondFaultBound: Bool {
+        guard [.conflict, .standstill].contains(referee.finding?.kind), injector.schedule.isByzantine else {
+            return false
+        }
+        return network.replicas.filter(\.isHonest).contains { replica in
+            sequence(first: replica.chain.head) { try? replica.chain.store.head($0.header.parentHash) }
+                .contains { validators(after: $0, at: replica)?.isTolerated == false }
+        }
+    }
+
+    /// Restarts the faulty validators if a change of the validator set has made them necessary.
+    private func recallFaulty() {
+        guard hasChanged, !silenced.isEmpty, needsFaulty else { return }
+        for replica in exchange(&silenced, with: []) {
+            replica.observe(.suffered("is needed, and restarts"))
+            replica.start()
+        }
     }
 
     private func recover() {
@@ -173,6 +219,7 @@ final class Trial: @unchecked Sendable {
             options.needsFinality ? replica.chain.finalized?.number ?? 0 : replica.chain.head.number
         }
         func hasReached(_ number: UInt64) -> Bool {
+            recallFaulty()
             defer { hasChanged = false }
             guard hasChanged, honest.allSatisfy({ height($0) >= number }) else { return false }
             return options.needsFinality || honest.allSatisfy { $0.chain.head.hash == honest[0].chain.head.hash }

@@ -7,6 +7,7 @@ import SansIO
 /// The consensus under test: its plugin type, and a factory for its engines.
 package struct Contender: Sendable {
     package let plugin: any ConsensusPlugin.Type
+    package var faultBound: FaultBound
     /// Called at each start of a node. The key is nil for a node that only follows the chain.
     package var driver: @Sendable (Genesis, PrivateKey?) -> (any ConsensusDriver)?
     /// Whether the external plugin behind the engines has exited or hung, so that further trials are meaningless.
@@ -14,8 +15,11 @@ package struct Contender: Sendable {
 
     package init(_ plugin: any ConsensusPlugin.Type) {
         self.plugin = plugin
+        faultBound = plugin.faultBound
         driver = { plugin.init(genesis: $0, key: $1) }
     }
+
+    var faultModel: FaultModel { FaultModel(bound: faultBound, usesWeights: plugin.usesWeights) }
 }
 
 /// The validators of a trial, and their chain, which has a block period of a second and no accounts.
@@ -35,6 +39,7 @@ package struct Committee: Sendable {
         addresses = keys.map(\.publicKey.address)
         var genesis = Genesis.devnet(signers: addresses, period: 1, timestamp: 1_760_000_000)
         contender.plugin.configure(&genesis, producers: addresses, period: 1)
+        contender.faultBound.write(to: &genesis, title: contender.plugin.title)
         genesis.setAlloc([])
         if isWeighted {
             let weights = zip(addresses, Self.weights(of: validators, isWeighted: true))

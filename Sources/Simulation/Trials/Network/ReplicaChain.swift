@@ -31,6 +31,8 @@ package final class ReplicaChain {
     private var tip: ChainTip = ChainTip(head: ChainPort().head, finality: Finalities())
     /// The blocks that the replica has, or that are in flight to it.
     private var expected: Set<Hash32> = []
+    /// How often the fetches of each block were cancelled.
+    private var cancellations: [Hash32: Int] = [:]
 
     /// A replica that is missing more blocks than this reports that it is syncing.
     private static let maxLagWithoutSync = 2
@@ -56,8 +58,10 @@ package final class ReplicaChain {
         return host
     }
 
-    /// The producers of the next block, if the rules report them.
-    var producers: BlockProducers? { try? importer?.rules.producers(after: head, chain: store) }
+    /// The producers of a block's child, if the rules report them.
+    func producers(after block: ChainHead) -> BlockProducers? {
+        try? importer?.rules.producers(after: block, chain: store)
+    }
 
     func release() { queue.removeAll() }
 
@@ -75,8 +79,16 @@ package final class ReplicaChain {
 
     func received(_ block: Block, _ source: Transmission) { enqueue(.pushed(block, source)) }
 
-    /// Requests a block from the other replicas until it is stored, or the attempts are used up.
-    func fetch(_ hash: Hash32, attempts: Int = 120) {
+    func fetch(_ hash: Hash32) {
+        let version = cancellations[hash]
+        replica.at(replica.network.now) { self.fetch(hash, version: version, attempts: 120) }
+    }
+
+    func cancelFetch(_ hash: Hash32) { cancellations[hash, default: 0] += 1 }
+
+    /// Requests a block from the other replicas until it is stored, the fetch is cancelled, or the attempts are used up.
+    private func fetch(_ hash: Hash32, version: Int?, attempts: Int) {
+        guard version == cancellations[hash] else { return replica.notify(.fetched(hash, isStored: false)) }
         let isStored = (try? store.contains(hash)) == true
         guard !isStored, attempts > 0 else { return replica.notify(.fetched(hash, isStored: isStored)) }
         for other in replica.network.replicas where other.isRunning && !expects(hash) {
@@ -84,7 +96,9 @@ package final class ReplicaChain {
             replica.network.send(
                 Transmission(.block(block), kind: "block", from: other, isRelayed: true), to: [replica])
         }
-        replica.at(replica.network.now + .milliseconds(250)) { self.fetch(hash, attempts: attempts - 1) }
+        replica.at(replica.network.now + .milliseconds(250)) {
+            self.fetch(hash, version: version, attempts: attempts - 1)
+        }
     }
 
     private func enqueue(_ work: Work) {

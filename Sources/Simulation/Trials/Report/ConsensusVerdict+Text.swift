@@ -14,6 +14,11 @@ extension ConsensusVerdict: CustomStringConvertible {
                 "\nNo bug was found, but a pass needs at least \(Words.count(Self.minSchedules)) schedules. Run without "
                 + "--duration and --schedules to get a result."
         }
+        if tally.beyondBound > 0 {
+            head +=
+                "\n\(Words.count(tally.beyondBound)) of them forked or stalled after the validator set had shrunk until its "
+                + "Byzantine members exceeded the fault bound. They don't count as failures."
+        }
         if wasInterrupted { head += "\nInterrupted: this report covers the schedules that ran." }
         let parts = [head, summary] + (holds ? [table] : []) + failures.map { $0.text(command: command) }
         return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")

@@ -3,7 +3,7 @@ struct Schedule: Hashable, Sendable {
     var validators = 4
     /// Whether the validators have the unequal weights of `Committee`.
     var isWeighted = false
-    /// The faulty validators. They have less than a third of the weight, and stop when the network heals, unless the
+    /// The faulty validators. They are within the fault bound, and stop when the network heals, unless the
     /// consensus needs them.
     var faulty: Instances = []
     /// Whether each faulty validator has a twin: a second instance with the same key, which makes it equivocate.
@@ -27,19 +27,6 @@ struct Schedule: Hashable, Sendable {
         let end = fault.time.upperBound >= Fault.never ? fault.time.lowerBound + 1 : fault.time.upperBound
         schedule.healing = min(Self.maxHealing, max(healing, end))
         return schedule
-    }
-
-    /// Why the schedule is outside the fault model that a consensus must tolerate; nil if it is within it.
-    var faultModelViolation: String? {
-        guard (1...Instances.maxValidators).contains(validators) else {
-            return "it needs 1 to \(Instances.maxValidators) validators"
-        }
-        let weights = Committee.weights(of: validators, isWeighted: isWeighted)
-        guard Instances(first: validators).contains(faulty),
-            3 * faulty.validators.reduce(0, { $0 + weights[$1] }) < weights.reduce(0, +)
-        else { return "the faulty validators must have less than a third of the weight" }
-        let isHonestWiped = faults.contains { $0.action == .wipe && !$0.to.isDisjoint(with: honest) }
-        return isHonestWiped ? "only faulty validators lose their disks" : nil
     }
 }
 

@@ -2,7 +2,7 @@ import SansIO
 
 /// Generates random schedules: new ones, and mutations of one that has reached a rare state.
 struct RandomSchedules {
-    let usesWeights: Bool
+    let model: FaultModel
     /// The protocol steps of the schedule being mutated. Faults target them; if there are none, faults occur at any
     /// time.
     var waves: [Wave] = []
@@ -10,9 +10,10 @@ struct RandomSchedules {
 
     /// A new schedule.
     mutating func fresh() -> Schedule {
-        var schedule = Schedule(validators: random.pick([4, 4, 4, 4, 4, 4, 4, 5, 6, 7]))
-        schedule.isWeighted = usesWeights && random.below(3) == 0
-        schedule = schedule.withFaulty(from: Array(0..<schedule.validators).shuffled(using: &random))
+        var schedule = Schedule(
+            validators: random.pick(Array(repeating: model.sizes.lowerBound, count: 6) + model.sizes))
+        schedule.isWeighted = model.usesWeights && random.below(3) == 0
+        schedule = model.adding(faulty: Array(0..<schedule.validators).shuffled(using: &random), to: schedule)
         (schedule.hasTwins, schedule.seed) = (random.below(4) > 0, UInt64(random.below(1000)))
         var time = 0
         for _ in 0...random.below(6) {
@@ -51,7 +52,7 @@ struct RandomSchedules {
         // Later forgeries of an earlier attempt would only mask the new ones.
         var schedule = schedule
         schedule.faults.removeAll { if case .forge = $0.action { $0.time.lowerBound > since } else { false } }
-        schedule = schedule.withFaulty(from: Array(0..<schedule.validators).shuffled(using: &random))
+        schedule = model.adding(faulty: Array(0..<schedule.validators).shuffled(using: &random), to: schedule)
         let waves = waves.filter { (since..<since + 8000).contains($0.start) }
         schedule.healing = min(schedule.healing, since + 8000)
         // A forgery is most likely to be accepted from the validator whose turn it is.

@@ -41,7 +41,7 @@ struct Search {
     private let isGuided: Bool
     private var systematic: ArraySlice<Schedule>
     private var source: RandomSchedules
-    /// The protocol steps of a fault-free run with four validators.
+    /// The protocol steps of a fault-free run with the fewest validators.
     private let baseline: [Wave]
     /// The message kinds seen so far.
     private var kinds: Set<String> = []
@@ -55,10 +55,12 @@ struct Search {
     /// - Parameter isGuided: if false, each schedule is generated independently of earlier trials.
     init(_ runner: TrialRunner, seed: UInt64, isGuided: Bool) {
         (self.runner, self.isGuided) = (runner, isGuided)
-        source = RandomSchedules(usesWeights: runner.usesWeights, random: NodeRandom(seed: seed))
-        baseline = runner.run(Schedule(healing: 8000)) { $0.hasCoverage = true }.coverage.waves
+        source = RandomSchedules(model: runner.model, random: NodeRandom(seed: seed))
+        baseline =
+            runner.run(Schedule(validators: runner.model.sizes.lowerBound, healing: 8000)) { $0.hasCoverage = true }
+            .coverage.waves
         let schedules = SystematicSchedules(
-            waves: Array(baseline.prefix(Self.systematicSteps)), usesWeights: runner.usesWeights)
+            waves: Array(baseline.prefix(Self.systematicSteps)), model: runner.model)
         systematic = isGuided ? schedules.all[...] : []
     }
 
@@ -69,7 +71,7 @@ struct Search {
         DispatchQueue.concurrentPerform(iterations: batch.count) { [runner, isGuided] index in
             // Skip the rest after a hang, because each hang leaks a running thread.
             guard !outcomes.withLock({ $0[..<index].contains { $0.finding?.kind == .endless } }) else { return }
-            let outcome = runner.run(batch[index].schedule) { options in
+            let outcome = runner.run(runner.model.restricting(batch[index].schedule)) { options in
                 options.hasCoverage = isGuided
                 switch batch[index].stage {
                 case .systematic, .random(nil): options.readsEngineState = true
@@ -98,7 +100,7 @@ struct Search {
         source.waves = baseline
         if number % 4 == 3 {
             guard source.random.below(4) > 0, let entry = choose(isForged: source.random.below(2) == 0) else {
-                return (source.forgeries(in: Schedule()), .forgeries)
+                return (source.forgeries(in: runner.model.base), .forgeries)
             }
             source.waves = entry.waves
             return (
@@ -113,7 +115,9 @@ struct Search {
         let draw = source.random.below(10)
         guard draw > 0 else { return (source.fresh(), .random()) }
         let entry = draw > 3 ? choose(isForged: false) : nil
-        var schedule = entry?.schedule ?? TugOfWar.setup(kinds: kinds.sorted(), &source.random)
+        var schedule =
+            entry?.schedule
+            ?? TugOfWar.setup(validators: runner.model.sizes.lowerBound, kinds: kinds.sorted(), &source.random)
         if draw < 9, let tug = TugOfWar(&schedule, at: entry?.state.time ?? 0, random: &source.random) {
             return (schedule, .random(tug))
         }
@@ -166,7 +170,7 @@ struct TrialRunner: Sendable {
         }
     }
 
-    var usesWeights: Bool { contender.plugin.usesWeights }
+    var model: FaultModel { contender.faultModel }
 
     func run(_ schedule: Schedule, _ adjust: (inout Trial.Options) -> Void = { _ in }) -> Trial.Outcome {
         // A chain without finality may stall only after each validator has had a turn.

@@ -16,7 +16,7 @@ extension TrialRunner {
             let start = min(cursor, candidates.count)
             let index = (Array(start..<candidates.count) + Array(0..<start)).first { index in
                 let candidate = candidates[index]
-                return tried.count < attempts && !isOver() && candidate.faultModelViolation == nil
+                return tried.count < attempts && !isOver() && model.violation(by: candidate) == nil
                     && tried.insert(candidate).inserted
                     && run(candidate).finding?.kind == kind
             }

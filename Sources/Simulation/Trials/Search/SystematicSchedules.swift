@@ -3,28 +3,30 @@
 ///
 /// Twins are from Bano and others, *Twins: BFT Systems Made Robust* (2020).
 struct SystematicSchedules {
-    /// The first protocol steps of a fault-free run with four validators.
+    /// The first protocol steps of a fault-free run with the fewest validators.
     let waves: [Wave]
-    let usesWeights: Bool
+    let model: FaultModel
 
     private static let always = 0..<Fault.never
 
     var all: [Schedule] { absences + partitions + clocks + restarts + losses + missedSteps + crashLoops }
 
-    /// Configurations with the maximum number of faulty validators, adjacent in address order. With four validators,
+    private var size: Int { model.sizes.lowerBound }
+
+    /// Configurations with the maximum number of faulty validators, adjacent in address order. With the fewest validators,
     /// each is faulty once.
     private var setups: [Schedule] {
-        (4...7).flatMap { count in
-            (usesWeights ? [false, true] : [false]).flatMap { isWeighted in
-                (count == 4 && !isWeighted ? [0, 1, 2, 3] : [0, 1]).map { first in
-                    Schedule(validators: count, isWeighted: isWeighted).withFaulty(from: Array(first..<count))
+        model.sizes.flatMap { count in
+            (model.usesWeights ? [false, true] : [false]).flatMap { isWeighted in
+                (count == size && !isWeighted ? Array(0..<size) : [0, 1]).map { first in
+                    model.adding(faulty: Array(first..<count), to: Schedule(validators: count, isWeighted: isWeighted))
                 }
             }
         }
     }
 
-    private var twinsOfFour: [Schedule] {
-        (0..<4).map { Schedule(faulty: Instances(validator: $0), hasTwins: true, healing: 5000) }
+    private var singleTwins: [Schedule] {
+        (0..<size).map { Schedule(validators: size, faulty: Instances(validator: $0), hasTwins: true, healing: 5000) }
     }
 
     private static func split(_ side: Instances, _ action: Fault.Action = .lose, _ time: Range<Int> = always) -> Fault {
@@ -34,7 +36,7 @@ struct SystematicSchedules {
     /// The faulty validators are silent, or each message is delivered twice.
     private var absences: [Schedule] {
         setups
-            + [Schedule(healing: 4000).adding(Fault(action: .replay, to: .all, time: 0..<3500))]
+            + [Schedule(validators: size, healing: 4000).adding(Fault(action: .replay, to: .all, time: 0..<3500))]
     }
 
     /// The network splits into two partitions, each with a twin of every faulty validator.
@@ -49,9 +51,9 @@ struct SystematicSchedules {
     }
 
     private var clocks: [Schedule] {
-        Instances(first: 4).members.flatMap { node in
+        Instances(first: size).members.flatMap { node in
             [-2500, 2500].flatMap { offset in
-                [1500..<1600, 500..<4500].map { Schedule().adding(Fault(action: .skew(offset), to: node, time: $0)) }
+                [1500..<1600, 500..<4500].map { model.base.adding(Fault(action: .skew(offset), to: node, time: $0)) }
             }
         }
     }
@@ -59,8 +61,8 @@ struct SystematicSchedules {
     /// One validator, or all, lose power in a step.
     private var restarts: [Schedule] {
         waves.flatMap { wave in
-            (Instances(first: 4).members + [.all]).map { nodes in
-                Schedule().adding(Fault(action: .power, to: nodes, time: wave.start..<wave.start + 100))
+            (Instances(first: size).members + [.all]).map { nodes in
+                model.base.adding(Fault(action: .power, to: nodes, time: wave.start..<wave.start + 100))
             }
         }
     }
@@ -68,12 +70,12 @@ struct SystematicSchedules {
     /// One validator restarts twelve times while two others are unreachable. Only one of those two returns, so the quorum needs the
     /// restarted validator.
     private var crashLoops: [Schedule] {
-        (0..<4).map { index in
+        (0..<size).map { index in
             let (restarted, faulty, absent): (Instances, Instances, Instances) = (
-                Instances(validator: index), Instances(validator: (index + 1) % 4),
-                Instances(validator: (index + 2) % 4)
+                Instances(validator: index), Instances(validator: (index + 1) % size),
+                Instances(validator: (index + 2) % size)
             )
-            let outage: Schedule = Schedule(faulty: faulty)
+            let outage: Schedule = Schedule(validators: size, faulty: faulty)
                 .adding(Self.split(faulty, .lose, 1500..<Fault.never))
                 .adding(Fault(action: .crash, to: absent, time: 1500..<Fault.never))
             return stride(from: 2500, to: 8500, by: 500).reduce(outage) { schedule, start in
@@ -85,7 +87,7 @@ struct SystematicSchedules {
     /// Only one validator receives a step, and is partitioned afterwards. The others may also lose power, or receive
     /// forgeries.
     private var losses: [Schedule] {
-        twinsOfFour.flatMap { setup in
+        singleTwins.flatMap { setup in
             waves.flatMap { wave in
                 setup.honest.members.flatMap { receiver in
                     let (others, next) = (setup.instances.subtracting(receiver), wave.time.upperBound)
@@ -103,11 +105,11 @@ struct SystematicSchedules {
 
     /// One validator misses a step, and so the others' votes. Only one other validator receives the next step.
     private var missedSteps: [Schedule] {
-        let all = Instances(first: 4)
+        let all = Instances(first: size)
         return zip(waves, waves.dropFirst()).flatMap { missed, last in
             all.members.flatMap { uninformed in
                 all.subtracting(uninformed).members.map { receiver in
-                    var schedule = Schedule(healing: last.start + 10_000)
+                    var schedule = Schedule(validators: size, healing: last.start + 10_000)
                     schedule.faults = [
                         Fault(action: .lose, to: uninformed, time: missed.start..<max(last.start, missed.start + 1)),
                         Fault(action: .lose, to: all.subtracting(receiver), time: last.time),
@@ -133,16 +135,5 @@ struct SystematicSchedules {
             ]
         }
         return schedule
-    }
-}
-
-extension Schedule {
-    /// Makes these validators faulty, in order, as far as the fault model allows.
-    func withFaulty(from validators: [Int]) -> Schedule {
-        validators.reduce(self) { schedule, validator in
-            var more = schedule
-            more.faulty.formUnion(Instances(validator: validator))
-            return more.faultModelViolation == nil ? more : schedule
-        }
     }
 }

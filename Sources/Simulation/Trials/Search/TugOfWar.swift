@@ -4,8 +4,8 @@ import SansIO
 ///
 /// It extends the schedule during the run, so that each fault hits a protocol step (`Wave`) whenever that occurs.
 ///
-/// Conflicting finalized blocks need an honest validator in both quorums. So two sides, each an honest validator and
-/// one twin of the faulty one, are partitioned from each other, and the fourth validator is the *swing*. It receives
+/// Conflicting finalized blocks need an honest validator in both quorums. So two sides, each with honest validators and
+/// one twin of the faulty one, are partitioned from each other, and one more validator is the *swing*. It receives
 /// from one side at a time, and switches sides at random steps, often after it has voted but before it learns the
 /// result.
 struct TugOfWar: Sendable {
@@ -35,16 +35,21 @@ struct TugOfWar: Sendable {
     ///
     /// - Parameter kinds: the consensus's message kinds. For a random subset, the swing's messages are always dropped,
     ///   so that the sides can get its votes without learning of each other.
-    static func setup(kinds: [String], _ random: inout NodeRandom) -> Schedule {
-        let order = Instances(first: 4).members.shuffled(using: &random)
-        let (left, right) = (order[0].union(order[1]), order[0].twins.union(order[2]))
+    static func setup(validators: Int, kinds: [String], _ random: inout NodeRandom) -> Schedule {
+        let order = Instances(first: validators).members.shuffled(using: &random)
+        var left = order[0].union(order[1])
+        var right = order[0].twins.union(order[2])
+        for member in order.dropFirst(4) {
+            if random.below(2) == 0 { left.formUnion(member) } else { right.formUnion(member) }
+        }
         var faults = [(left, right), (right, left)].map {
             Fault(action: .lose, from: $0, to: $1, time: 0..<Fault.never)
         }
         for kind in kinds where random.below(kind == "block" ? 2 : 4) == 0 {
             faults.append(Fault(action: .lose, subject: .kind(kind), from: order[3], to: .all, time: 0..<Fault.never))
         }
-        return Schedule(faulty: order[0], hasTwins: true, seed: UInt64(random.below(1000)), faults: faults)
+        return Schedule(
+            validators: validators, faulty: order[0], hasTwins: true, seed: UInt64(random.below(1000)), faults: faults)
     }
 
     /// Takes over a schedule at a given time, and removes its later faults.

@@ -61,4 +61,46 @@ import Testing
         }
         #expect(asked == [slow, fast, fast, slow])
     }
+
+    /// Peer 1 names 300 unknown blocks, after peer 2 has named one, and before the head is fetched.
+    @Test func onePeersHashesDisplaceOnlyEachOther() throws {
+        let bench = try Bench(TestChain(length: 2), upTo: 1)
+        let head = bench.chain.head(1)
+        var host = CapabilityHost(
+            BranchExchange(bench.store, head: head, finalized: 0, isAnnouncing: false, timeoutScale: 1))
+        var results: [Hash32: Bool] = [:]
+        func with(_ body: (inout BranchExchange, inout BranchExchange.Context) -> Void) {
+            var context = HostContext<BranchExchange.Event>(now: bench.now, random: NodeRandom(seed: 1))
+            host.withContext(&context, body)
+            for case .run(let job) in context.effects {
+                job.work()
+                host.take(.jobCompleted(ticket: job.ticket), &context)
+            }
+            for case .event(.fetched(let hash, let isStored)) in context.effects { results[hash] = isStored }
+        }
+        func hash(_ number: Int) -> Hash32 { UInt256(UInt64(number)).bigEndian }
+        let (faulty, honest) = (Peer.numbered(1), Peer.numbered(2))
+        _ = bench.join(faulty, at: 1) + bench.join(honest, at: 1)
+        with { exchange, node in
+            exchange.fetch(hash(0), from: honest.id, replies: true, &node)
+            for number in 1...300 { exchange.fetch(hash(number), from: faulty.id, replies: true, &node) }
+            exchange.fetch(head.hash, from: faulty.id, replies: true, &node)
+            exchange.deadlineReached(&node)
+        }
+        #expect(results.removeValue(forKey: head.hash) == true)
+        #expect(results == Dictionary(uniqueKeysWithValues: (1...45).map { (hash($0), false) }))
+
+        with { $0.download(with: &bench.downloader, &$1) }
+        _ = bench.wait(.milliseconds(10))
+        let (_, message, peer) = try #require(bench.requests.last)
+        guard case .getBlockHeaders(_, let request) = message else {
+            Issue.record("no headers were requested")
+            return
+        }
+        #expect(peer == honest && request.start == .hash(hash(0)))
+
+        results = [:]
+        with { $0.cancelFetch(hash(0), &$1) }
+        #expect(results == [hash(0): false])
+    }
 }

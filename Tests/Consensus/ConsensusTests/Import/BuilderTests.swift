@@ -201,9 +201,10 @@ struct BuilderTests {
         let node = try CliqueFixture(signers: "A", fork: fork)
         let builder = node.builder
         let (head, pooled) = try (node.head(), RecoveredTransaction(recovering: CliqueFixture.transfer("Z", nonce: 0)))
-        func build(_ chosen: [Transaction]) throws(BuildError) -> [Transaction] {
+        func build(_ chosen: [Transaction], skipping: Bool = false) throws(BuildError) -> [Transaction] {
             var draft = BlockDraft(parent: head.hash, timestamp: head.timestamp + 1, author: Address())
             draft.transactions = chosen
+            draft.allowsSkipping = skipping
             return try builder.build(on: head, transactions: [pooled], draft: draft).block.transactions
         }
         let (first, second) = (CliqueFixture.transfer("Y", nonce: 0), CliqueFixture.transfer("X", nonce: 0))
@@ -211,6 +212,7 @@ struct BuilderTests {
         for invalid in [first, CliqueFixture.transfer("X", nonce: 1), CliqueFixture.transfer("P", nonce: 0)] {
             let error = #expect(throws: BuildError.self) { try build([first, invalid, second]) }
             #expect(error?.description.hasPrefix("can't include transaction 1, \(invalid.hash): ") == true)
+            #expect(try build([first, invalid, second], skipping: true) == [first, second])
         }
     }
 }

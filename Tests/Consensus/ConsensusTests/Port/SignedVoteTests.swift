@@ -100,4 +100,24 @@ struct SignedVoteTests {
             #expect(GenesisValidators(genesis, title: External.title) == nil)
         }
     }
+
+    @Test(arguments: [(2, 4, 6), (3, 3, 7), (5, 1, 9)] as [(UInt64, UInt64, UInt64)])
+    func theQuorumFollowsTheFaultBound(divisor: UInt64, faulty: UInt64, quorum: UInt64) throws {
+        let own = try OwnChainFixture(weights: [4, 3, 2, 1]) {
+            FaultBound(divisor: divisor).write(to: &$0, title: External.title)
+        }.validators
+        #expect(own.faultyWeight == faulty && own.quorumWeight == quorum)
+        #expect((own.domain == validators.domain) == (divisor == 3))
+        var tally = VoteTally<Yes>(own)
+        var small = VoteTally<Yes>(own.withQuorum(7))
+        for signer in "AB" {
+            let vote = own.sign(Yes(), by: CliqueFixture.key(signer))
+            tally.add(vote)
+            small.add(vote)
+        }
+        #expect((tally.certificate(for: Yes()) != nil) == (quorum <= 7))
+        let certificate = try #require(small.certificate(for: Yes()))
+        #expect(own.isQuorum(certificate) == (quorum <= 7) && own.withQuorum(7).isQuorum(certificate))
+        #expect(!own.withQuorum(0).isQuorum(Certificate(Yes())))
+    }
 }

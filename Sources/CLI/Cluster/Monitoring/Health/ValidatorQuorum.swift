@@ -6,18 +6,19 @@ struct ValidatorQuorum: Sendable, Equatable {
     /// The validators' addresses in lowercase hexadecimal.
     let validators: [String]
     /// Nil if neither the cluster nor a node knows the quorum rule of the consensus.
-    private(set) var needed: Int?
+    let needed: Int?
     /// The current QBFT round.
     let round: UInt64?
 
-    init(_ consensus: ConsensusName, validators: [String], round: UInt64? = nil) {
+    /// - Parameter reported: the quorum of a custom consensus, according to a node.
+    init(_ consensus: ConsensusName, validators: [String], round: UInt64? = nil, reported: Int? = nil) {
         self.validators = validators.map { $0.lowercased() }
         self.round = round
         switch consensus {
         case .qbft: needed = BFTExtraData.quorum(of: validators.count)
         // EIP-225: a signer may sign one of every `count / 2 + 1` consecutive blocks.
         case .clique: needed = validators.count / 2 + 1
-        case .other: needed = nil
+        case .other: needed = reported
         }
     }
 
@@ -35,9 +36,8 @@ struct ValidatorQuorum: Sendable, Equatable {
         case .other:
             let set: JSON? = try? await client.call("starling_validators").json
             guard let all = set?["validators"]?.array?.compactMap(\.string), !all.isEmpty else { return nil }
-            var quorum = ValidatorQuorum(consensus, validators: all)
-            quorum.needed = quantity(set?["needed"]?.string).map { Int(clamping: $0) }
-            return quorum
+            return ValidatorQuorum(
+                consensus, validators: all, reported: quantity(set?["needed"]?.string).map { Int(clamping: $0) })
         }
         return validators.isEmpty ? nil : ValidatorQuorum(consensus, validators: validators, round: round)
     }
