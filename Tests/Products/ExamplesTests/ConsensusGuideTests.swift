@@ -19,7 +19,8 @@ private struct Ordering: ConsensusPlugin {
 
     let rules = Rules()
     var chain = ChainPort()
-    let author: Address = .zero
+    let author: Address = DevAccounts.address(9)
+    var producer: Address? { author }
 
     init?(genesis: Genesis, key: PrivateKey?) {}
 
@@ -54,7 +55,7 @@ struct ConsensusGuideTests {
     @Test func aBlockHasAsManyTransactionsAsFitInTheEnginesOrder() throws {
         var genesis = Genesis.devnet()
         genesis.gasLimit = 50_000
-        Ordering.configure(&genesis, producers: [DevAccounts.address(0)], period: 1)
+        Ordering.configure(&genesis, producers: [DevAccounts.address(9)], period: 1)
         let simulation = Simulation(seed: 1)
         let node = try simulation.add(
             ChainNodeConfiguration(
@@ -68,6 +69,9 @@ struct ConsensusGuideTests {
         }
         simulation.run(for: .seconds(3))
         let senders = (0..<3).map { DevAccounts.address($0) }.sorted(by: >)
-        #expect(node.events.compactMap { $0.event(of: Ordering.self) }.first == Array(senders.prefix(2)))
+        let blocks = node.events.compactMap { event -> [Address]? in
+            if case .capability(_, let senders as [Address]) = event { senders } else { nil }
+        }
+        #expect(blocks.first == Array(senders.prefix(2)), "\(node.events)")
     }
 }
