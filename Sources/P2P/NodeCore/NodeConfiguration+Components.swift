@@ -53,6 +53,7 @@ extension NodeConfiguration {
         limits.rotatesPeers = slotPolicy.rotatesPeers
         (limits.minDialed, limits.initialDialed) = (8, 8)
         limits.followsMovedPeers = reach != nil
+        limits.isDiscoverable = discoveryEnabled
         (limits.minNodeIDWork, limits.maxBrowsers) = (minNodeIDWork, browsers?.maxPeers ?? 0)
         limits.scaleTimeouts(by: timeoutScale)
         var book = PeerBook(limits: limits, table: reputation, localID: key.publicKey.nodeID, random: random, now: now)

@@ -53,11 +53,12 @@ extension PeerBook {
     }
 
     /// The newest peer to which `PeerLimits.discoveredPeersYield` applies. The oldest such peers, up to a twelfth of
-    /// `maxPeers`, yield only to static peers that this node dials.
+    /// `maxPeers`, and after them any discoverable node's inbound peers, yield only to static peers that this node dials.
     func yieldingPeer(toInbound: Bool) -> ConnectionID? {
         guard limits.discoveredPeersYield else { return nil }
-        let discovered = connections.ready.filter { !$0.isInbound && $0.node.map(isOperatorPeer) == false }
-        return discovered.dropFirst(toInbound ? limits.maxPeers / 12 : 0).last?.connection
+        let unasked = connections.ready.filter { !$0.isBrowser && $0.node.map(isOperatorPeer) == false }
+        let dialed = unasked.filter { !$0.isInbound }.dropFirst(toInbound ? limits.maxPeers / 12 : 0).last
+        return (dialed ?? (limits.isDiscoverable && !toInbound ? unasked.last : nil))?.connection
     }
 
     /// Whether a peer could be evicted to free a slot for the connection.

@@ -57,6 +57,9 @@ package struct PeerLimits: Hashable, Sendable {
     /// old session is found to be dead, and can't retry for `inboundThrottle`.
     package var followsMovedPeers = false
 
+    /// Whether other nodes can discover this one. Otherwise each inbound peer has chosen this specific node.
+    package var isDiscoverable: Bool = false
+
     /// Minimum proof of work of a node's id (`NodeID.work`), in leading zero bits of its hash. All nodes of a private
     /// network must use the same value; 0 on public ones.
     package var minNodeIDWork = 0

@@ -10,7 +10,7 @@ public enum MessageError: Error, Hashable, Sendable, CustomStringConvertible {
     case timedOut(Duration)
     /// The peer didn't read this node's earlier messages within the timeout, so the message wasn't sent.
     case backpressure(Duration)
-    /// The peer has no handler for requests with this name.
+    /// The peer has no handler for requests, or accepts no streams, with this name.
     case unsupported(String)
     /// The peer is overloaded and didn't handle the request, or the connection has too many streams. Retry later.
     case busy
@@ -52,7 +52,7 @@ public enum MessageError: Error, Hashable, Sendable, CustomStringConvertible {
         case .timedOut(let timeout): "the peer didn't respond within \(timeout)"
         case .backpressure(let timeout):
             "the peer hasn't read earlier messages for \(timeout); check its link, and that it reads every type that this node sends"
-        case .unsupported(let name): "the peer has no handler for \(name) requests"
+        case .unsupported(let name): "the peer has no handler for \(name) requests or streams"
         case .busy: "the peer is overloaded; retry later"
         case .rejected(let reason): "the peer rejected the request: \(reason.visible)"
         case .tooLarge(let bytes):

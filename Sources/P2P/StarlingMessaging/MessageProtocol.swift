@@ -58,6 +58,13 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         set { server.maxRunningPerPeer = newValue }
     }
 
+    /// How long a stream's `read`, `write` or `finish` without a timeout waits while no data moves in either direction,
+    /// before it throws `MessageError.timedOut`. The default is 10 minutes.
+    public var streamIdleTimeout: Duration {
+        get { streams.idleTimeout }
+        set { streams.idleTimeout = newValue }
+    }
+
     /// Why a node must not start with this protocol; nil if it may.
     package var configurationProblem: String? {
         guard min(maxConcurrentHandlers, maxConcurrentHandlersPerPeer) < 1 else { return server.handlers.problem }
@@ -152,10 +159,14 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         case .receive(let name): deliver(from: inbox.addReader(ticket, of: name), &node)
         case .openStream(_, let peer, let timeout): enqueue(ticket, in: \.queuedStreams, of: peer, timeout, &node)
         case .acceptStream(let name): streams.accept(name.qualified, ticket: ticket, &pending, &node)
+        case .serveStreams(let name):
+            streams.served.insert(name.qualified)
+            pending.succeed(ticket, .init(), &node)
         case .stream(let handle, let operation, let timeout):
             if let timeout { pending.setDeadline(node.now + timeout, of: ticket, &node) }
             streams.perform(operation, on: handle, ticket: ticket, &pending, &node)
             sendQueued(to: handle.peer, &node)
+            if timeout == nil { streams.watch(ticket, on: handle, &pending, &node) }
         case .topic(let operation):
             topics.perform(operation, ticket: ticket, application: capabilityName, &pending, &node)
         case .cancel, .handlerFinished: break
@@ -170,8 +181,13 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
             case .request(_, _, let timeout), .awaitPeer(_, let timeout), .openStream(_, _, let timeout),
                 .stream(_, _, let timeout?):
                 abandon(ticket, .timedOut(timeout), &node)
+            case .stream(let handle, let operation, nil):
+                if let limit = streams.exceededLimit(of: operation, ticket: ticket, on: handle, &pending, &node) {
+                    abandon(ticket, .timedOut(limit), &node)
+                }
             default:
                 retrySending(&node)
+                streams.refuseUnserved(&pending, &node)
                 unread?.deadlineReached(&inbox, &pending, &node)
             }
         }

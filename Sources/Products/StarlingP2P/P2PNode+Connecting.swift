@@ -8,6 +8,8 @@ extension P2PNode {
     /// After a successful call the node redials whenever the connection ends, until `RemotePeer.disconnect`. Call `connect`
     /// again to get the peer of the new connection. Discovery also starts from that node, as from a bootnode.
     ///
+    /// If the node is already connected at another address, it has 3 s to answer a ping there. Otherwise it is dialed anew.
+    ///
     /// The call waits for up to 30 s. It fails at once on a closed port, unless an earlier call has reached that node.
     ///
     /// - Throws: `connectionFailed`, with the cause of the last attempt, such as `connectionRefused` or `peerFull`.
@@ -83,7 +85,8 @@ extension P2PNode {
         -> RemotePeer
     {
         let start = ContinuousClock.now
-        guard let nodeTime = try? await service.snapshot.takenAt else { throw .stopped }
+        guard let before = try? await service.snapshot else { throw .stopped }
+        let nodeTime: Instant = before.takenAt
         do {
             try await service.addPeer(reference)
         } catch {
@@ -91,6 +94,7 @@ extension P2PNode {
             throw .connectionFailed(error.description)
         }
         let id: NodeID = reference.publicKey.nodeID
+        try await service.checkSession(with: reference, in: before, until: start + timeout)
         // The peers at the time of the first refusal by a full node.
         var earlier: Set<NodeID>?
         var lastDial = start
@@ -131,5 +135,22 @@ extension P2PNode {
                 throw .connectionFailed("can't connect to \(id.short): \(cause)")
             }
         }
+    }
+}
+
+extension NodeService {
+    /// Waits until a session that wasn't dialed at this address has proved to be alive, or has ended. The node may have
+    /// lost power and moved, in which case nothing has closed the old connection.
+    fileprivate nonisolated func checkSession(
+        with reference: NodeReference, in snapshot: NodeSnapshot, until deadline: ContinuousClock.Instant
+    ) async throws(MessageError) {
+        guard let peer = snapshot.peers.first(where: { $0.peer.publicKey == reference.publicKey })?.peer,
+            peer.isInbound || peer.endpoint != reference.contact?.tcpEndpoint
+        else { return }
+        while .now < deadline, await awaitsAnswer(on: peer.connection, since: snapshot.takenAt) {
+            do { try await Task.sleep(for: .milliseconds(5)) } catch { throw .cancelled }
+        }
+        // The end of the old session has started a backoff, which this clears.
+        try? await addPeer(reference)
     }
 }

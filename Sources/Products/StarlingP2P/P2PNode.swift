@@ -136,8 +136,12 @@ public final class P2PNode: Sendable {
     }
 
     /// The byte streams that peers open with `RemotePeer.openStream` and a header of this type.
+    ///
+    /// Until the first call for a type, the node refuses such streams after a second.
     public func streams<Header: P2PMessage>(of type: Header.Type) -> IncomingStreams<Header> {
-        IncomingStreams(node: self)
+        let name: MessageName = .of(Header.self)
+        Task { _ = try? await perform(.serveStreams(name)) }
+        return IncomingStreams(node: self)
     }
 
     /// Runs an operation on the node's event loop, and waits for its result.

@@ -40,8 +40,8 @@ public struct RemotePeer: Sendable, CustomStringConvertible {
     /// Opens a byte stream, and waits until the peer accepts it with `P2PNode.streams(of:)`.
     ///
     /// - Parameter header: describes the stream to the peer, in at most 16 KiB.
-    /// - Throws: `timedOut` if the peer doesn't accept it; `busy` if this node has 32 streams open to the peer;
-    ///   `streamsUnsupported`.
+    /// - Throws: `unsupported` if the peer doesn't serve the header's type; `timedOut` if it doesn't accept the stream;
+    ///   `busy` if this node has 32 streams open to the peer; `streamsUnsupported`.
     public func openStream(
         _ header: some P2PMessage, timeout: Duration = .seconds(10)
     ) async throws(MessageError) -> PeerStream {

@@ -16,6 +16,8 @@ public struct MessageCommand: Sendable {
         case openStream(PreparedMessage, to: Peer, timeout: Duration)
         /// Completes with the next stream whose header has this type.
         case acceptStream(MessageName)
+        /// Keeps streams with this type of header waiting for `acceptStream`, instead of refusing them.
+        case serveStreams(MessageName)
         case stream(StreamHandle, StreamOperation, timeout: Duration? = nil)
         /// Reports the result of the handler whose number is this command's ticket. It has no reply.
         case handlerFinished(HandlerResult)

@@ -17,4 +17,6 @@ package enum StreamOperation: Sendable {
     case finish
     /// Forgets the stream, and resets it unless both directions have ended.
     case close(reason: String)
+
+    var isRead: Bool { if case .read = self { true } else { false } }
 }

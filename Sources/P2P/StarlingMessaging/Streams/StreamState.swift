@@ -1,5 +1,6 @@
 import DequeModule
 import DevP2P
+import SansIO
 
 /// The two directions of one byte stream.
 ///
@@ -19,6 +20,8 @@ struct StreamState: Sendable {
     /// The ticket that waits for the peer to accept the stream.
     private(set) var opener: UInt64?
     private var failure: MessageError?
+    /// When data last moved in either direction, or a call without a timeout began to wait.
+    var lastProgress: Instant = .init(nanoseconds: 0)
 
     private var sendCredit: Int
     /// Nil bytes stand for the Finish.
@@ -74,6 +77,7 @@ struct StreamState: Sendable {
         guard let (ticket, bytes) = writes.popFirst() else { return }
         if let bytes {
             sendCredit -= count
+            lastProgress = node.now
             send(.data(bytes.prefix(count)), &node)
             guard count == bytes.count else { return writes.prepend((ticket, bytes.dropFirst(count))) }
         } else {
@@ -104,6 +108,7 @@ struct StreamState: Sendable {
         case .data(let bytes):
             guard !hasReceivedFinish, bytes.count <= receiveCredit else { throw .ruleBroken }
             receiveCredit -= bytes.count
+            lastProgress = node.now
             if (chunks.last?.count ?? .max) < Self.minChunkBytes {
                 chunks[chunks.count - 1] += bytes
             } else {
@@ -113,6 +118,11 @@ struct StreamState: Sendable {
             guard !hasReceivedFinish else { throw .ruleBroken }
             hasReceivedFinish = true
         case .reset(let isBusy, let reason):
+            if let opener, case .openStream(let header, _, _) = pending[opener],
+                reason.starts(with: StreamFrame.unservedPrefix.utf8)
+            {
+                pending.fail(opener, .unsupported(header.name.qualified), &node)
+            }
             fail(isBusy ? .busy : .rejected(String(decoding: reason, as: UTF8.self)), &pending, &node)
         }
         completeRead(&pending, &node)

@@ -10,7 +10,14 @@ struct StreamTable: Sendable {
     /// The maximum number of active streams that each side may have opened on one connection.
     static let maxStreams: Int = 32
 
+    /// How long a stream of an unknown type waits, because the task that accepts it may be just starting.
+    private static let unservedGrace: Duration = .seconds(1)
+    /// How long a write without a timeout waits for an Ack. A peer sends those whether or not its application reads.
+    private static let ackTimeout: Duration = .seconds(45)
+
     private struct Link: Sendable {
+        /// When the last Ack arrived, or the last Data frame was sent.
+        var lastProgress: Instant = .init(nanoseconds: 0)
         var pacer: StreamPacer = .init()
         /// The connection's streams, the next to send first. Inactive ones are removed when a stream opens.
         var order: [StreamHandle] = []
@@ -23,8 +30,11 @@ struct StreamTable: Sendable {
     private(set) var states: [StreamHandle: StreamState] = [:]
     private var links: [Peer: Link] = [:]
     /// The streams that the application hasn't accepted, oldest first.
-    private var offers: [(handle: StreamHandle, header: Envelope)] = []
+    private var offers: [(handle: StreamHandle, header: Envelope, arrival: Instant)] = []
     private var acceptors: [(ticket: UInt64, name: String)] = []
+    /// The names of the headers that the application has asked for.
+    var served: Set<String> = []
+    var idleTimeout: Duration = .seconds(600)
 
     // MARK: Local operations
 
@@ -48,6 +58,7 @@ struct StreamTable: Sendable {
     }
 
     mutating func accept(_ name: String, ticket: UInt64, _ pending: inout PendingOperations, _ node: inout Context) {
+        served.insert(name)
         acceptors.append((ticket, name))
         matchOffer(name, &pending, &node)
     }
@@ -86,17 +97,59 @@ struct StreamTable: Sendable {
             let count = states[handle]?.nextBytes(limit: min(link.pacer.frameBytes, budget.frameBytes)) ?? 0
             guard budget.take(count + StreamPacer.frameOverhead) else { break }
             states[handle]?.sendNext(count, &pending, &node)
-            if count > 0 { link.pacer.sent(count, now: node.now) }
+            if count > 0 {
+                link.pacer.sent(count, now: node.now)
+                link.lastProgress = node.now
+            }
             link.order.remove(at: index)
             link.order.append(handle)
         }
         links[peer] = link
     }
 
+    // MARK: Deadlines
+
+    /// Limits the lack of progress of an operation that waits without a timeout.
+    mutating func watch(_ ticket: UInt64, on handle: StreamHandle, _ pending: inout PendingOperations, _ node: inout Context) {
+        guard pending[ticket] != nil else { return }
+        states[handle]?.lastProgress = node.now
+        pending.setDeadline(node.now + min(idleTimeout.clampedTimeout, Self.ackTimeout), of: ticket, &node)
+    }
+
+    /// Returns the limit that a watched operation has exceeded. If there is none, it schedules the next check.
+    func exceededLimit(
+        of operation: StreamOperation, ticket: UInt64, on handle: StreamHandle, _ pending: inout PendingOperations,
+        _ node: inout Context
+    ) -> Duration? {
+        var limit: Duration = idleTimeout.clampedTimeout
+        var due: Instant = (states[handle]?.lastProgress ?? node.now) + limit
+        if !operation.isRead, let link = links[handle.peer], !link.pacer.hasCapacity {
+            let timeout: Duration = Self.ackTimeout * handle.peer.traits.timeoutScale
+            if link.lastProgress + timeout < due {
+                limit = timeout
+                due = link.lastProgress + timeout
+            }
+        }
+        guard due > node.now else { return limit }
+        pending.setDeadline(min(due, node.now + Self.ackTimeout), of: ticket, &node)
+        return nil
+    }
+
+    /// Refuses the streams of types that the application hasn't asked for within the grace period.
+    mutating func refuseUnserved(_ pending: inout PendingOperations, _ node: inout Context) {
+        while let index = offers.firstIndex(where: { !served.contains($0.header.name) }) {
+            let due: Instant = offers[index].arrival + Self.unservedGrace
+            guard due <= node.now else { return pending.retry(at: due, &node) }
+            let offer = offers.remove(at: index)
+            close(offer.handle, reason: StreamFrame.unservedPrefix + offer.header.name, &pending, &node)
+        }
+    }
+
     // MARK: Peers
 
     mutating func receiveAck(from peer: Peer, arrival: UInt64?, now: Instant) throws(WireError) {
         guard links[peer]?.pacer.acknowledge(arrival: arrival, now: now) == true else { throw .ruleBroken }
+        links[peer]?.lastProgress = now
     }
 
     /// Frames of an unknown stream are ignored, because they may have crossed its Reset.
@@ -110,7 +163,8 @@ struct StreamTable: Sendable {
             guard add(StreamState(handle, opener: nil)) else {
                 return node.send(MessageFrame(.stream(id: handle.id, .reset(isBusy: true, reason: []))), to: peer)
             }
-            offers.append((handle, header))
+            offers.append((handle, header, node.now))
+            if !served.contains(header.name) { pending.retry(at: node.now + Self.unservedGrace, &node) }
             return matchOffer(header.name, &pending, &node)
         }
         try states[handle]?.receive(frame, &pending, &node)
@@ -145,7 +199,7 @@ struct StreamTable: Sendable {
         guard let acceptor = acceptors.firstIndex(where: { $0.name == name }),
             let offer = offers.firstIndex(where: { $0.header.name == name })
         else { return }
-        let (handle, header) = offers.remove(at: offer)
+        let (handle, header, _) = offers.remove(at: offer)
         states[handle]?.grant(StreamState.window, &node)
         pending.succeed(acceptors.remove(at: acceptor).ticket, .init(value: header.value, stream: handle), &node)
     }

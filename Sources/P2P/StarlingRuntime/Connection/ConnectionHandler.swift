@@ -3,6 +3,7 @@ import Logging
 import NIOCore
 import Primitives
 import SansIO
+import Synchronization
 
 /// Connects a `PeerConnection` to a socket: one per connection, on that connection's event loop.
 ///
@@ -49,6 +50,9 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
     let setup: ConnectionSetup
     private let owner: any ConnectionOwner
     private let gauge: IngressGauge
+    /// The time of the last read, and of the last liveness check that `awaitsAnswer` started, in nanoseconds.
+    private let lastRead: Atomic<Int64> = .init(0)
+    private let lastCheck: Atomic<Int64> = .init(0)
 
     private var stage = Stage.unconnected
     private var connection: PeerConnection?
@@ -154,6 +158,20 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         eventLoop.execute { self.drainEffects() }
     }
 
+    /// Whether nothing has arrived since `start`. Starts a liveness check unless one is running.
+    ///
+    /// A check that the peer has answered counts for a second, so that repeated calls don't cause a flood of pings.
+    func awaitsAnswer(since start: Instant) -> Bool {
+        let read: Int64 = lastRead.load(ordering: .relaxed)
+        let check: Int64 = lastCheck.load(ordering: .relaxed)
+        guard read < start.nanoseconds else { return false }
+        guard read >= check else { return true }
+        guard start - Instant(nanoseconds: check) >= .seconds(1) else { return false }
+        lastCheck.store(start.nanoseconds, ordering: .relaxed)
+        eventLoop.execute { self.checkLiveness() }
+        return true
+    }
+
     /// Reports that the dial has failed.
     func connectionFailed(_ error: any Error) {
         setup.logger.trace("dial failed", metadata: ["connection": "\(id)", "error": "\(Dialer.reason(error))"])
@@ -184,6 +202,7 @@ final class ConnectionHandler: ChannelInboundHandler, NIOScheduledCallbackHandle
         setup.bytes.addReceived(buffer.readableBytes)
         guard stage == .open else { return }
         let now = now
+        lastRead.store(now.nanoseconds, ordering: .relaxed)
         buffer.withUnsafeReadableBytes { connection?.receive($0, now: now) }
         if connection?.takeProgress() == true { owner.connectionProgressed(self) }
     }

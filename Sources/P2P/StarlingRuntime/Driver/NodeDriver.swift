@@ -43,6 +43,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     var proxiedNames = ProxiedNames()
     var traffic = Traffic()
     var diagnostics = ConnectionDiagnostics(bound: nil)
+    private var sharedKeys: SharedKeyWatch = .init()
     private let resolver: HostResolver
     private let textResolver: TextResolver
     private var runningJobs = 0
@@ -199,7 +200,10 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         case .event(.capability(let name, let event)):
             if let relay = relays[name] { relay.receive(event) } else { events.emit(.capability(name, event)) }
         case .event(let event):
-            if case .peerBook(let decision) = event { diagnostics.record(decision, in: core, now: now) }
+            if case .peerBook(let decision) = event {
+                diagnostics.record(decision, in: core, now: now)
+                if let text = sharedKeys.warning(after: decision, now: now) { setup.logger.warning("\(text)") }
+            }
             events.emit(event)
         }
     }
@@ -307,15 +311,5 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     private func becomeIdle() {
         idle?.succeed()
         idle = nil
-    }
-
-    var measuredTraffic: Traffic {
-        var traffic = traffic
-        traffic.bytesReceived = setup.bytes.receivedBytes
-        traffic.bytesSent = setup.bytes.sentBytes
-        traffic.datagramsReceived = socket?.received ?? 0
-        traffic.datagramsSent = socket?.sent ?? 0
-        traffic.datagramsDropped = socket?.dropped ?? 0
-        return traffic
     }
 }

@@ -16,16 +16,8 @@ extension NodeService {
     public var snapshot: NodeSnapshot {
         get throws(NodeServiceError) {
             guard let driver else { throw .notRunning }
-            var sockets = SocketSnapshot()
-            sockets.listening = listening
-            sockets.localEndpoints = driver.connections.compactMapValues { $0.opened?.local }
-            sockets.streamRemotes = driver.connections.compactMapValues { $0.opened?.streamRemote }
-            sockets.transports = driver.connections.compactMapValues { $0.opened?.transport }
-            sockets.failedTransportDials = driver.transports?.failedDialCount ?? 0
-            sockets.traffic = driver.measuredTraffic
-            sockets.localCauses = driver.diagnostics.localCauses
             var snapshot = driver.core.snapshot(now: driver.now)
-            snapshot.sockets = sockets
+            snapshot.sockets = SocketSnapshot(of: driver, listening: listening)
             snapshot.metrics += configuration.transports.flatMap(\.namedMetrics) + configuration.taskMetrics()
             return snapshot
         }
@@ -43,6 +35,11 @@ extension NodeService {
     /// The latest reason why a static or trusted node isn't connected; nil if no attempt has failed since `start`.
     package func obstacle(for id: NodeID, since start: Instant) -> Obstacle? {
         driver?.diagnostics.obstacle(for: id, since: start)
+    }
+
+    /// Whether a connection is still open, and has received nothing since `start`. It then gets a liveness check.
+    package func awaitsAnswer(on id: ConnectionID, since start: Instant) -> Bool {
+        driver?.connections[id].map { !$0.hasEnded && $0.handler.awaitsAnswer(since: start) } ?? false
     }
 
     package func send(_ command: KernelCommand) throws(NodeServiceError) { try running().handle(.kernel(command)) }

@@ -22,6 +22,21 @@ public struct SocketSnapshot: Sendable {
 
     package init() {}
 
+    init(of driver: NodeDriver, listening: Endpoint?) {
+        self.listening = listening
+        localEndpoints = driver.connections.compactMapValues { $0.opened?.local }
+        streamRemotes = driver.connections.compactMapValues { $0.opened?.streamRemote }
+        transports = driver.connections.compactMapValues { $0.opened?.transport }
+        failedTransportDials = driver.transports?.failedDialCount ?? 0
+        localCauses = driver.diagnostics.localCauses
+        traffic = driver.traffic
+        traffic.bytesReceived = driver.setup.bytes.receivedBytes
+        traffic.bytesSent = driver.setup.bytes.sentBytes
+        traffic.datagramsReceived = driver.socket?.received ?? 0
+        traffic.datagramsSent = driver.socket?.sent ?? 0
+        traffic.datagramsDropped = driver.socket?.dropped ?? 0
+    }
+
     /// The peer's end of its connection. For an outbound connection, `Peer.endpoint` has the TCP port on any transport.
     package func remoteEndpoint(of peer: Peer) -> Endpoint { streamRemotes[peer.connection] ?? peer.endpoint }
 
