@@ -142,7 +142,7 @@ let p2p = layer(
             """
             Primitives SansIO KeyValue EthCrypto NodeRecord DevP2P Discovery NodeLists Sidecar Reach CResolver \
             StarlingAdmission StarlingSockets CRouters CCurl Faults NodeCore Files Logging NIOCore NIOPosix \
-            StarlingLibC
+            StarlingLibC DequeModule
             """),
     ])
 
@@ -242,7 +242,7 @@ let rpc = layer(
             "StarlingJSONRPC",
             """
             Primitives SansIO JSONText KeyValue EthCrypto Chain Storage Execution Applications NodeRecord Gossip Sync \
-            NodeCore EthNode Files StarlingHTTP NIOCore NIOPosix StarlingLibC
+            NodeCore StarlingRuntime EthNode Files StarlingHTTP NIOCore NIOPosix StarlingLibC
             """),
         module(
             "StarlingEthRPC",
@@ -273,7 +273,7 @@ let rpc = layer(
             """
             Primitives SansIO KeyValue RLP EthCrypto Chain Storage NodeRecord DevP2P PeerBook Reach Gossip Sync \
             Discovery StarlingAdmission NodeCore EthNode Files StarlingAssets NodeNIO StarlingHTTP StarlingJSONRPC DequeModule \
-            Logging NIOCore NIOHTTP1 StarlingLibC
+            StarlingRuntime EthWire Logging NIOCore NIOHTTP1 StarlingLibC
             """, exclude: ["Dashboard/Page"]),
         module(
             "NodeRPC",

@@ -33,7 +33,8 @@ struct RootCommand: AsyncParsableCommand {
             CommandGroup(
                 name: "Node operation",
                 subcommands: [
-                    PeersCommand.self, ValidatorsCommand.self, TransactionCommand.self, AppCommand.self,
+                    PeersCommand.self, TraceCommand.self, ValidatorsCommand.self, TransactionCommand.self,
+                    AppCommand.self,
                     DatabaseCommand.self, HistoryCommand.self, TokenCommand.self,
                 ]),
             CommandGroup(

@@ -51,6 +51,10 @@ public struct QBFTMessage: CapabilityMessage, RoundMessage, Hashable, CustomStri
         return kind == .proposal ? try? signed.read(Proposal.self).block : try? list.read(Block.self)
     }
 
+    public static func traceName(of id: UInt8) -> String? { traceName(ofCase: Kind(rawValue: id)) }
+
+    public var traceSummary: String? { kind.map { _ in "block \(height), round \(round)" } }
+
     public var description: String { "\(kind.map { "\($0)" } ?? "older") of block \(height), round \(round)" }
 
     /// Creates a message of signed fields, and unsigned ones if its kind has them.

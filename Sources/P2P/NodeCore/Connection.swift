@@ -24,6 +24,12 @@ struct Connection: Sendable {
     /// Whether a Disconnect was sent. All further messages of the peer are dropped.
     var isClosing = false
 
+    /// The maximum number of jobs that wait for a congested connection. `eth` has one at a time, other capabilities a
+    /// few. Further ones run at once, and the limit of the connection's output applies.
+    private static let maxDeferredJobs: Int = 64
+
+    var canDeferJob: Bool { deferredJobs.count < Self.maxDeferredJobs }
+
     var isEstablished: Bool { peer != nil && !isClosing }
 
     /// Returns the peer whose Hello has just arrived.

@@ -35,7 +35,7 @@ struct HostTable: Sendable {
     private var withheld: [HostID: CapabilityName] = [:]
 
     /// Consecutive messages for one host, which `deliverMessages` passes to it together.
-    private var inbox: Deque<HostCall> = []
+    private var inbox: PendingMessages = PendingMessages()
     private var inboxHost: HostID = .topics
 
     init(_ configuration: NodeConfiguration) {
@@ -110,7 +110,8 @@ struct HostTable: Sendable {
     }
 
     /// Counts a message that is sent to one peer.
-    mutating func recordSent(_ message: OutboundMessage) {
+    mutating func recordSent(_ message: OutboundMessage, to connection: ConnectionID) {
+        inbox.observer?.sent(message, to: connection)
         switch roster.owner(of: message.capability) {
         case .reach: reach?.sent(message)
         case .registered(let index): registered[index].sent(message)
@@ -129,6 +130,16 @@ struct HostTable: Sendable {
         }
     }
 
+    var observer: (any MessageObserver)? {
+        get { inbox.observer }
+        set { inbox.observer = newValue }
+    }
+
+    mutating func closed(_ connection: ConnectionID) {
+        gate?.capability.closed(connection)
+        observer?.closed(connection)
+    }
+
     var hasQueuedMessages: Bool { !inbox.isEmpty }
 
     /// Whether the queued messages are for the host of this capability.
@@ -145,5 +156,6 @@ struct HostTable: Sendable {
         swap(&inbox, &node.pendingMessages)
         while let message = node.pendingMessages.popFirst() { call(inboxHost, message, &node) }
         swap(&inbox, &node.pendingMessages)
+        inbox.observer?.finishedHandling()
     }
 }

@@ -89,6 +89,7 @@ extension NodeCore {
         if peers.isContested(id, now: now) { peer.traits.contestedFor = peers.limits.duplicateGrace }
         connections[id]?.hello = hello
         connections[id]?.session = PendingSession(peer)
+        hosts.observer?.opened(peer)
         if hosts.gate == nil { admitted(id) } else { withHosts { $0.requestAdmission(of: peer, &$1) } }
     }
 
@@ -130,8 +131,8 @@ extension NodeCore {
         if let isAdmitted = connections[id]?.session?.isAdmitted, !hosts.isActive(message.capability, isAdmitted) {
             if connections[id]?.session?.enqueue(message) != true { close(id, .subprotocolError) }
         } else if admitMessage(message.id, of: message.capability, from: id) {
-            let call = HostCall.received(id, index: message.capability, id: message.id, payload: message.payload)
-            self.call(at: message.capability, call)
+            hosts.enqueue(message.id, message.payload, of: message.capability, from: id)
+            deliverMessages()
         }
     }
 
@@ -160,7 +161,7 @@ extension NodeCore {
         upload.remove(id)
         peers.disconnected(id, cause, now: now)
         if let detail = OffenceDetail(id, cause) { drainPeerBook(after: detail) }
-        hosts.gate?.capability.closed(id)
+        hosts.closed(id)
         for index in connection.hello?.shared ?? [] { call(at: index, .left(id, index: index)) }
         guard let peer = connection.peer else { return }
         emit(.peerDisconnected(peer, cause))

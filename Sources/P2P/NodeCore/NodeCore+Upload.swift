@@ -17,16 +17,12 @@ extension NodeCore {
     /// Runs a job that builds a response, or queues it until upload capacity and a worker thread are available.
     mutating func serve(_ job: ServingJob, for host: HostID) {
         guard let connection = connections[job.connection], !connection.isClosing else { return }
-        guard !upload.congested.contains(job.connection) || connection.deferredJobs.count >= Self.maxDeferredJobs else {
+        guard !upload.congested.contains(job.connection) || !connection.canDeferJob else {
             connections[job.connection]?.deferredJobs.append((host, job))
             return
         }
         if let release = upload.schedule(ServingQueue.Entry(job: job, host: host), now: now) { perform(release) }
     }
-
-    /// The maximum number of jobs that wait for a congested connection. `eth` has one at a time, other capabilities a
-    /// few. Further ones run at once, and the limit of the connection's output applies.
-    private static let maxDeferredJobs = 64
 
     mutating func congested(_ id: ConnectionID, _ isCongested: Bool) {
         guard connections[id] != nil else { return }
@@ -53,7 +49,7 @@ extension NodeCore {
 
     private mutating func transmit(_ message: OutboundMessage, to id: ConnectionID) {
         guard connections.isOpen(id) else { return }
-        hosts.recordSent(message)
+        hosts.recordSent(message, to: id)
         appendSend(message, to: id)
     }
 }

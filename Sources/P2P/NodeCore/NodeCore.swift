@@ -101,6 +101,9 @@ public struct NodeCore: Sendable {
         hosts.register(host)
     }
 
+    /// Sets the observer of all messages. Call this once all capabilities are registered.
+    package mutating func observeMessages(with observer: any MessageObserver) { hosts.observer = observer }
+
     /// The Hello of this node. It is complete once all capabilities are registered.
     public var localHello: LocalHello { hosts.hello(configuration) }
 

@@ -7,7 +7,8 @@ extension RPCMethod {
     /// The built-in methods, grouped by namespace.
     public static let all: [RPCMethod] =
         web3 + net + ethNode + ethAccounts + ethChain + ethBlocks + ethTransactions + ethState + ethCalls + ethFees
-        + ethSubscriptions + txpool + admin + debugRecords + debug + trace + rpc + personal + testing + starling
+        + ethSubscriptions + txpool + admin + messageTraces + debugRecords + debug + trace + rpc + personal + testing
+        + starling
         + ApplicationMethods.all + page
 
     /// The methods on the port of the Engine API: its own, and those of `eth` that the specification names.

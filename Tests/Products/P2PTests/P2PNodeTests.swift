@@ -55,6 +55,28 @@ struct P2PNodeTests {
         }
     }
 
+    /// The first server's event loop is blocked, so its connection stays open and silent, as after a power failure.
+    @Test func aNewAddressReplacesADeadConnectionButNotALiveOne() async throws {
+        var settings = Self.local
+        settings.key = try PrivateKey([UInt8](repeating: 8, count: 32))
+        settings.customize = { $0.node.discoveryEnabled = false }
+        let old = try await P2PNode.start(.tested, settings: settings)
+        let new = try await P2PNode.start(.tested, settings: settings)
+        let release = DispatchSemaphore(value: 0)
+        try await P2PNode.run("tested", settings: Self.local) { client in
+            defer { release.signal() }
+            let first = try await client.connect(old.enode)
+            for _ in 1...40 { #expect(try await client.connect(new.enode).info == first.info) }
+            Task { try await old.service.read { _ in release.wait(timeout: .now() + 60) == .success } }
+            try await Task.sleep(for: .seconds(1.5))
+            let second = try await client.connect(new.enode)
+            #expect(second.info != first.info)
+            #expect(try await second.request(Add(left: 1, right: 2)) == 3)
+        }
+        await old.stop()
+        await new.stop()
+    }
+
     @Test func aKeyFileIsReadOrItsProblemIsNamed() throws {
         let path = NSTemporaryDirectory() + "key-\(UUID())"
         defer { try? FileManager.default.removeItem(atPath: path) }

@@ -141,6 +141,48 @@ struct SimulatedStreamTests {
         _ = try peer.openStream(Line(text: ""), acceptedBy: server)
     }
 
+    @Test func aStreamOfAnUnservedTypeFailsByName() throws {
+        struct Other: P2PMessage { var number: Int = 0 }
+        let open = MessageCommand.Operation.openStream(
+            try PreparedMessage(Other()), to: peer.info, timeout: .seconds(5))
+        #expect(throws: MessageError.unsupported(MessageName.of(Other.self).qualified)) {
+            try simulation.perform(open, at: peer.node, within: .seconds(2))
+        }
+        try simulation.perform(.serveStreams(.of(Other.self)), at: server, within: .seconds(1))
+        #expect(throws: MessageError.timedOut(.seconds(5))) {
+            try simulation.perform(open, at: peer.node, within: .seconds(5))
+        }
+    }
+
+    @Test func aCallWithoutATimeoutWaitsOnlyWhileDataMoves() throws {
+        let write = try startWriting(noise(5_000_000), to: local)
+        let read = try SimulatedOperation(.stream(local.handle, .read), at: local.node, in: simulation)
+        simulation.run(for: .seconds(500))
+        for _ in 1...3 { _ = try remote.read() }
+        simulation.run(for: .seconds(500))
+        #expect(write.result == nil && read.result == nil)
+        #expect(throws: MessageError.timedOut(.seconds(600))) { try write.wait(.seconds(200)) }
+        #expect(throws: MessageError.self) { try read.wait(.zero) }
+        let idle = try peer.openStream(Line(text: ""), acceptedBy: server)
+        let idleRead = try SimulatedOperation(.stream(idle.local.handle, .read), at: local.node, in: simulation)
+        #expect(throws: MessageError.timedOut(.seconds(600))) { try idleRead.wait(.seconds(601)) }
+        try idle.remote.write([1])
+        #expect(try idle.local.read() == [1])
+    }
+
+    @Test(arguments: [StreamOperation.finish, .write([2])])
+    func aPeerThatAcknowledgesNothingFailsTheWriter(operation: StreamOperation) throws {
+        let open = StreamFrame.open(try PreparedMessage(Line(text: "")).envelope(isLegacy: false))
+        let node = try simulation.add(MessageProtocol.tested)
+        let accept = try SimulatedOperation(.acceptStream(.of(Line.self)), at: node, in: simulation)
+        let silent = try simulation.add(SimulatedMessagingTests.Flood(frames: [.stream(id: 2, open)], version: 2))
+        _ = try simulation.connect(node, to: silent)
+        let handle = try #require(try accept.wait(.seconds(1)).stream)
+        try simulation.perform(.stream(handle, .write([1])), at: node, within: .seconds(1))
+        let blocked = try SimulatedOperation(.stream(handle, operation), at: node, in: simulation)
+        #expect(throws: MessageError.timedOut(.seconds(45))) { try blocked.wait(.seconds(50)) }
+    }
+
     @Test func aPeerThatBreaksTheRulesIsPenalized() throws {
         typealias Flood = SimulatedMessagingTests.Flood
         func send(_ frames: [MessageFrame.Body], version: UInt64 = 2) throws -> (

@@ -11,7 +11,7 @@ package struct RPCClient: Sendable {
         var code: JSON = .null
     }
 
-    let url: URL
+    package let url: URL
     private let token: String?
     private let http: HTTPClient
     private var ipc: HTTPClient?

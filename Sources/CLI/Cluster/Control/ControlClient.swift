@@ -5,6 +5,8 @@ import Foundation
 package struct ControlClient: Sendable {
     private let path: String
 
+    package static var hasClusters: Bool { !running().isEmpty }
+
     /// Finds the cluster in `folder`, or the only running cluster if `folder` is nil.
     package init(folder: String?) throws(ClusterError) {
         let running = Self.running()

@@ -65,10 +65,10 @@ package struct ControlReply: Codable, Sendable {
         /// Its last known finalized block, even if it is down.
         var finalized: PolledStatus.Checkpoint?
         /// Its node ID.
-        var id: String?
+        package var id: String?
 
         package var isRemoved: Bool { state == .removed }
-        var client: RPCClient? { URL(string: rpc).map { RPCClient(url: $0, socket: ipc) } }
+        package var client: RPCClient? { URL(string: rpc).map { RPCClient(url: $0, socket: ipc) } }
 
         /// Whether it was stopped or paused on purpose.
         var isAway: Bool { [.paused, .stopping, .stopped, .removed].contains(state) }

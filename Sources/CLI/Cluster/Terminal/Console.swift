@@ -6,18 +6,18 @@ import Synchronization
 /// The standard output. It is unbuffered, even for a pipe, and the process doesn't crash when the reader closes it.
 package enum Console {
     /// The columns and rows of a terminal.
-    struct Size: Equatable {
-        var width: Int
+    package struct Size: Equatable {
+        package var width: Int
         var height: Int
     }
 
     private static let gone = Mutex(false)
 
     /// Whether the reader of the output, a pipe or a terminal, has closed it.
-    static var isGone: Bool { gone.withLock { $0 } }
+    package static var isGone: Bool { gone.withLock { $0 } }
 
     /// The current size of the terminal; nil if the output isn't a terminal, or if TERM=dumb.
-    static var size: Size? {
+    package static var size: Size? {
         guard OutputDescriptor.standardOutput.isScreen else { return nil }
         var size = winsize()
         guard ioctl(STDOUT_FILENO, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0, size.ws_row > 0 else {
@@ -26,7 +26,7 @@ package enum Console {
         return Size(width: Int(size.ws_col), height: Int(size.ws_row))
     }
 
-    static func write(_ text: String) {
+    package static func write(_ text: String) {
         guard !isGone, OutputDescriptor.standardOutput.write(Array(text.utf8)).error != 0 else { return }
         gone.withLock { $0 = true }
     }

@@ -5,10 +5,12 @@ package import Foundation
 
 /// The options by which a command reaches a running node.
 package struct RPCEndpoint: ParsableArguments {
+    package static let defaultURL: String = "http://127.0.0.1:8545"
+
     @Option(
         help: ArgumentHelp(
             "JSON-RPC URL of the node, or the path of its data directory or IPC socket.", valueName: "url"))
-    package var rpc: String = "http://127.0.0.1:8545"
+    package var rpc: String = RPCEndpoint.defaultURL
 
     @OptionGroup var token: TokenOption
 

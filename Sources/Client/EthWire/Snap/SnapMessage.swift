@@ -77,6 +77,8 @@ public enum SnapRequest: Hashable, Sendable {
 }
 
 extension SnapMessage: VersionedMessage {
+    public static func traceName(of id: UInt8) -> String? { traceName(ofCase: SnapMessageID(rawValue: id)) }
+
     public static func messageCount(version: UInt64) -> UInt8 { version == 1 ? 8 : 10 }
 
     public static func use(of id: UInt8) -> MessageUse { id & 1 == 0 ? .request : .other }

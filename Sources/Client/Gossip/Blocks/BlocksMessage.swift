@@ -33,6 +33,18 @@ public enum BlocksMessage: CapabilityMessage {
 
     public static let reservedIDs = UInt8(BlocksMessageID.allCases.count)
 
+    public static func traceName(of id: UInt8) -> String? { traceName(ofCase: BlocksMessageID(rawValue: id)) }
+
+    public var traceSummary: String? {
+        switch self {
+        case .compactBlock(let block): TraceText.block(block.header.number, block.header.hash)
+        case .newBlockHashes(let blocks): TraceText.blocks(blocks)
+        case .blockTransactions(let id, let list): TraceText.response(list.count, to: id)
+        case .blocks(let id, let list): TraceText.response(list.count, to: id)
+        case .graft, .prune, .want, .dontWant, .getBlockTransactions, .getBlocks: nil
+        }
+    }
+
     public var id: UInt8 { messageID.rawValue }
 
     private var messageID: BlocksMessageID {

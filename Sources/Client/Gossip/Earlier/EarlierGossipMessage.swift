@@ -27,6 +27,10 @@ package enum EarlierGossipMessage: CapabilityMessage {
     /// The topic whose messages are blocks. Each side gives it the number 0.
     private static let blockTopic = "starling/blocks"
 
+    package static func traceName(of id: UInt8) -> String? {
+        [0: "Subscribe", 8: "NewBlockHashes", 9: "CompactBlock", 12: "GetBlocks", 13: "Blocks"][id]
+    }
+
     package var id: UInt8 {
         switch self {
         case .subscribe: 0

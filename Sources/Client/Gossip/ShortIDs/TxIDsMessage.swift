@@ -33,6 +33,14 @@ package enum TxIDsMessage: CapabilityMessage, Hashable {
     package static let newIDsID: UInt8 = 1
     private static let idBytes: Int = 6
 
+    package static func traceName(of id: UInt8) -> String? {
+        traceName(of: id, in: ["Salt", "NewIDs", "Expand"])
+    }
+
+    package var traceSummary: String? {
+        if case .newIDs(let first, _, let ids) = self { "\(ids.count) from position \(first)" } else { nil }
+    }
+
     package var id: UInt8 {
         switch self {
         case .salt: 0

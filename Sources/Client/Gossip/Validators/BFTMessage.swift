@@ -23,6 +23,10 @@ package struct BFTMessage: CapabilityMessage, Hashable {
 
     package init(_ body: Body, about subject: TopicMessageID) { (self.subject, self.body) = (subject, body) }
 
+    package static func traceName(of id: UInt8) -> String? {
+        traceName(of: id, in: ["Have", "GetOutline", "Outline", "GetTransactions", "Transactions", "Gone"])
+    }
+
     package var id: UInt8 {
         switch body {
         case .have: 0

@@ -10,6 +10,8 @@ package struct TipsMessage: CapabilityMessage {
 
     let tips: [BlockID]
 
+    package static func traceName(of id: UInt8) -> String? { "Tips" }
+
     package var id: UInt8 { 0 }
     package var uploadClass: UploadClass { .control }
 

@@ -6,6 +6,8 @@ public struct PlainMessage: CapabilityMessage {
     public static let reservedIDs: UInt8 = 1
     public var id: UInt8 { 0 }
 
+    public static func traceName(of id: UInt8) -> String? { "Message" }
+
     /// The encoded item. It is unvalidated if it came from a peer.
     public let bytes: [UInt8]
 

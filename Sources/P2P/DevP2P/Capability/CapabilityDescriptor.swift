@@ -9,6 +9,8 @@ public struct CapabilityDescriptor: Sendable {
     /// Returns whether an inbound message only repeats gossip that the connection has just sent. The connection drops
     /// such a message.
     package var isDuplicate: (@Sendable (_ id: UInt8, _ payload: [UInt8], DuplicateFilter) -> Bool)?
+    /// Names and describes the messages in metrics and traces. `CapabilityHost` sets it.
+    package var messageType: (any VersionedMessage.Type)?
 
     /// Creates the descriptor of one version of a capability that reserves `messageCount` message ids.
     public init(name: CapabilityName, messageCount: UInt8, limits: IngressLimits) {

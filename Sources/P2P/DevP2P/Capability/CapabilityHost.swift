@@ -35,7 +35,11 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
     /// - Parameter index: the index of the first version in the node's list of capabilities; the others follow it.
     public init(_ capability: C, index: Int = 0) {
         self.capability = capability
-        descriptors = capability.descriptors
+        descriptors = capability.descriptors.map { descriptor in
+            var descriptor: CapabilityDescriptor = descriptor
+            descriptor.messageType = C.Message.self
+            return descriptor
+        }
         counts = descriptors.map { _ in CapabilityMetrics() }
         slots = CapabilitySlots(
             first: index, name: (descriptors.first?.name ?? C.name).name, versions: descriptors.map(\.name.version))

@@ -1,4 +1,3 @@
-public import DequeModule
 public import KeyValue
 public import SansIO
 
@@ -21,7 +20,7 @@ public struct HostContext<Event: Sendable>: Sendable {
     @usableFromInline package var violations: [OffenceDetail]? = nil
     /// The `received` calls for the same host that are queued behind the current one. The host may remove and handle
     /// some of them during the current call.
-    @usableFromInline package var pendingMessages: Deque<HostCall> = []
+    @usableFromInline package var pendingMessages: PendingMessages = PendingMessages()
     /// The node's store, to be used in jobs.
     public let store: any KeyValueStore
     /// The effects, in order. A host appends to those that are there already.

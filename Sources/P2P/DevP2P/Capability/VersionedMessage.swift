@@ -11,6 +11,13 @@ public protocol VersionedMessage: Sendable {
     /// The purpose of an incoming message with this id. The default is `other`.
     static func use(of id: UInt8) -> MessageUse
 
+    /// The name of the messages with this id in metrics and traces, such as `Vote`. With the default, nil, they show the id.
+    static func traceName(of id: UInt8) -> String?
+
+    /// A short description for `starling trace`, which calls it off the node's event loop, and escapes and shortens the
+    /// text. With the default, nil, the trace shows the payload's RLP structure.
+    var traceSummary: String? { get }
+
     /// This message's id, below `messageCount`.
     var id: UInt8 { get }
 
@@ -33,9 +40,21 @@ public protocol VersionedMessage: Sendable {
 
 extension VersionedMessage {
     public static func use(of id: UInt8) -> MessageUse { .other }
+    public static func traceName(of id: UInt8) -> String? { nil }
+    public var traceSummary: String? { nil }
     public var uploadClass: UploadClass { .relay }
     public var stream: UInt64? { nil }
     public var endedStreams: [UInt64] { [] }
+}
+
+extension VersionedMessage {
+    /// Returns the name of an enum's case in the specifications' spelling, such as `NewBlock`.
+    package static func traceName(ofCase value: (some Any)?) -> String? {
+        value.map { "\($0)" }.map { $0.prefix(1).uppercased() + $0.dropFirst() }
+    }
+
+    /// Returns the name at the position of an id.
+    package static func traceName(of id: UInt8, in names: [String]) -> String? { names.dropFirst(Int(id)).first }
 }
 
 /// The purpose of an incoming message. The node may drop some kinds from a suspect peer.

@@ -9,6 +9,9 @@ public struct RelayedMessage<Content: CapabilityMessage>: CapabilityMessage {
     /// The size of the payload in bytes; 0 for a message that wasn't received.
     public let byteCount: Int
 
+    public static func traceName(of id: UInt8) -> String? { Content.traceName(of: id) }
+
+    public var traceSummary: String? { content.traceSummary }
     public var id: UInt8 { content.id }
     public var uploadClass: UploadClass { content.uploadClass }
     public var stream: UInt64? { content.stream }

@@ -31,6 +31,10 @@ package enum ReachMessage: CapabilityMessage, Hashable {
     /// The flow control window: the number of bytes that one end of a circuit may send without receiving Credit.
     static let window = 256 << 10
 
+    package static func traceName(of id: UInt8) -> String? {
+        traceName(of: id, in: ["Wait", "Find", "Meet", "Reserved", "Open", "Opened", "Data", "Credit", "Close"])
+    }
+
     package var id: UInt8 {
         switch self {
         case .wait: 0

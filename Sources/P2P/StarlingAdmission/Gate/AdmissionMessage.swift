@@ -16,6 +16,13 @@ package enum AdmissionMessage: CapabilityMessage, Equatable {
     /// The maximum number of revocations in one message.
     static let maxRevocations: Int = 64
 
+    package static func traceName(of id: UInt8) -> String? {
+        traceName(of: id, in: ["Credential", "Admitted", "Revocations"])
+    }
+
+    /// Credentials stay out of traces.
+    package var traceSummary: String? { if case .credential(let bytes) = self { "\(bytes.count) bytes" } else { nil } }
+
     package var id: UInt8 {
         switch self {
         case .credential: 0

@@ -12,6 +12,9 @@ extension CodableMessage {
     public static var reservedIDs: UInt8 { 1 }
     public var id: UInt8 { 0 }
 
+    public static func traceName(of id: UInt8) -> String? { "Message" }
+    public var traceSummary: String? { String(describing: self) }
+
     /// Traps if a custom `encode(to:)` throws. The receiver refuses a value beyond the limits of `MessageCoding`.
     public func encode(into writer: inout RLPWriter) {
         if let bytes = try? MessageCoding.encode(self) { return writer.writeRaw(bytes) }

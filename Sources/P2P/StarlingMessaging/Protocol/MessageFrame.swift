@@ -39,6 +39,27 @@ public struct MessageFrame: CapabilityMessage {
         }
     }
 
+    /// `Control` stands for all frames that share ID 0.
+    public static func traceName(of id: UInt8) -> String? {
+        traceName(of: id, in: ["Control", "Message", "Request", "Response"])
+    }
+
+    public var traceSummary: String? {
+        switch body {
+        case .credit(let bytes, _, _): "Credit \(bytes)"
+        case .message(let envelope): envelope.name
+        case .request(let id, let envelope): "\(envelope.name), request \(id)"
+        case .response(let id, let result): "\(result.status), request \(id)"
+        case .cancel(let id): "Cancel, request \(id)"
+        case .ack: "Ack"
+        case .stream(let id, .open(let header)): "Open \(header.name), stream \(id)"
+        case .stream(let id, .window(let bytes)): "Window \(bytes), stream \(id)"
+        case .stream(let id, .data): "Data, stream \(id)"
+        case .stream(let id, .finish): "Finish, stream \(id)"
+        case .stream(let id, .reset(_, let reason)): "Reset, stream \(id): \(String(decoding: reason, as: UTF8.self))"
+        }
+    }
+
     /// Always `control`, because `relay` frames may be dropped. The protocol waits for upload capacity itself.
     public var uploadClass: UploadClass { .control }
 

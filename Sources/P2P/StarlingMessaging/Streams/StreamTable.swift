@@ -110,7 +110,9 @@ struct StreamTable: Sendable {
     // MARK: Deadlines
 
     /// Limits the lack of progress of an operation that waits without a timeout.
-    mutating func watch(_ ticket: UInt64, on handle: StreamHandle, _ pending: inout PendingOperations, _ node: inout Context) {
+    mutating func watch(
+        _ ticket: UInt64, on handle: StreamHandle, _ pending: inout PendingOperations, _ node: inout Context
+    ) {
         guard pending[ticket] != nil else { return }
         states[handle]?.lastProgress = node.now
         pending.setDeadline(node.now + min(idleTimeout.clampedTimeout, Self.ackTimeout), of: ticket, &node)

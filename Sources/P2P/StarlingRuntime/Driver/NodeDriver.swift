@@ -27,6 +27,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     private let backgroundJobs: NIOThreadPool = .init(numberOfThreads: System.coreCount < 4 ? 1 : 2)
     let inbox = ConnectionInbox()
     let recentGossip: RecentGossip
+    let messages: MessageMonitor
     private let recorder: (any NodeRecorder)?
 
     var core: NodeCore
@@ -89,6 +90,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         self.events = events
         self.recorder = recorder
         recentGossip = RecentGossip(capabilities: setup.hello.capabilities)
+        messages = MessageMonitor(setup.hello.capabilities)
     }
 
     var now: Instant { setup.clock.now(on: home) }
@@ -115,6 +117,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     func start(socket: DatagramSocket?, multicast: MulticastSocket?) {
         self.socket = socket
         self.multicast = multicast
+        core.observeMessages(with: messages)
         jobs.start()
         backgroundJobs.start()
         socket?.open { [weak self] datagrams in

@@ -37,6 +37,8 @@ extension NodeService {
         driver?.diagnostics.obstacle(for: id, since: start)
     }
 
+    package var traces: MessageTraces? { driver?.messages.traces }
+
     /// Whether a connection is still open, and has received nothing since `start`. It then gets a liveness check.
     package func awaitsAnswer(on id: ConnectionID, since start: Instant) -> Bool {
         driver?.connections[id].map { !$0.hasEnded && $0.handler.awaitsAnswer(since: start) } ?? false

@@ -17,6 +17,8 @@ public struct SocketSnapshot: Sendable {
     package var failedTransportDials: Int = 0
     /// The traffic counters since the node started.
     public package(set) var traffic = Traffic()
+    /// The totals of each message type that has occurred.
+    package var messages: [MessageTotals] = []
     /// The causes on this node's side that may explain why it has no peers, each with its remedy.
     package var localCauses: [String] = []
 
@@ -29,6 +31,7 @@ public struct SocketSnapshot: Sendable {
         transports = driver.connections.compactMapValues { $0.opened?.transport }
         failedTransportDials = driver.transports?.failedDialCount ?? 0
         localCauses = driver.diagnostics.localCauses
+        messages = driver.messages.usedTotals
         traffic = driver.traffic
         traffic.bytesReceived = driver.setup.bytes.receivedBytes
         traffic.bytesSent = driver.setup.bytes.sentBytes

@@ -19,6 +19,8 @@ package enum PiecesMessage: CapabilityMessage, Hashable {
 
     package static let reservedIDs: UInt8 = UInt8(Kind.allCases.count)
 
+    package static func traceName(of id: UInt8) -> String? { traceName(ofCase: Kind(rawValue: id)) }
+
     package var id: UInt8 { kind.rawValue }
 
     private var kind: Kind {

@@ -26,6 +26,8 @@ public enum TopicsMessage: CapabilityMessage {
 
     public static let reservedIDs = UInt8(TopicsMessageID.allCases.count)
 
+    public static func traceName(of id: UInt8) -> String? { traceName(ofCase: TopicsMessageID(rawValue: id)) }
+
     public var id: UInt8 { messageID.rawValue }
 
     private var messageID: TopicsMessageID {

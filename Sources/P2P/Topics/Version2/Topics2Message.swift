@@ -60,6 +60,8 @@ package enum Topics2Message: CapabilityMessage, Hashable {
 
     package static let reservedIDs = UInt8(Kind.allCases.count)
 
+    package static func traceName(of id: UInt8) -> String? { traceName(ofCase: Kind(rawValue: id)) }
+
     package var id: UInt8 { kind.rawValue }
 
     package var uploadClass: UploadClass { kind == .publish || kind == .part ? .relay : .control }

@@ -216,6 +216,13 @@ extension RunningNode: NodeAccess {
         do throws(NodeServiceError) { return try await service.read(body) } catch { throw .failed("\(error)") }
     }
 
+    package var traces: MessageTraces {
+        get async throws(RPCError) {
+            guard let traces = await service.traces else { throw .failed("the node isn't running") }
+            return traces
+        }
+    }
+
     package func send(_ command: KernelCommand) async throws(RPCError) {
         do throws(NodeServiceError) { try await service.send(command) } catch { throw .failed("\(error)") }
     }

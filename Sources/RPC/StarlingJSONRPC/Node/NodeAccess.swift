@@ -5,6 +5,7 @@ package import Gossip
 package import NodeCore
 package import NodeRecord
 package import Primitives
+package import StarlingRuntime
 package import Storage
 
 /// The RPC server's interface to a node. `RunningNode` implements it for a real node; tests use nodes without sockets.
@@ -98,6 +99,9 @@ package protocol NodeAccess: Sendable {
 
     func send(_ command: KernelCommand) async throws(RPCError)
 
+    /// The node's message traces (admin_startTrace).
+    var traces: MessageTraces { get async throws(RPCError) }
+
     /// Asks a waiting validator to sign again (admin_resumeSigning).
     func resumeSigning() async throws(RPCError) -> SigningStatus
 
@@ -122,6 +126,8 @@ extension NodeAccess {
     }
 
     package func send(_ command: KernelCommand) async throws(RPCError) { throw .failed("this node has no peers") }
+
+    package var traces: MessageTraces { get async throws(RPCError) { throw .failed("this node has no peers") } }
 
     package func resumeSigning() async throws(RPCError) -> SigningStatus { throw .failed("this node doesn't sign") }
 

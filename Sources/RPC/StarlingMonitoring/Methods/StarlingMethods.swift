@@ -78,9 +78,11 @@ extension RPCMethod {
         },
         RPCMethod(
             "starling_capabilities", [],
-            "Returns traffic per capability: message counts, uncompressed bytes and malformed messages."
+            "Returns traffic per capability: message counts, uncompressed bytes and malformed messages. "
+                + "`messages` has the totals and handling time of each type."
         ) { (context, _) async throws(RPCError) in
-            .array(try await context.snapshot().node.capabilities.map { .capability($0) })
+            let node: NodeSnapshot = try await context.snapshot().node
+            return .array(node.capabilities.map { .capability($0, node.sockets.messages) })
         },
         RPCMethod(
             "starling_bandwidth", [],

@@ -30,6 +30,7 @@ struct NodeMetrics: Sendable {
         addDiscovery(&text)
         addReach(&text)
         addCapabilities(&text)
+        text.add(node.sockets.messages)
         addUpload(&text)
         addTraffic(&text)
         addChain(&text)

@@ -7,7 +7,7 @@ import { facts, figures, folded, note, section } from "./parts.js";
 import { Watch } from "./watch.js";
 import { drops, peers } from "./peers.js";
 import { stages } from "./stages.js";
-import { traffic } from "./traffic.js";
+import { messageTypes, traffic } from "./traffic.js";
 import { activity, vitals } from "./vitals.js";
 
 /** Reads the figure at which a line of the bandwidth chart ends. */
@@ -68,7 +68,7 @@ async function identity(connection, status) {
 export async function open({ connection, name, cluster }) {
   const watch = new Watch(connection, true);
   const [title, lead, place, trouble] = [make("h1"), make("p", { class: "lead" }), note(""), make("p", { class: "bad" })];
-  const parts = [vitals(), stages(), activity(), resources(), peers(), traffic(), drops()];
+  const parts = [vitals(), stages(), activity(), resources(), peers(), traffic(), messageTypes(), drops()];
   const element = make("article", {}, title, lead, trouble, place, parts);
   const refresh = async () => {
     const [polled, snapshot] = await Promise.all([watch.next(), cluster?.next()]);

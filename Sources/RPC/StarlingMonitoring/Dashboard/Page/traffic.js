@@ -1,8 +1,8 @@
-// A node's upload by traffic class.
+// A node's upload by traffic class, and its heaviest message types.
 
 import { keep, make, say } from "./dom.js";
-import { bytes, count, number } from "./format.js";
-import { note, section } from "./parts.js";
+import { bytes, count, milliseconds, number } from "./format.js";
+import { note, row, section, table } from "./parts.js";
 
 const titles = { control: "Control and consensus", relay: "Gossip", serving: "Responses" };
 
@@ -32,6 +32,29 @@ export function traffic() {
     });
     const words = Object.entries(bandwidth.heldBack).filter(([, value]) => Number(value) > 0).map(([name, value]) => `${number(Number(value))} ${heldBack[name] ?? name}`);
     say(held, words.length ? `Upload throttling: ${words.join(", ")}.` : "");
+  };
+  return element;
+}
+
+const columns = [["Message"], ["Capability", "wide"], ["Count", "number wide"], ["Received", "number"], ["Sent", "number"], ["Handling time", "number"]];
+
+/** The eight message types with the most bytes. */
+export function messageTypes() {
+  const { body, element: list } = table("Heaviest messages", columns);
+  const element = section("Heaviest messages since startup", list);
+  const weight = (type) => Number(type.bytesReceived) + Number(type.bytesSent);
+  element.refresh = ({ capabilities }) => {
+    const types = capabilities.flatMap(({ name, messages }) => (messages ?? []).map((type) => ({ ...type, capability: name })));
+    element.hidden = types.length === 0;
+    keep(body, types.sort((a, b) => weight(b) - weight(a)).slice(0, 8), ({ capability, name }) => `${capability} ${name}`, () => {
+      const line = row(columns, columns.map(() => ""));
+      line.update = (type) =>
+        [
+          type.name, type.capability, number(Number(type.messagesReceived) + Number(type.messagesSent)),
+          bytes(Number(type.bytesReceived)), bytes(Number(type.bytesSent)), milliseconds(type.handlingMs),
+        ].forEach((text, index) => say(line.children[index], text));
+      return line;
+    });
   };
   return element;
 }

@@ -14,6 +14,7 @@ export class Watch {
   #history = [];
   #pool = [];
   #events = [];
+  #capabilities = [];
   #forks;
   #contested = null;
   #askedAt = 0;
@@ -41,13 +42,14 @@ export class Watch {
       final: ["eth_getBlockByNumber", "finalized", false], history: ["starling_history", isGap ? "0x168" : "0x3"],
       ...(isTurn && !pinned && { arrivals: ["starling_blockArrivals", "0x80"] }),
       ...(this.#withPeers && { peerCount: ["net_peerCount"], bandwidth: ["starling_bandwidth"], peers: ["admin_peers"] }),
-      ...(this.#withPeers && isTurn && { events: ["starling_peerEvents", "0x80"] }),
+      ...(this.#withPeers && isTurn && { events: ["starling_peerEvents", "0x80"], capabilities: ["starling_capabilities"] }),
     });
     const [answers, kept] = await Promise.all([this.#connection.batch(calls.map(([, call]) => call)), isGap && this.#connection.keptSamples()]);
     if (kept) this.#history = kept;
     const found = Object.fromEntries(calls.map(([name], index) => [name, given(answers[index])]));
     const { status, bandwidth, peers } = found;
     if (isTurn) [this.#askedAt, this.#events] = [now, found.events ?? []];
+    if (isTurn) this.#capabilities = found.capabilities ?? [];
     // A node that gets its blocks from a consensus client has no arrivals.
     if (isTurn) this.#contested = found.arrivals?.length ? contestedHeights(found.arrivals) : null;
     // The calls of a batch see different moments, so one response sets the head and the pool for all panels.
@@ -62,7 +64,7 @@ export class Watch {
       period: status?.emptyBlockPeriod ? 0 : quantity(status?.period),
       height, final: found.final ? Math.min(height, Number(found.final.number)) : null, peerCount: peers?.length ?? quantity(found.peerCount), pending, queued,
       sync: found.sync || null, status, peers, events: this.#events, contested, forks, blocks: this.#blocks.list, pace: this.#blocks.pace,
-      history, poolHistory: [...history.filter(({ time }) => time < this.#pool[0].time), ...this.#pool], bandwidth,
+      history, poolHistory: [...history.filter(({ time }) => time < this.#pool[0].time), ...this.#pool], bandwidth, capabilities: this.#capabilities,
     };
     return this.state;
   }
