@@ -51,7 +51,15 @@ public struct QBFTMessage: CapabilityMessage, RoundMessage, Hashable, CustomStri
         return kind == .proposal ? try? signed.read(Proposal.self).block : try? list.read(Block.self)
     }
 
-    public static func traceName(of id: UInt8) -> String? { traceName(ofCase: Kind(rawValue: id)) }
+    public static func traceName(of id: UInt8) -> String? {
+        switch Kind(rawValue: id) {
+        case .proposal: "Proposal"
+        case .prepare: "Prepare"
+        case .commit: "Commit"
+        case .roundChange: "RoundChange"
+        case nil: nil
+        }
+    }
 
     public var traceSummary: String? { kind.map { _ in "block \(height), round \(round)" } }
 
