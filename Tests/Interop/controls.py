@@ -184,6 +184,8 @@ def development(network):
     assert heights() == [44, 42, 40] and not set(old) & {eth.get_block(number)["hash"] for number in range(42, 45)}
     assert [log["blockNumber"] for log in eth.get_logs({"fromBlock": 0})] == [43, 44]
     assert "below 1" in call(url, "anvil_reorg", {"depth": 1, "txBlockPairs": [[raw, 1]]})
+    head = eth.get_block("latest")["hash"]
+    assert "nonce too low" in call(url, "anvil_reorg", 1, [[raw, 0]]) and eth.get_block("latest")["hash"] == head
     assert "exceeds" in call(url, "anvil_rollback", 45)
     assert call(url, "anvil_rollback", 10) is None and heights() == [34, 32, 30]
     assert mine(eth, {"to": emitter})["blockNumber"] == 35

@@ -93,7 +93,8 @@ package struct DevelopmentSetup: Sendable {
         _ options: Options, defaultCount: Int = DevelopmentSettings.defaultAccountCount, storedFirst: Address? = nil
     ) throws(DevelopmentSetupError) -> [PrivateKey] {
         try options.validate()
-        if let storedFirst, let phrase = options.mnemonic, let literal = try? Mnemonic(literal: phrase),
+        if let storedFirst, options.derivationPath == nil, let phrase = options.mnemonic,
+            let literal = try? Mnemonic(literal: phrase),
             try literal.keys(count: 1).first?.publicKey.address == storedFirst
         {
             return try literal.keys(count: options.accountCount ?? defaultCount)

@@ -31,7 +31,7 @@ extension Clique {
         ConsensusMethod(
             "clique_reorganize", ["number", "hash", "keys"],
             "Replaces a recent block and its descendants with empty ones, signed with these private keys. It is for "
-                + "test networks: see `cluster reorg`.",
+                + "test networks, and a recording stores the keys: see `cluster reorg`.",
             changesNode: true),
     ]
 

@@ -17,7 +17,8 @@ package struct ChainChange {
         let first = try client.ask(ControlRequest(.status))
         let network = ControlRun.Network(
             consensus: first.consensus ?? "", genesis: try ClusterRecord.storedGenesis(in: first.folder),
-            faucet: DevAccounts.key(DevAccounts.count - 1), makesBlocks: first.blockTime != 0)
+            faucet: DevAccounts.key(DevAccounts.count - 1), makesBlocks: first.blockTime != 0,
+            ownCount: first.names.ownCount)
         var run = ControlRun(control, network)
         let surveyor = Surveyor(first, readsDetails: false)
         let crew = ChainCrew(first.nodes.prefix(first.names.ownCount).map(\.client)) { [client] in try client.ask($0) }
@@ -35,8 +36,10 @@ package struct ChainChange {
             case .orders(let orders): try await perform(orders, by: crew, names: first.nodes.map(\.name))
             case .waiting(let subject):
                 guard second < patience else {
+                    let caution = run.hasOrdered ? ". The change may still take effect, so don't repeat it" : ""
                     throw Misstatement(
-                        "waited \(Int(patience)) s for \(subject); see '\(ProgramName.invoked) cluster status'")
+                        "waited \(Int(patience)) s for \(subject)\(caution); see '\(ProgramName.invoked) cluster status'"
+                    )
                 }
                 if second >= 2 { waiting(subject) }
                 try await Task.sleep(for: .milliseconds(second < 0.2 ? 10 : 100))

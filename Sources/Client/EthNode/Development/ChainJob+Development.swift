@@ -50,6 +50,7 @@ extension ChainJob {
     }
 
     private func amend(_ accounts: [AccountChange]) throws(ExecutionError) {
+        guard !accounts.isEmpty else { return }
         var state = try WorldState(after: head.hash, in: store)
         try state.amend(accounts)
         try amend(by: try state.commit())

@@ -37,6 +37,7 @@ extension DevelopmentChain {
     }
 
     private func tick() async {
+        guard !isReorganizing else { return }
         do throws(RPCError) {
             try await mine()
         } catch {
@@ -49,7 +50,7 @@ extension DevelopmentChain {
     /// - Returns: the transactions that remain because they can't be executed.
     @discardableResult
     func automine() async throws(RPCError) -> [SkippedTransaction] {
-        while mining.isInstant {
+        while mining.isInstant, !isReorganizing {
             let candidates: [RecoveredTransaction] = try await node.candidates()
             guard !candidates.isEmpty else { break }
             let result: DevelopmentResult = try await mineBlock(candidates, allowsEmpty: false)

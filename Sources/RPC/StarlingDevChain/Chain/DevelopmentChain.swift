@@ -40,6 +40,8 @@ package actor DevelopmentChain: DevelopmentControl {
     private(set) var defaultMinGasPrice: UInt256 = .zero
     var mining: Mining = Mining(isInstant: false, interval: nil)
     var ticking: Task<Void, Never>?
+    /// Whether `reorganize` runs, which suspends automine and interval mining.
+    var isReorganizing: Bool = false
     var snapshots: [DevelopmentSnapshot] = []
     var lastSnapshot: UInt64 = 0
     var impersonation: Impersonation = Impersonation()
@@ -63,8 +65,9 @@ package actor DevelopmentChain: DevelopmentControl {
         defaultCoinbase = configuration.producer ?? .zero
         self.startsAtHead = startsAtHead
         settings = BlockSettings(after: head, coinbase: defaultCoinbase, startsAtHead: startsAtHead, now: Self.now)
-        // After a deep rewind by an earlier release, the node's first job repairs the state. An empty change awaits it.
-        if try store.stateHead()?.block.hash != head.hash { _ = try await node.change(.amend([])) }
+        // An empty change applies this run's finality lag. It also awaits the node's first job, which repairs the state
+        // after a deep rewind by an earlier release.
+        _ = try await node.change(.amend([]))
     }
 
     /// The system time in seconds since the Unix epoch.

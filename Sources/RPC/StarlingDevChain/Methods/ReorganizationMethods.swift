@@ -18,12 +18,9 @@ extension RPCMethod {
                 + "request, and the index of its new block."
         ) { (chain, arguments, context) async throws(RPCError) in
             let reorganization: Reorganization = try Reorganization(arguments)
-            let wasAutomining: Bool = await chain.isAutomining
-            await chain.setMining { $0.isInstant = false }
-            var failure: RPCError?
-            do throws(RPCError) { try await reorganization.apply(to: chain, context) } catch { failure = error }
-            await chain.setMining { $0.isInstant = wasAutomining }
-            if let failure { throw failure }
+            try await chain.reorganize(reorganization.depth) { () async throws(RPCError) in
+                try await reorganization.mine(on: chain, context)
+            }
             return .null
         })
 }
@@ -35,7 +32,7 @@ private struct Reorganization {
         case request(CallRequest)
     }
 
-    private let depth: UInt64
+    let depth: UInt64
     /// By the index of their new block.
     private var entries: [UInt64: [Entry]] = [:]
 
@@ -67,8 +64,7 @@ private struct Reorganization {
         return .signed(signed)
     }
 
-    func apply(to chain: DevelopmentChain, _ context: RPCContext) async throws(RPCError) {
-        try await chain.rollBack(depth)
+    func mine(on chain: DevelopmentChain, _ context: RPCContext) async throws(RPCError) {
         for index in 0..<depth {
             for entry in entries[index] ?? [] {
                 switch entry {

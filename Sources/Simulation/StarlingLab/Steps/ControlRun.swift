@@ -23,9 +23,12 @@ package struct ControlRun: Sendable {
         let faucet: PrivateKey
         /// Whether blocks come without transactions.
         let makesBlocks: Bool
+        /// The nodes from this index on are other clients, which take no orders.
+        let ownCount: Int
 
-        package init(consensus: String, genesis: Genesis, faucet: PrivateKey, makesBlocks: Bool) {
+        package init(consensus: String, genesis: Genesis, faucet: PrivateKey, makesBlocks: Bool, ownCount: Int) {
             (self.consensus, self.genesis, self.faucet, self.makesBlocks) = (consensus, genesis, faucet, makesBlocks)
+            self.ownCount = ownCount
         }
     }
 
@@ -54,6 +57,9 @@ package struct ControlRun: Sendable {
     package private(set) var questions: Set<Survey.Question> = []
 
     package init(_ control: ChainControl, _ network: Network) { (self.control, self.network) = (control, network) }
+
+    /// Whether the orders have been given, so that their effect may still come.
+    package var hasOrdered: Bool { if case .starting = phase { false } else { true } }
 
     /// Why a consensus can't reorganize; nil if it can.
     static func reorganizationRefusal(by consensus: String) -> String? {
@@ -84,22 +90,28 @@ package struct ControlRun: Sendable {
         }
     }
 
+    private func ownNodes(in survey: Survey) -> [Int] { survey.readings.keys.filter { $0 < network.ownCount }.sorted() }
+
     // MARK: Reorganizing
 
     private mutating func reorganize(_ depth: UInt64, drops: Bool, _ survey: Survey, best: Int, at now: Double)
         -> Progress
     {
-        let nodes = survey.readings.keys.sorted()
+        let nodes = ownNodes(in: survey)
         guard case .reorganizing(let old, let dropped, let since) = phase else {
             return beginReorganization(depth, drops: drops, survey, best: best, at: now)
         }
-        let hashes = nodes.map { survey.readings[$0]?.answers[.block(old.number)]?.hash }
+        let hashes = survey.readings.values.map { $0.answers[.block(old.number)]?.hash }
         if network.consensus == Clique.title, now >= since + Self.retrySeconds, hashes.allSatisfy({ $0 == old.hash }) {
             phase = .reorganizing(old, dropped: dropped, since: now)
             return .orders(nodes.map { ($0, .signTwins(of: old)) })
         }
         guard let new = hashes[0], new != old.hash, hashes.allSatisfy({ $0 == new }) else {
             return .waiting(for: "all nodes to replace block \(old.number)")
+        }
+        let mined = survey.readings.values.flatMap { $0.answers.values.flatMap(\.transactions) }
+        if let hash = dropped.first(where: Set(mined).contains) {
+            return .failed("transaction \(hash) was mined again")
         }
         let range = depth == 1 ? "block \(old.number)" : "blocks \(old.number) to \(old.number + depth - 1)"
         phase = .ending("replaced \(range)" + (drops ? ", and dropped \(dropped.count) transactions" : ""))
@@ -116,23 +128,27 @@ package struct ControlRun: Sendable {
         if let final = survey.readings.values.compactMap(\.final).max(), final >= first {
             return .failed("block \(final) is finalized, and the head is block \(head); choose a smaller depth")
         }
+        let nodes = ownNodes(in: survey)
         guard !drops || !survey.hasAbsentNodes && survey.silent.isEmpty else {
             return .failed("a node that is away would bring the transactions back; start all nodes first")
         }
-        questions = Set((first...(drops ? head : first) + Self.lookahead).map(Survey.Question.block))
-        let blocks = (first...(drops ? head : first)).map { survey.readings[best]?.answers[.block($0)] }
+        guard !drops || nodes.count == survey.readings.count else {
+            return .failed("another client would bring the transactions back; reorganize without dropping them")
+        }
+        // A node that lacks one of the blocks still has its transactions in the pool.
+        let last = drops ? head : first
+        questions = Set((first...last + Self.lookahead).map(Survey.Question.block))
+        let blocks = (first...last).map { survey.readings[best]?.answers[.block($0)] }
         guard let hash = blocks[0]?.hash, !blocks.contains(nil) else { return .waiting(for: "block \(first)") }
-        if let status = straggler(in: survey, to: "have block \(first)", { $0.answers[.block(first)]?.hash == hash }) {
+        if let status = straggler(in: survey, to: "have block \(last)", { $0.answers[.block(last)] == blocks.last }) {
             return status
         }
         let old = BlockID(number: first, hash: hash)
-        let (nodes, dropped) = (survey.readings.keys.sorted(), drops ? blocks.flatMap { $0?.transactions ?? [] } : [])
+        let dropped = drops ? blocks.flatMap { $0?.transactions ?? [] } : []
         phase = .reorganizing(old, dropped: dropped, since: now)
-        questions = [.block(first)]
-        let preparations: [(node: Int, Order.Operation)] =
-            dropped.isEmpty ? [] : nodes.map { ($0, .dropOnReorganization(dropped)) }
+        // An empty list replaces the one that an interrupted run has left.
         return .orders(
-            preparations
+            nodes.map { ($0, .dropOnReorganization(dropped)) }
                 + (network.consensus == Clique.title ? nodes.map { ($0, .signTwins(of: old)) } : [(best, .orphan(old))])
         )
     }
@@ -146,7 +162,7 @@ package struct ControlRun: Sendable {
             phase = .advancing(from: newest, since: now)
             return .orders([(best, .advanceClocks(seconds: seconds))])
         case .advancing(let before, let since) where network.makesBlocks:
-            guard Double(newest) + Self.slack >= Double(before + seconds) + now - since else {
+            guard newest > before, Double(newest) + Self.slack >= Double(before + seconds) + now - since else {
                 return .waiting(for: "a block with the new time")
             }
             phase = .spreading(newest)

@@ -242,7 +242,7 @@ struct StepRun {
     private mutating func apply(_ change: ChainControl, _ stage: inout Stage) -> Status {
         let network = ControlRun.Network(
             consensus: stage.scenario.consensus.title, genesis: stage.submitter.genesis, faucet: Submitter.faucet,
-            makesBlocks: true)
+            makesBlocks: true, ownCount: stage.roster.ownCount)
         var run = control ?? ControlRun(change, network)
         defer { control = run }
         if !step.funds { stage.hadFault = true }

@@ -46,7 +46,7 @@ export class Blocks {
     const [head, now] = [blocks[0], Date.now() / 1000];
     const before = blocks.find((block) => block.time <= head.time - 10) ?? blocks.at(-1);
     const seconds = Math.max(1, head.time - before.time);
-    if (now - head.time > Math.max(10, (3 * seconds) / (head.height - before.height))) return 0;
+    if (now - head.born > Math.max(10, (3 * seconds) / (head.height - before.height))) return 0;
     return blocks.filter((block) => block.height > before.height).reduce((sum, block) => sum + block.transactions.length, 0) / seconds;
   }
 }
@@ -56,6 +56,8 @@ const digest = (block, proposer) => ({
   hash: block.hash,
   parent: block.parentHash,
   time: Number(block.timestamp),
+  // The latest time at which it was made, by this clock. The chain's clock may be ahead.
+  born: Math.min(Number(block.timestamp), Date.now() / 1000),
   transactions: block.transactions,
   gasUsed: Number(block.gasUsed),
   gasLimit: Number(block.gasLimit),

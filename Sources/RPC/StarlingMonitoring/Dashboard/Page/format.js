@@ -34,7 +34,11 @@ export function milliseconds(value) {
 }
 
 /** The time since a Unix time in seconds. The clocks of browser and node may differ a little. */
-export const ago = (time) => `${duration(Date.now() / 1000 - time)} ago`;
+export function ago(time) {
+  const age = Date.now() / 1000 - time;
+  // The time of a test chain can be set forward.
+  return age < -15 ? `${duration(-age)} ahead` : `${duration(age)} ago`;
+}
 
 export const moment = (time) =>
   new Date(time * 1000).toISOString().replace("T", " ").replace(/\.\d+Z/, " UTC");

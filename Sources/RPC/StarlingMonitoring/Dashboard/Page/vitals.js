@@ -6,7 +6,7 @@ import { count, duration, number, rough } from "./format.js";
 import { figures } from "./parts.js";
 
 /** The seconds since the head's timestamp; null at genesis, whose timestamp is arbitrary. */
-const headAge = ({ blocks: [head] }) => (head?.height > 0 ? Math.max(0, Date.now() / 1000 - head.time) : null);
+const headAge = ({ blocks: [head] }) => (head?.height > 0 ? Math.max(0, Date.now() / 1000 - head.born) : null);
 
 /** Whether the next block is overdue. Timestamps are whole seconds and a block takes time to commit, hence the margin. */
 const isOverdue = (state) => Boolean(state.period) && !state.sync && !state.hasSuccessor && headAge(state) > 3 * state.period + 2;
