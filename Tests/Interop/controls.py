@@ -124,7 +124,7 @@ def controls(network, consensus):
 def rollup(network):
     """Makes op-node's requests: the slot comes from the block's timestamp, the genesis time and the slot time."""
     base.load_trusted_setup = functools.cache(base.load_trusted_setup)
-    cluster = Cluster(network, "--consensus", "pos", "--nodes", "3", "--fork", "prague")
+    cluster = Cluster(network, "--consensus", "pos", "--nodes", "3")
     url = cluster.info["nodes"][0]["rpc"]
     eth, account = client(url), Account.from_key(cluster.info["accounts"][0]["privateKey"])
     fields = {"type": 3, "chainId": eth.chain_id, "gas": 21_000, "to": account.address, "maxFeePerBlobGas": 10**9, **FEES}
@@ -154,7 +154,7 @@ def rollup(network):
         found += sidecars
     assert [sidecar["blob"] for sidecar in found] == ["0x" + blob.hex() for blob in blobs]
     for sidecar, transaction in zip(found, signed):
-        assert all(sidecar[name][2:] in transaction.raw_transaction.hex() for name in ["kzg_commitment", "kzg_proof"])
+        assert sidecar["kzg_commitment"][2:] in transaction.raw_transaction.hex()
     missed = sorted(set(range(slots[-1])) - set(slots))
     assert len(missed) > 3_000 and {get(f"beacon/blobs/{slot}") for slot in [*missed[:5], missed[-1], 2**64 - 1]} == {404}
     network.ok("a rollup reads every blob through missed slots, a reorganization and an advance of time")

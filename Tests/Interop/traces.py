@@ -30,7 +30,7 @@ PACKAGES = {
     "cryo": ["--only-binary", "cryo", "cryo==0.3.2"],
     "etl": ["ethereum-etl==2.4.2", "setuptools<81"],
     "ape": ["eth-ape==0.8.52"],
-    "foundry": ["eth-ape==0.8.52", "ape-foundry==0.8.5"],
+    "foundry": ["eth-ape==0.8.51", "ape-foundry==0.8.12"],
     "wake": ["eth-wake==4.22.2"],
 }
 TRACERS: list[dict[str, Any]] = [
@@ -109,7 +109,8 @@ def launchers(network: Network) -> None:
         shutil.copy(HERE / f"launch_{name}.py", directory / f"test_{name}.py")
     run("wake", directory, str(python_of("wake").with_name("wake")), "test", "test_wake.py", **variables)
     network.ok("Wake launches dev, and passes its suite")
-    run("foundry", directory, "-m", "ape", "test", "--network", "ethereum:local:foundry", "test_ape.py", **variables)
+    ape = str(python_of("foundry").with_name("ape"))
+    run("foundry", directory, ape, "test", "--network", "ethereum:local:foundry", "test_ape.py", **variables)
     network.ok("ape-foundry launches dev, and passes its suite")
 
 

@@ -18,6 +18,9 @@ package struct ExternalConsensus: Sendable {
     /// The plugin's socket; nil if the option isn't set.
     package let socket: String?
 
+    /// The fault bound that the plugin has declared; nil before `probing`, or if it declares none.
+    package private(set) var declaredBound: FaultBound?
+
     package init(socket: String?) { self.socket = socket }
 
     /// The option as it appears in a command that repeats a run, with a leading space; empty if it isn't set.
@@ -64,7 +67,7 @@ package struct ExternalConsensus: Sendable {
         var contender: Contender = Contender(plugin)
         guard let socket else { return contender }
         let program: LockstepPlugin = LockstepPlugin(path: socket)
-        let bound: FaultBound = faultBound(of: plugin)
+        let bound: FaultBound = declaredBound ?? plugin.faultBound
         contender.faultBound = bound
         contender.isLost = { program.isLost }
         contender.driver = { genesis, key in
@@ -75,13 +78,23 @@ package struct ExternalConsensus: Sendable {
         return contender
     }
 
-    /// Returns the fault bound that the external plugin declares, or else that of the consensus.
-    package func faultBound(of plugin: any ConsensusPlugin.Type) -> FaultBound {
-        socket.flatMap { LockstepPlugin(path: $0).faultBound(as: plugin) } ?? plugin.faultBound
+    /// Asks the external plugin for its fault bound, in a session of its own.
+    package func probing(_ plugin: (any ConsensusPlugin.Type)?) -> ExternalConsensus {
+        guard let socket, let plugin else { return self }
+        var probed: ExternalConsensus = self
+        probed.declaredBound = LockstepPlugin(path: socket).faultBound(as: plugin)
+        return probed
     }
 }
 
 extension ClusterCommand {
+    /// The fault bound that the nodes' external plugin declares, for a new genesis.
+    func declaredFaultBound() throws -> FaultBound? {
+        guard let consensus, ExternalConsensus.isRequired(by: consensus) else { return nil }
+        let socket: String? = try NodeCommand.parse(namedNodeOptions + nodeOptions).programs.consensusPath
+        return ExternalConsensus(socket: socket).probing(Program.plugins.first { $0.title == consensus }).declaredBound
+    }
+
     /// Refuses a cluster whose validators would wait forever for an external plugin.
     func requirePlugin(of consensus: String?) throws {
         guard let consensus, ExternalConsensus.isRequired(by: consensus) else { return }

@@ -77,7 +77,7 @@ package struct FuzzCommand: ParsableCommand {
 
     func run() throws {
         let plugin = try plugin()
-        let contender: Contender = external.contender(plugin)
+        let contender: Contender = external.probing(plugin).contender(plugin)
         let command: String = "\(Program.name) fuzz --consensus \(plugin.title)" + external.option
         try repeated.map { try runAgain($0, contender, command) } ?? search(contender, command)
     }

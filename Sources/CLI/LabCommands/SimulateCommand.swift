@@ -245,7 +245,7 @@ package struct SimulateCommand: ParsableCommand {
         let namesPlugin: Bool = chosen.consensusName.map(ExternalConsensus.isRequired) ?? false
         try chosen.chooseConsensus(consensus ?? (namesPlugin ? nil : external.impliedConsensus))
         try external.check(chosen.consensus.title, inVirtualTime: true)
-        chosen.prepareForSimulator(external)
+        chosen.prepareForSimulator(external.probing(chosen.consensus))
         if let duration { chosen.seconds = duration }
         if let diskFaults { chosen.addDiskFaults(diskFaults) }
         guard consensusProgram == nil || !chosen.hasDiskFaults else {

@@ -99,7 +99,10 @@ public struct EthConfiguration: HostConfiguration {
     public func open(
         _ node: NodeConfiguration, store: any KeyValueStore, random: inout NodeRandom, now: Instant
     ) throws(NodeError) -> EthNode {
-        try EthNode(
+        if let obstacle = (type(of: consensus) as? any ConsensusPlugin.Type)?.obstacleOfFaultBound(in: genesis) {
+            throw .genesis(obstacle)
+        }
+        return try EthNode(
             self, localID: node.key.publicKey.nodeID, timeoutScale: node.timeoutScale, peering: node, store: store,
             random: &random,
             now: now)

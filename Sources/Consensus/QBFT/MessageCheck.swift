@@ -95,7 +95,7 @@ struct MessageCheck: Sendable {
         var fields = Content.kind.isWrapped ? try list.readList() : list
         let encoded = try fields.readRaw()
         guard let signature = Signature(try fields.readBytes()),
-            let author = Signed<Content>.author(of: encoded, signature)
+            let author = Content.kind.author(of: encoded, signature)
         else { return .unsigned }
         return validators.contains(author) && admits(author) ? try body(author) : .useless
     }

@@ -2,6 +2,7 @@ import Chain
 public import ConsensusPort
 public import DevP2P
 import EthCrypto
+import Primitives
 public import RLP
 
 /// An `istanbul/100` message, in Besu's wire format.
@@ -22,6 +23,22 @@ public struct QBFTMessage: CapabilityMessage, RoundMessage, Hashable, CustomStri
 
         /// Whether unsigned fields follow the signed ones.
         var isWrapped: Bool { self == .proposal || self == .roundChange }
+
+        /// Recovers the signer of encoded fields; nil if the signature is invalid. As in Besu, a high `s` is invalid,
+        /// because one message would otherwise have two signatures.
+        func author(of encoded: ArraySlice<UInt8>, _ signature: Signature) -> Address? {
+            signature.signer(of: signingHash(encoded))
+        }
+
+        /// The signature covers the id of the message: `[id, content]`.
+        func signingHash(_ encoded: ArraySlice<UInt8>) -> Hash32 {
+            var writer = RLPWriter()
+            writer.list { list in
+                list.write(rawValue)
+                list.writeRaw(encoded)
+            }
+            return Keccak256.hash(writer.bytes)
+        }
     }
 
     public static let reservedIDs: UInt8 = 22
@@ -61,7 +78,15 @@ public struct QBFTMessage: CapabilityMessage, RoundMessage, Hashable, CustomStri
         }
     }
 
-    public var traceSummary: String? { kind.map { _ in "block \(height), round \(round)" } }
+    /// It names the author, because peers forward other validators' messages.
+    public var traceSummary: String? {
+        var reader = RLPReader(payload)
+        guard let kind, let signature, var list = try? reader.readList(),
+            var signed = kind.isWrapped ? try? list.readList() : list, let content = try? signed.readRaw()
+        else { return nil }
+        let author = kind.author(of: content, signature).map { "\($0)".prefix(8) } ?? "nobody"
+        return "block \(height) by \(author), round \(round)"
+    }
 
     public var description: String { "\(kind.map { "\($0)" } ?? "older") of block \(height), round \(round)" }
 

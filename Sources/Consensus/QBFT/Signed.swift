@@ -20,30 +20,13 @@ struct Signed<Content: SignedContent>: Hashable, Sendable {
     init(_ content: Content, by key: PrivateKey) {
         self.content = content
         encoded = content.rlp
-        signature = key.sign(Self.signingHash(encoded[...]))
+        signature = key.sign(Content.kind.signingHash(encoded[...]))
     }
 
     /// The signer; nil if the signature is invalid.
     ///
     /// - Complexity: hashes the content, and recovers a public key.
-    var author: Address? { Self.author(of: encoded[...], signature) }
-
-    /// Recovers the signer of encoded fields; nil if the signature is invalid. As in Besu, a high `s` is invalid,
-    /// because one message would otherwise have two signatures.
-    static func author(of encoded: ArraySlice<UInt8>, _ signature: Signature) -> Address? {
-        guard signature.hasLowS else { return nil }
-        return (try? signature.recover(signingHash(encoded)))?.address
-    }
-
-    /// The signature covers the id of the message: `[id, content]`.
-    static func signingHash(_ encoded: ArraySlice<UInt8>) -> Hash32 {
-        var writer = RLPWriter()
-        writer.list { list in
-            list.write(Content.kind.rawValue)
-            list.writeRaw(encoded)
-        }
-        return Keccak256.hash(writer.bytes)
-    }
+    var author: Address? { Content.kind.author(of: encoded[...], signature) }
 }
 
 extension Signed: RLPEncodable, RLPDecodable {

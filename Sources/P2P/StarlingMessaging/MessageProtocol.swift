@@ -59,8 +59,10 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
     }
 
     /// How long a stream's `read`, `write` or `finish` without a timeout waits while no data moves in either direction,
-    /// before it throws `MessageError.timedOut`. The default is 10 minutes.
-    public var streamIdleTimeout: Duration {
+    /// before it throws `MessageError.timedOut`.
+    ///
+    /// With nil, the default, a stream may be idle or paused indefinitely. Only a writer whose peer acknowledges nothing for 45 s fails.
+    public var streamIdleTimeout: Duration? {
         get { streams.idleTimeout }
         set { streams.idleTimeout = newValue }
     }
@@ -181,8 +183,8 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
             case .request(_, _, let timeout), .awaitPeer(_, let timeout), .openStream(_, _, let timeout),
                 .stream(_, _, let timeout?):
                 abandon(ticket, .timedOut(timeout), &node)
-            case .stream(let handle, let operation, nil):
-                if let limit = streams.exceededLimit(of: operation, ticket: ticket, on: handle, &pending, &node) {
+            case .stream(let handle, _, nil):
+                if let limit = streams.exceededLimit(ticket: ticket, on: handle, &pending, &node) {
                     abandon(ticket, .timedOut(limit), &node)
                 }
             default:

@@ -6,8 +6,8 @@ import Synchronization
 /// The sequence ends normally only after the peer's `finish`; any other end throws. Chunk boundaries aren't preserved.
 /// One task may read while another writes. Releasing the last reference has the effect of `abort`.
 ///
-/// A call without a timeout throws `timedOut` once no data has moved for `MessageProtocol.streamIdleTimeout`. For `write`
-/// and `finish`, so does a peer that acknowledges nothing for 45 s.
+/// Without a timeout, `write` and `finish` throw `timedOut` if the peer acknowledges nothing for 45 s. To limit the wait for the
+/// peer's application too, set `MessageProtocol.streamIdleTimeout`.
 public final class PeerStream: AsyncSequence, Sendable {
     /// An iterator that calls `read`.
     public struct AsyncIterator: AsyncIteratorProtocol {

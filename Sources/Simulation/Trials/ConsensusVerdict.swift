@@ -89,6 +89,9 @@ public struct ConsensusVerdict: Sendable {
         var signatureChecks = 0
         var recoveries: [Duration] = []
 
+        /// The schedules whose result counts.
+        var judged: Int { schedules - beyondBound }
+
         mutating func add(_ outcome: Trial.Outcome) {
             schedules += 1
             beyondBound += outcome.isBeyondBound ? 1 : 0
@@ -114,7 +117,7 @@ public struct ConsensusVerdict: Sendable {
     package static let minSchedules: Int = 2000
 
     /// Whether a failure was found, or enough schedules ran to report a pass.
-    package var isConclusive: Bool { !holds || tally.schedules >= Self.minSchedules }
+    package var isConclusive: Bool { !holds || tally.judged >= Self.minSchedules }
 
     /// Whether no failure was found.
     public var holds: Bool { failures.isEmpty }
@@ -146,7 +149,7 @@ public struct ConsensusVerdict: Sendable {
         // Stop after a trap or a hang, because each one leaks a thread.
         while !plan.isInterrupted(), search.tally.schedules < plan.schedules,
             searchTime.map({ start.duration(to: .now) < $0 }) ?? true
-                || search.tally.schedules < plan.requiredSchedules,
+                || search.tally.judged < plan.requiredSchedules,
             search.found.allSatisfy({ plan.keepsGoing && ![.trap, .endless].contains($0.finding.kind) })
         {
             search.advance(by: plan.schedules - search.tally.schedules)
@@ -165,9 +168,10 @@ public struct ConsensusVerdict: Sendable {
                 schedule, failing: finding.kind, attempts: attempts, until: plan.isInterrupted)
             add(finding, in: smallest, number: number, runner)
         }
-        guard holds, !plan.sizes.isEmpty, !plan.isInterrupted() else { return }
+        let sizes = plan.sizes.filter { size in !paces.contains { $0.validators == size } }
+        guard holds, !sizes.isEmpty, !plan.isInterrupted() else { return }
         progress(1 - Self.paceShare, "measuring performance")
-        measure(contender, plan.sizes, until: plan.isOver(at: plan.time.map { .now + $0 * Self.paceShare }))
+        measure(contender, sizes, until: plan.isOver(at: plan.time.map { .now + $0 * Self.paceShare }))
     }
 
     /// Reproduces one schedule, given as the text in a failure report.
@@ -182,6 +186,9 @@ public struct ConsensusVerdict: Sendable {
         var runner = TrialRunner(contender)
         runner.needsFinality = runner.run(runner.model.base) { $0.blocks = 30 }.hasFinalBlocks
         let outcome = runner.run(schedule) { ($0.chartRows, $0.isUnguarded) = (1000, isUnguarded) }
+        guard !outcome.isBeyondBound else {
+            throw ScheduleError(description: "the validator set shrinks until the faulty validators exceed the bound")
+        }
         return (outcome.finding.map { Failure($0, schedule, chart: outcome.chart, number: 1) }, outcome.chart)
     }
 
@@ -197,7 +204,7 @@ public struct ConsensusVerdict: Sendable {
             schedule.healing = finding.kind == .standstill ? 30_000 : 0
             add(finding, in: schedule, number: 0, runner)
         } else {
-            measure(contender, [4], until: isOver)
+            measure(contender, [runner.model.sizes.lowerBound], until: isOver)
         }
         return holds ? runner : nil
     }

@@ -38,6 +38,15 @@ struct TraceOutputTests {
         #expect(!printer.route.contains("\u{7}"))
     }
 
+    @Test func aStalledReaderLosesCountedLines() {
+        let merger = TraceMerger()
+        let batch = (0..<10_000).map { line(at: "a1", "in", "b2", time: Double($0)) }
+        for _ in 1...10 { merger.add(batch, now: .now) }
+        let lines = merger.takeAll()
+        #expect(lines.count < 70_000)
+        #expect(lines.reduce(0) { $0 + max(1, $1.lost) } == 100_000)
+    }
+
     @Test func nodesAreMergedByTimeAndLossesAreShown() {
         let (merger, start) = (TraceMerger(), ContinuousClock.now)
         let batch: JSON = ["messages": [["timeMs": 20]], "lost": 7]

@@ -59,7 +59,10 @@ struct P2PNodeTests {
     @Test func aNewAddressReplacesADeadConnectionButNotALiveOne() async throws {
         var settings = Self.local
         settings.key = try PrivateKey([UInt8](repeating: 8, count: 32))
-        settings.customize = { $0.node.discoveryEnabled = false }
+        settings.customize = {
+            $0.node.discoveryEnabled = false
+            $0.threads = 1
+        }
         let old = try await P2PNode.start(.tested, settings: settings)
         let new = try await P2PNode.start(.tested, settings: settings)
         let release = DispatchSemaphore(value: 0)

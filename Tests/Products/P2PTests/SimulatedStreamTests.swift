@@ -154,7 +154,19 @@ struct SimulatedStreamTests {
         }
     }
 
-    @Test func aCallWithoutATimeoutWaitsOnlyWhileDataMoves() throws {
+    @Test func byDefaultAStreamMayPause() throws {
+        let write = try startWriting(noise(5_000_000), to: local)
+        let read = try SimulatedOperation(.stream(local.handle, .read), at: local.node, in: simulation)
+        simulation.run(for: .seconds(2_000))
+        #expect(write.result == nil)
+        #expect(read.result == nil)
+    }
+
+    @Test func withAnIdleTimeoutACallWaitsOnlyWhileDataMoves() throws {
+        var limited = MessageProtocol.tested
+        limited.streamIdleTimeout = .seconds(600)
+        let peer = try simulation.connect(try simulation.add(limited), to: server)
+        let (local, remote) = try peer.openStream(Line(text: ""), acceptedBy: server)
         let write = try startWriting(noise(5_000_000), to: local)
         let read = try SimulatedOperation(.stream(local.handle, .read), at: local.node, in: simulation)
         simulation.run(for: .seconds(500))

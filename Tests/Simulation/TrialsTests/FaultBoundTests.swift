@@ -37,6 +37,8 @@ struct FaultBoundTests {
     @Test func changingValidatorsPass() {
         let verdict = ConsensusVerdict(of: FastVote<Changing>.self, schedules: Self.schedules)
         #expect(verdict.holds && verdict.tally.schedules == Self.schedules, "\(verdict)")
+        #expect(verdict.hasFinalBlocks)
+        #expect(verdict.tally.beyondBound < Self.schedules / 10)
     }
 
     /// A is no validator of blocks 3 and 4, and the other five all have to vote. The network heals before or during that epoch.

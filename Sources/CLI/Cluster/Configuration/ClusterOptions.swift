@@ -34,6 +34,8 @@ public struct ClusterOptions: Sendable {
     public var signers: Int?
     /// The weights of the validators, in the order of the nodes. By default there are none.
     package var weights: [UInt64]?
+    /// The fault bound of an external consensus plugin, for a new genesis.
+    package var faultBound: FaultBound?
     /// The name of the consensus. The default is Clique.
     public var consensus: String?
     /// The fork whose rules apply from the first block on. The default is the newest.

@@ -56,6 +56,7 @@ extension ClusterRecord {
         recipe.gasLimit = gasLimit
         var new = NewGenesis(recipe, plugin: try plugin(in: options), validators: signers, period: blockTime)
         new.weights = weights
+        new.faultBound = options.faultBound
         if recipe.template == nil { new.fork = Fork(name: forkName) }
         // Slots are counted from the genesis timestamp.
         if isProofOfStake { new.timestamp = UInt64(max(0, Date().timeIntervalSince1970)) }

@@ -17,6 +17,8 @@ package struct NewGenesis {
     private let period: UInt64
     /// The validators' weights, in the order of `validators`.
     package var weights: [UInt64]?
+    /// Nil for the consensus's own.
+    package var faultBound: FaultBound?
     /// The fork that is active at genesis; nil for the recipe's default.
     package var fork: Fork?
     /// The genesis timestamp in seconds since the Unix epoch. It is ignored if the recipe has a template.
@@ -49,6 +51,7 @@ package struct NewGenesis {
         var genesis = Genesis.devnet(signers: validators, period: period, timestamp: timestamp)
         genesis.setAlloc(accounts)
         plugin.configure(&genesis, producers: validators.sorted(), period: period)
+        (faultBound ?? plugin.faultBound).write(to: &genesis, title: plugin.title)
         if let weights {
             guard !genesis.isPostMerge else { throw .options("--weights: \(plugin.title) has no weights; remove it") }
             if let why = plugin.weigh(validators, by: weights, in: &genesis) { throw .options("--weights: \(why)") }

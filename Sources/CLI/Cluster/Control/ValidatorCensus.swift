@@ -120,8 +120,9 @@ struct ValidatorCensus {
             throw .control(
                 "finality would stall, because it needs two thirds of the validators; \(remedy(among: staying))")
         }
-        guard left < after?.needed ?? 1 else { return }
-        let need = after.map { "\($0.needed ?? 1) of \($0.validators.count) validators" } ?? "a validator"
+        let needed = after?.sufficient ?? after?.needed ?? 1
+        guard left < needed else { return }
+        let need = after.map { "\(needed) of \($0.validators.count) validators" } ?? "a validator"
         throw .control(
             "the chain would halt: \(consensus) would need \(need), with \(left) available; \(remedy(among: staying))")
     }

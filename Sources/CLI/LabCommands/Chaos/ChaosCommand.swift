@@ -108,7 +108,9 @@ package struct ChaosCommand: AsyncParsableCommand {
         try validateProfile()
         guard let topology else { return }
         guard NetworkShape(topology) != nil else { throw ValidationError("--topology must be \(NetworkShape.forms)") }
-        do { _ = try playbook(range.lowerBound).scenario() } catch { throw ValidationError("--topology: \(error)") }
+        do { _ = try playbook(range.lowerBound, .third).scenario() } catch {
+            throw ValidationError("--topology: \(error)")
+        }
     }
 
     private func validateProfile() throws {
@@ -129,10 +131,12 @@ package struct ChaosCommand: AsyncParsableCommand {
         guard !logs || !processes else {
             throw ValidationError("--logs is for the simulator; processes write log files")
         }
-        do throws(Misstatement) { _ = try combination(1) } catch { throw ValidationError("--features: \(error)") }
+        do throws(Misstatement) { _ = try combination(1, .third) } catch {
+            throw ValidationError("--features: \(error)")
+        }
     }
 
-    private func combination(_ seed: UInt64) throws(Misstatement) -> Combination {
+    private func combination(_ seed: UInt64, _ faultBound: FaultBound) throws(Misstatement) -> Combination {
         var combination: Combination =
             if let features {
                 try Combination(seed: seed, features: features, driver: driver, consensus: plugin)
@@ -152,14 +156,12 @@ package struct ChaosCommand: AsyncParsableCommand {
 
     private var external: ExternalConsensus { ExternalConsensus(socket: consensusProgram) }
 
-    private var faultBound: FaultBound { plugin.map(external.faultBound) ?? .third }
-
     /// The consensus implementations that the seeds alternate between.
     private var consensusNames: [String] {
         (consensus ?? external.impliedConsensus).map { [$0] } ?? [Clique.title, QBFT.title]
     }
 
-    private func playbook(_ seed: UInt64) -> ChaosPlaybook {
+    private func playbook(_ seed: UInt64, _ faultBound: FaultBound) -> ChaosPlaybook {
         var playbook: ChaosPlaybook = ChaosPlaybook(
             seed: seed, consensus: consensusNames, nodes: nodes, topology: topology.flatMap(NetworkShape.init),
             seconds: seconds, bound: faultBound)
@@ -170,12 +172,15 @@ package struct ChaosCommand: AsyncParsableCommand {
 
     func run() async throws {
         guard let range else { return }
+        let external = external.probing(plugin)
+        let bound = external.declaredBound ?? plugin?.faultBound ?? .third
         // `validate` has checked the features.
-        let combinations = range.lazy.compactMap { try? combination($0) }
+        let combinations = range.lazy.compactMap { try? combination($0, bound) }
         if save {
             for seed in range {
                 print(
-                    try profile == .faults ? ChaosCampaign.save(playbook(seed)) : ChaosCampaign.save(combination(seed)))
+                    try profile == .faults
+                        ? ChaosCampaign.save(playbook(seed, bound)) : ChaosCampaign.save(combination(seed, bound)))
             }
             return
         }
@@ -183,10 +188,11 @@ package struct ChaosCommand: AsyncParsableCommand {
             for one in combinations { print("seed \(one.seed): \(one)") }
             return
         }
-        guard !show else { return print(playbook(range.lowerBound).text, terminator: "") }
+        guard !show else { return print(playbook(range.lowerBound, bound).text, terminator: "") }
         for name in consensusNames { try external.check(name, inVirtualTime: !processes) }
         var cluster: ClusterOptions? = processes ? try ClusterCommand.parse([]).clusterOptions() : nil
         if let consensusProgram { cluster?.nodeOptions += ["--consensus-program", consensusProgram] }
+        cluster?.faultBound = external.declaredBound
         if processes {
             PublicAddresses.enter()
             if !PublicAddresses.areAvailable {
@@ -200,8 +206,8 @@ package struct ChaosCommand: AsyncParsableCommand {
         if profile == .configurations {
             throw await run(campaign, combinations, jobs: logs ? 1 : jobs ?? (processes ? 2 * cores : cores))
         }
-        throw await campaign.run(range.lazy.map(playbook), jobs: jobs ?? cores * (processes ? 4 : 1), noun: "playbooks")
-        {
+        let playbooks = range.lazy.map { playbook($0, bound) }
+        throw await campaign.run(playbooks, jobs: jobs ?? cores * (processes ? 4 : 1), noun: "playbooks") {
             playbook, outcome, least in
             guard let least else { return [] }
             return ["seed \(playbook.seed) fails with \(least.parts.count) of its \(playbook.parts.count) faults"]

@@ -68,13 +68,13 @@ package struct TraceCommand: AsyncParsableCommand {
         let signals: SignalTrap = SignalTrap()
         var names: [String: String] = [:]
         let nodes: [(name: String?, client: RPCClient)] = try findNodes(names: &names)
-        let peers: [String] = peer.map { peer in names.first { $0.value == peer }?.key ?? peer }
+        let peers: [String] = peer.map { peer in names.first { [peer, "node" + peer].contains($0.value) }?.key ?? peer }
         let filter: JSON = [
             "peers": .array(peers.map(JSON.string)), "capabilities": .array(capability.map(JSON.string)),
             "messages": .array(message.map(JSON.string)),
         ]
         let sources: [TraceSource] = try await TraceSource.start(nodes, filter: filter)
-        let subject: String? = await subject(among: sources)
+        let subject: String? = try await subject(among: sources)
         var printer: TracePrinter = TracePrinter(
             names: names, showsNodes: nodes.count > 1, follow: subject, isJSON: json)
         note(
@@ -127,12 +127,15 @@ package struct TraceCommand: AsyncParsableCommand {
     }
 
     /// The `follow` parameter of `admin_readTrace`.
-    private func subject(among sources: [TraceSource]) async -> String? {
+    private func subject(among sources: [TraceSource]) async throws -> String? {
         guard follow == "block" else { return follow.map { Hash32(hex: $0)?.description ?? $0 } }
-        var head: UInt64 = 0
+        var heads: [UInt64] = []
         for source in sources where source.trace != nil {
             let number: String? = try? await source.client.call("eth_blockNumber").json.string
-            head = max(head, number.flatMap { UInt64($0.dropFirst(2), radix: 16) } ?? 0)
+            if let head = number.flatMap({ UInt64($0.dropFirst(2), radix: 16) }) { heads.append(head) }
+        }
+        guard let head = heads.max() else {
+            throw CleanExit.failure("starling: --follow block needs eth in the node's --http.api; or pass a number")
         }
         return String(head &+ 1)
     }

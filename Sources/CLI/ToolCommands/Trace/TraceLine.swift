@@ -20,6 +20,8 @@ struct TraceLine: Sendable {
         return lines
     }
 
+    /// The approximate size in memory, in bytes.
+    var weight: Int { 1_024 + 128 * (json["transactions"]?.array?.count ?? 0) }
     var isSent: Bool { self["direction"] == "out" }
     var bytes: Int { Int(Self.number(json["bytes"])) }
     var lost: Int { Int(Self.number(json["lost"])) }

@@ -43,7 +43,7 @@ struct TraceSource: Sendable {
             if source.trace == nil {
                 try? await Task.sleep(for: .seconds(1))
                 if await source.start() == nil { warn("tracing \(source.name ?? "") from now on") }
-            } else if merger.hasCapacity {
+            } else {
                 hasMore = await source.poll(following: subject, into: merger)
             }
             if !hasMore { try? await Task.sleep(for: Self.pollInterval) }

@@ -10,8 +10,8 @@ extension ChainQuery {
         _ pool: TransactionPool, _ slow: SlowTransactions, _ signing: inout SigningGate, _ node: inout ChainContext
     ) {
         switch self {
-        case .fetch(let hash, let peer, let replies):
-            node.withBranches { $0.fetch(hash, from: peer, replies: replies, &$1) }
+        case .fetch(let hash, let peer, let author, let replies):
+            node.withBranches { $0.fetch(hash, from: peer, namedBy: author, replies: replies, &$1) }
         case .cancelFetch(let hash): node.withBranches { $0.cancelFetch(hash, &$1) }
         case .transactions:
             let takesBlobs = node.configuration.buildsWithBlobs

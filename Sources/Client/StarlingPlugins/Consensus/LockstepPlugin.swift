@@ -62,7 +62,7 @@ package final class LockstepPlugin: Sendable {
     /// Returns the fault bound that the plugin declares, in a session of its own. Nil if it declares none, or fails.
     package func faultBound(as consensus: any ConsensusPlugin.Type) -> FaultBound? {
         var genesis: Genesis = .devnet()
-        let accounts: [Address] = (0..<4).map { DevAccounts.signerKey($0).publicKey.address }
+        let accounts: [Address] = (0..<8).map { DevAccounts.signerKey($0).publicKey.address }
         consensus.configure(&genesis, producers: accounts.sorted(), period: 1)
         return (driver(genesis: genesis, key: DevAccounts.signerKey(0)) as? any ProgramPlugin)?.declaredFaultBound()
     }

@@ -21,9 +21,11 @@ package struct BranchExchange: Capability {
 
     /// The origin of a fetch. Each has an equal claim to the capacity and to the downloads.
     private struct Share: Hashable, Sendable {
-        /// The peer that the engine has named.
+        /// The validator that has named the block.
+        var author: Address?
+        /// Without an author, the peer that has named it.
         var peer: NodeID?
-        var hasReplies: Bool = false
+        var hasReplies: Bool
     }
 
     private struct Wanted: Sendable {
@@ -34,6 +36,8 @@ package struct BranchExchange: Capability {
         var expiry: Instant = .distantFuture
         /// Nil unless the engine needs the block.
         var share: Share?
+        /// The peer to ask first.
+        var first: NodeID?
         /// Whether a lookup in the store has begun. No fetch is displaced before that.
         var isLookedUp: Bool = false
         var attempts: Int = 0
@@ -51,7 +55,7 @@ package struct BranchExchange: Capability {
             }
             if peers.allSatisfy({ asked.contains($0.peer.id) }) { asked = [] }
             let open = peers.filter { !asked.contains($0.peer.id) }
-            guard let best = open.first(where: { $0.peer.id == share?.peer }) ?? open.min(by: { $0.cost < $1.cost })
+            guard let best = open.first(where: { $0.peer.id == first }) ?? open.min(by: { $0.cost < $1.cost })
             else { return nil }
             asked.insert(best.peer.id)
             return best.peer.connection
@@ -87,6 +91,8 @@ package struct BranchExchange: Capability {
     private var finalized: UInt64
     /// Oldest first.
     private var wanted: [Wanted] = []
+    /// The shares of the fetches in `wanted`, the next to be served first.
+    private var shares: [Share] = []
     private var turns: [ConnectionID: Turn] = [:]
     private var isEnginesTurn: Bool = true
     private var nextAnnouncement: Instant?
@@ -119,14 +125,20 @@ package struct BranchExchange: Capability {
         updateDeadline(&node)
     }
 
-    /// - Parameter peer: the peer to ask first.
-    package mutating func fetch(_ hash: Hash32, from peer: NodeID? = nil, replies: Bool, _ node: inout Context) {
-        let share = Share(peer: peer, hasReplies: replies)
+    /// - Parameters:
+    ///   - peer: the peer to ask first.
+    ///   - author: the validator that has named the block.
+    package mutating func fetch(
+        _ hash: Hash32, from peer: NodeID? = nil, namedBy author: Address? = nil, replies: Bool, _ node: inout Context
+    ) {
+        let share = Share(author: author, peer: author == nil ? peer : nil, hasReplies: replies)
+        if !shares.contains(share) { shares.append(share) }
         var entry =
             wanted.firstIndex { $0.hash == hash && $0.share == share }.map { wanted.remove(at: $0) }
             ?? Wanted(
                 hash: hash, source: nil, due: node.now, expiry: node.now + Self.fetchTime * timeoutScale, share: share)
         entry.replies += replies ? 1 : 0
+        entry.first = peer
         wanted.append(entry)
         updateDeadline(&node)
     }
@@ -144,6 +156,7 @@ package struct BranchExchange: Capability {
         guard let source = entry.source ?? wanted[index].nextSource(of: downloader) else { return }
         downloader.fetchBranch(to: entry.hash, from: source, now: node.now)
         isEnginesTurn = entry.source != nil
+        if let share = entry.share { shares = shares.filter { $0 != share } + [share] }
         if entry.source != nil, let attempts = turns[source]?.attempts {
             turns[source] = Turn(next: node.now + Self.pollInterval * (1 << min(attempts, 5)), attempts: attempts + 1)
         }
@@ -155,11 +168,10 @@ package struct BranchExchange: Capability {
 
     private func nextIndex(_ peers: [PeerClaim], head: ChainHead, now: Instant) -> Int? {
         let due = wanted.indices.filter { wanted[$0].due <= now }.sorted { wanted[$0].attempts < wanted[$1].attempts }
-        // A fetch waits in proportion to the size of its share. Among equals, the newest is first.
-        let sizes = shareSizes
-        let fetch = due.compactMap { index in
-            wanted[index].share.map { (rank: (wanted[index].attempts + 1) * sizes[$0, default: 1], index: index) }
-        }.min { ($0.rank, $1.index) < ($1.rank, $0.index) }?.index
+        // The shares take turns. Within one, the newest of the least tried fetches is first.
+        let fetch = shares.lazy.compactMap { share in
+            due.filter { wanted[$0].share == share }.min { (wanted[$0].attempts, $1) < (wanted[$1].attempts, $0) }
+        }.first
         let announced = peers.compactMap { peer -> (turn: Instant, index: Int)? in
             guard let turn = turns[peer.peer.connection]?.next, turn <= now else { return nil }
             // A better head is left to gossip or block sync.
@@ -231,6 +243,7 @@ package struct BranchExchange: Capability {
         resolve(found.map(\.block.hash), &node)
         remove(where: { [now = node.now] in $0.expiry <= now }, isStored: false, &node)
         displaceFetches(&node)
+        shares = shares.filter(Set(wanted.compactMap(\.share)).contains)
         if !wanted.isEmpty { node.emit(.needsDownloader) }
         updateDeadline(&node)
     }

@@ -100,7 +100,7 @@ extension ProgramConsensus {
             do { try life?.setTimer(name, after: after) } catch { end(error, &node) }
         case .fetch(let hash, let author):
             life?.fetching[hash, default: 0] += 1
-            chain.queries.append(.fetch(hash, from: author.flatMap { relays[$0] }, replies: true))
+            chain.queries.append(.fetch(hash, from: author.flatMap { relays[$0] }, namedBy: author, replies: true))
         case .cancelFetch(let hash): chain.cancelFetch(hash)
         case .faultBound(let bound):
             let mismatch = bound.mismatch(with: rules.validators.faultBound, title: Self.title)

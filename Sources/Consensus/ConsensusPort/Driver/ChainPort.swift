@@ -66,11 +66,12 @@ public struct ChainPort: Sendable {
     /// `commit` or `setHead` fails for an unknown block.
     public mutating func fetch(_ hash: Hash32) { queries.append(.fetch(hash, replies: true)) }
 
-    /// Fetches a block that a peer's message has named. That peer is asked first.
+    /// Fetches a block that a validator's message has named, and asks the peer that has delivered the message first.
     ///
-    /// Above 256 pending fetches, the oldest of the peer with the most fail. So one peer's hashes can't displace another's.
-    public mutating func fetch(_ hash: Hash32, from peer: Peer) {
-        queries.append(.fetch(hash, from: peer.id, replies: true))
+    /// The validators' fetches take turns. Above 256 pending ones, the oldest of the validator with the most fail. Without an
+    /// `author`, the peer counts in its place.
+    public mutating func fetch(_ hash: Hash32, from peer: Peer, namedBy author: Address? = nil) {
+        queries.append(.fetch(hash, from: peer.id, namedBy: author, replies: true))
     }
 
     /// Ends the pending fetches of a block. Each still calls `blockFetched`, with `isStored` false.

@@ -48,7 +48,7 @@ public indirect enum ChainResponse: Sendable {
 
 /// A request that has its own callback instead of a `ChainResponse`.
 package enum ChainQuery: Sendable {
-    case fetch(Hash32, from: NodeID? = nil, replies: Bool)
+    case fetch(Hash32, from: NodeID? = nil, namedBy: Address? = nil, replies: Bool)
     case cancelFetch(Hash32)
     case transactions
     /// A peer has sent a proposal or a vote for this block, signed with this validator's key. There is no callback.

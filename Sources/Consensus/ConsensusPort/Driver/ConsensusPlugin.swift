@@ -41,7 +41,7 @@ public protocol ConsensusPlugin: ConsensusDriver {
     static var usesWeights: Bool { get }
 
     /// The share of faulty validators that the protocol tolerates; less than a third by default. It sets the quorum of
-    /// `GenesisValidators`, and the faults of the fuzzer and of `chaos`. Your own `configure` must write its `faultDivisor`.
+    /// `GenesisValidators`, and the faults of the fuzzer and of `chaos`.
     static var faultBound: FaultBound { get }
 }
 

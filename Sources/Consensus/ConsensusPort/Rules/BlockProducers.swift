@@ -8,6 +8,8 @@ public struct BlockProducers: Hashable, Sendable {
     public var next: [Address]
     /// The minimum number of producers that must be online for the chain to progress.
     public var needed: Int
+    /// With unequal weights, the higher number that suffices even if they are the lightest.
+    package private(set) var neededIfLightest: Int?
 
     public init(all: [Address], next: [Address], needed: Int) {
         self.all = all
@@ -18,5 +20,6 @@ public struct BlockProducers: Hashable, Sendable {
     /// The producers of a consensus in which any validator may propose, and a block needs a quorum.
     public init(quorumOf validators: some Validators) {
         self.init(all: validators.accounts, next: validators.accounts, needed: validators.quorumCount(by: >))
+        if case let count = validators.quorumCount(by: <), count > needed { neededIfLightest = count }
     }
 }

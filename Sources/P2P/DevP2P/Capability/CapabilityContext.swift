@@ -52,6 +52,11 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
     @inlinable
     public var availableUploadBytes: Int { node.availableUploadBytes }
 
+    /// Whether a large message is moving slowly to or from a peer.
+    package func isTransferring(with peer: Peer) -> Bool {
+        node.congested.contains(peer.connection) || node.transfers?[peer.connection] != nil
+    }
+
     /// Whether a response may be sent without `serve`: upload is unlimited, and the peer's connection isn't congested.
     package func mayRespondAtOnce(to peer: Peer) -> Bool {
         node.availableUploadBytes == .max && !node.congested.contains(peer.connection)

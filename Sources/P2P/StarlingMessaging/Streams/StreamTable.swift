@@ -34,7 +34,7 @@ struct StreamTable: Sendable {
     private var acceptors: [(ticket: UInt64, name: String)] = []
     /// The names of the headers that the application has asked for.
     var served: Set<String> = []
-    var idleTimeout: Duration = .seconds(600)
+    var idleTimeout: Duration?
 
     // MARK: Local operations
 
@@ -113,27 +113,26 @@ struct StreamTable: Sendable {
     mutating func watch(
         _ ticket: UInt64, on handle: StreamHandle, _ pending: inout PendingOperations, _ node: inout Context
     ) {
-        guard pending[ticket] != nil else { return }
+        guard case .stream(_, let operation, _)? = pending[ticket], idleTimeout != nil || !operation.isRead else {
+            return
+        }
         states[handle]?.lastProgress = node.now
-        pending.setDeadline(node.now + min(idleTimeout.clampedTimeout, Self.ackTimeout), of: ticket, &node)
+        pending.setDeadline(node.now + (idleTimeout?.clampedTimeout ?? Self.ackTimeout), of: ticket, &node)
     }
 
     /// Returns the limit that a watched operation has exceeded. If there is none, it schedules the next check.
-    func exceededLimit(
-        of operation: StreamOperation, ticket: UInt64, on handle: StreamHandle, _ pending: inout PendingOperations,
-        _ node: inout Context
+    mutating func exceededLimit(
+        ticket: UInt64, on handle: StreamHandle, _ pending: inout PendingOperations, _ node: inout Context
     ) -> Duration? {
-        var limit: Duration = idleTimeout.clampedTimeout
-        var due: Instant = (states[handle]?.lastProgress ?? node.now) + limit
-        if !operation.isRead, let link = links[handle.peer], !link.pacer.hasCapacity {
-            let timeout: Duration = Self.ackTimeout * handle.peer.traits.timeoutScale
-            if link.lastProgress + timeout < due {
-                limit = timeout
-                due = link.lastProgress + timeout
-            }
+        let limit: Duration = idleTimeout?.clampedTimeout ?? Self.ackTimeout * handle.peer.traits.timeoutScale
+        // An Ack can wait behind a large message.
+        if links[handle.peer]?.pacer.hasCapacity == true || node.isTransferring(with: handle.peer) {
+            links[handle.peer]?.lastProgress = node.now
         }
+        let progress: Instant? = idleTimeout == nil ? links[handle.peer]?.lastProgress : states[handle]?.lastProgress
+        let due: Instant = (progress ?? node.now) + limit
         guard due > node.now else { return limit }
-        pending.setDeadline(min(due, node.now + Self.ackTimeout), of: ticket, &node)
+        pending.setDeadline(due, of: ticket, &node)
         return nil
     }
 

@@ -6,14 +6,16 @@ import Primitives
 import StarlingJSONRPC
 import Storage
 
-// Automine, interval mining, and mining on request.
-extension DevelopmentChain {
+private enum MiningLimits {
     /// The maximum number of blocks per request. Each takes about 3 KB of memory or disk.
-    private static let maxBlocks: UInt64 = 1_000_000
+    static let maxBlocks: UInt64 = 1_000_000
     /// The allowed lengths of an `EmptyBlockRun`. Fewer blocks are mined one by one. More are split into several runs,
     /// which bounds the state held in memory.
-    private static let runLengths: ClosedRange<UInt64> = 16...512
+    static let runLengths: ClosedRange<UInt64> = 16...512
+}
 
+// Automine, interval mining, and mining on request.
+extension DevelopmentChain {
     /// Changes when blocks are mined. Turning automine on mines the transactions that are waiting.
     package func setMining(_ change: @Sendable (inout Mining) -> Void) async {
         await lock()
@@ -68,8 +70,8 @@ extension DevelopmentChain {
     func mine(
         _ count: UInt64 = 1, interval: UInt64? = nil, at timestamp: UInt64? = nil, delaysFirst: Bool = false
     ) async throws(RPCError) {
-        guard count <= Self.maxBlocks else {
-            throw .failed("\(count) blocks exceed the limit of \(Self.maxBlocks) for one call")
+        guard count <= MiningLimits.maxBlocks else {
+            throw .failed("\(count) blocks exceed the limit of \(MiningLimits.maxBlocks) for one call")
         }
         await lock()
         defer { unlock() }
@@ -86,8 +88,8 @@ extension DevelopmentChain {
         let (first, last): (UInt64, UInt64) = (head.number + 1, head.number + count)
         while head.number < last {
             guard !Task.isCancelled else { throw .stopping }
-            let length: UInt64 = min(last - head.number, Self.runLengths.upperBound)
-            if head.number >= first, Self.runLengths.contains(length),
+            let length: UInt64 = min(last - head.number, MiningLimits.runLengths.upperBound)
+            if head.number >= first, MiningLimits.runLengths.contains(length),
                 config.keepsFork(after: head, for: length, interval: step),
                 try await staysEmpty()
             {

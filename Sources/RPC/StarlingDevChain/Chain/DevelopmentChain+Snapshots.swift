@@ -79,28 +79,6 @@ extension DevelopmentChain {
         settings.randomness = settings.randomness ?? old.hash
     }
 
-    /// Removes the newest blocks, and lets `refill` mine their replacements. If it fails, the old blocks are restored.
-    func reorganize(_ depth: UInt64, refill: @Sendable () async throws(RPCError) -> Void) async throws(RPCError) {
-        guard !isReorganizing else { throw .failed("another reorganization is in progress") }
-        isReorganizing = true
-        var failure: RPCError?
-        do throws(RPCError) {
-            let saved: UInt64 = try await snapshot()
-            do throws(RPCError) {
-                try await rollBack(depth)
-                try await refill()
-                snapshots.removeAll { $0.id == saved }
-            } catch {
-                _ = try await revert(to: saved)
-                throw error
-            }
-        } catch { failure = error }
-        isReorganizing = false
-        // Mines the transactions that have arrived meanwhile.
-        await setMining { _ in }
-        if let failure { throw failure }
-    }
-
     /// Resets the chain to the genesis block. Snapshots, impersonated accounts and the settings of blocks are cleared.
     func restart() async throws(RPCError) {
         await lock()

@@ -40,7 +40,7 @@ package actor DevelopmentChain: DevelopmentControl {
     private(set) var defaultMinGasPrice: UInt256 = .zero
     var mining: Mining = Mining(isInstant: false, interval: nil)
     var ticking: Task<Void, Never>?
-    /// Whether `reorganize` runs, which suspends automine and interval mining.
+    /// Whether `anvil_reorg` runs, which suspends automine and interval mining.
     var isReorganizing: Bool = false
     var snapshots: [DevelopmentSnapshot] = []
     var lastSnapshot: UInt64 = 0
@@ -171,7 +171,8 @@ package actor DevelopmentChain: DevelopmentControl {
         return try await node.remove(where: isDropped)
     }
 
-    func impersonate(_ change: @Sendable (inout Impersonation) -> Void) { change(&impersonation) }
+    /// Changes settings that need no lock.
+    func update<Value: Sendable>(_ change: @Sendable (isolated DevelopmentChain) -> Value) -> Value { change(self) }
 
     // MARK: State
 

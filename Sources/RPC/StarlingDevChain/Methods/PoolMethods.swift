@@ -11,7 +11,7 @@ extension RPCMethod {
                 "Lets `eth_sendTransaction` send from an account or contract without its key."
             ) { (chain, arguments, _) async throws(RPCError) in
                 let address: Address = try arguments.address(0)
-                await chain.impersonate { $0.set(address, true) }
+                await chain.update { $0.impersonation.set(address, true) }
                 return true
             },
             named(
@@ -19,7 +19,7 @@ extension RPCMethod {
                 "Ends `hardhat_impersonateAccount`."
             ) { (chain, arguments, _) async throws(RPCError) in
                 let address: Address = try arguments.address(0)
-                await chain.impersonate { $0.set(address, false) }
+                await chain.update { $0.impersonation.set(address, false) }
                 return true
             },
             named(
@@ -27,7 +27,7 @@ extension RPCMethod {
                 "Enables or disables impersonation for all accounts."
             ) { (chain, arguments, _) async throws(RPCError) in
                 let flag: Bool = try arguments.flag(0)
-                await chain.impersonate { $0.includesAll = flag }
+                await chain.update { $0.impersonation.includesAll = flag }
                 return true
             },
             named(

@@ -18,9 +18,15 @@ extension RPCMethod {
                 + "request, and the index of its new block."
         ) { (chain, arguments, context) async throws(RPCError) in
             let reorganization: Reorganization = try Reorganization(arguments)
-            try await chain.reorganize(reorganization.depth) { () async throws(RPCError) in
-                try await reorganization.mine(on: chain, context)
+            guard await !chain.update({ exchange(&$0.isReorganizing, with: true) }) else {
+                throw .failed("another reorganization is in progress")
             }
+            var failure: RPCError?
+            do throws(RPCError) { try await reorganization.apply(to: chain, context) } catch { failure = error }
+            await chain.update { $0.isReorganizing = false }
+            // Mines the transactions that have arrived meanwhile.
+            await chain.setMining { _ in }
+            if let failure { throw failure }
             return .null
         })
 }
@@ -32,7 +38,7 @@ private struct Reorganization {
         case request(CallRequest)
     }
 
-    let depth: UInt64
+    private let depth: UInt64
     /// By the index of their new block.
     private var entries: [UInt64: [Entry]] = [:]
 
@@ -64,7 +70,20 @@ private struct Reorganization {
         return .signed(signed)
     }
 
-    func mine(on chain: DevelopmentChain, _ context: RPCContext) async throws(RPCError) {
+    /// If this fails, it restores the old blocks.
+    func apply(to chain: DevelopmentChain, _ context: RPCContext) async throws(RPCError) {
+        let saved: UInt64 = try await chain.snapshot()
+        do throws(RPCError) {
+            try await chain.rollBack(depth)
+            try await mine(on: chain, context)
+            await chain.update { $0.snapshots.removeAll { $0.id == saved } }
+        } catch {
+            _ = try await chain.revert(to: saved)
+            throw error
+        }
+    }
+
+    private func mine(on chain: DevelopmentChain, _ context: RPCContext) async throws(RPCError) {
         for index in 0..<depth {
             for entry in entries[index] ?? [] {
                 switch entry {

@@ -50,7 +50,9 @@ public struct RunningNode: Sendable {
         (profile.producer, profile.history) = (configuration.producer, configuration.history)
         let rules = configuration.rules
         profile.author = { (try? rules.author(of: $0)) ?? $0.beneficiary }
-        profile.validators = { (try? rules.producers(after: $0, chain: $1)).map { ($0.all, $0.needed) } }
+        profile.validators = {
+            (try? rules.producers(after: $0, chain: $1)).map { ($0.all, $0.needed, $0.neededIfLightest ?? $0.needed) }
+        }
         self.profile = profile
         guard let journal else { return }
         let reports: AsyncStream<LocalTransactionReport> = service.events(of: LocalTransactionReport.self)

@@ -23,7 +23,9 @@ package struct NodeProfile: Sendable {
     /// Returns the account that receives a block's fees: the signer in Clique, otherwise the beneficiary.
     package var author: @Sendable (Header) -> Address = { $0.beneficiary }
     /// Returns the validators of the block after a head and their quorum; nil if the consensus doesn't know them.
-    package var validators: @Sendable (ChainHead, ChainStore) -> (all: [Address], needed: Int)? = { _, _ in nil }
+    package var validators: @Sendable (ChainHead, ChainStore) -> (all: [Address], needed: Int, sufficient: Int)? = {
+        _, _ in nil
+    }
     /// The accounts that the node signs for; nil if it signs for none.
     package var accounts: KnownAccounts?
     /// Serializes the transactions that the node signs, over all of its servers.

@@ -56,11 +56,15 @@ extension RPCMethod {
         },
         RPCMethod(
             "starling_validators", [],
-            "Returns the `validators` of the next block and the number `needed` online, or null if the consensus names none."
+            "Returns the `validators` of the next block, the number `needed` online, and the number that is `sufficient` "
+                + "whatever their weights; or null if the consensus names none."
         ) { (context, _) async throws(RPCError) in
             try await context.read { [validators = context.node.profile.validators] (chain) throws(RPCError) in
                 .optional(validators(try chain.head(), chain.store)) {
-                    ["validators": .array($0.all.map { .data($0) }), "needed": .quantity($0.needed)]
+                    [
+                        "validators": .array($0.all.map { .data($0) }), "needed": .quantity($0.needed),
+                        "sufficient": .quantity($0.sufficient),
+                    ]
                 }
             }
         },

@@ -32,7 +32,7 @@ extension RPCMethod {
             let id: UInt64 = try arguments.quantity(0)
             let view: TraceView = try arguments.optional(1, TraceView.init(json:)) ?? .all
             let traces: MessageTraces = try await context.node.traces
-            return try await context.read { (_) throws(RPCError) in
+            return try await context.read(.scan) { (_) throws(RPCError) in
                 do throws(TraceError) { return view.json(try traces.read(id)) } catch { throw .failed("\(error)") }
             }
         },
@@ -122,6 +122,8 @@ enum TraceView: Sendable {
             text = "malformed: " + RLPOutline(payload).text
         }
         let start: Substring.UnicodeScalarView = text.unicodeScalars.prefix(RLPOutline.maxLength)
-        return String(start).visible + (start.endIndex < text.endIndex ? ".." : "")
+        // JSON readers limit runs of combining marks.
+        let plain: [Unicode.Scalar] = start.map { $0.properties.isGraphemeExtend ? "?" : $0 }
+        return String(String.UnicodeScalarView(plain)).visible + (start.endIndex < text.endIndex ? ".." : "")
     }
 }

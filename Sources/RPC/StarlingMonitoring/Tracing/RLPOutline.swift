@@ -3,7 +3,7 @@ import RLP
 
 /// A short text that shows the structure of an untrusted payload, such as `[7, "vote", 0x1a2b3c4d..(32)]`.
 ///
-/// A byte string that contains an RLP list, after at most one type byte, appears as that list in angle brackets.
+/// A byte string that contains an RLP list, after at most two type bytes, appears as that list in angle brackets.
 struct RLPOutline {
     static let maxLength: Int = 200
     private static let maxDepth: Int = 6
@@ -16,14 +16,15 @@ struct RLPOutline {
         do { try addItems(&reader, depth: 0) } catch { text = "not RLP: " + Self.text(of: payload[...]) }
     }
 
-    /// Returns the list that a byte string contains, with the type byte before it.
-    static func embeddedList(in bytes: ArraySlice<UInt8>) -> (type: UInt8?, list: ArraySlice<UInt8>)? {
+    /// Returns the list that a byte string contains, with the type bytes before it.
+    static func embeddedList(in bytes: ArraySlice<UInt8>) -> (types: ArraySlice<UInt8>, list: ArraySlice<UInt8>)? {
         // Short strings are often lists by chance.
-        guard bytes.count > 4, let first = bytes.first else { return nil }
-        let list: ArraySlice<UInt8> = first < 0x80 ? bytes.dropFirst() : bytes
+        guard bytes.count > 4 else { return nil }
+        let types: ArraySlice<UInt8> = bytes.prefix(2).prefix { $0 < 0x80 }
+        let list: ArraySlice<UInt8> = bytes.dropFirst(types.count)
         var reader: RLPReader = RLPReader(list)
         guard let items = try? reader.readList(), reader.isAtEnd, (try? items.countItems()) != nil else { return nil }
-        return (first < 0x80 ? first : nil, list)
+        return (types, list)
     }
 
     private mutating func addItems(_ reader: inout RLPReader, depth: Int) throws(RLPError) {
@@ -48,9 +49,9 @@ struct RLPOutline {
 
     private mutating func addString(_ bytes: ArraySlice<UInt8>, depth: Int) {
         let before: String = text
-        if let (type, list) = Self.embeddedList(in: bytes) {
+        if let (types, list) = Self.embeddedList(in: bytes) {
             var reader: RLPReader = RLPReader(list)
-            text += "<" + (type.map { "\($0) " } ?? "")
+            text += "<" + types.map { "\($0) " }.joined()
             if (try? addItems(&reader, depth: depth + 1)) != nil { return text += ">" }
         }
         text = before + Self.text(of: bytes)

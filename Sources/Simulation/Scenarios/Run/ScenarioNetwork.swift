@@ -68,6 +68,7 @@ struct ScenarioNetwork {
         spammers = Self.spammers(roles, seed: seed)
         var genesis = Genesis.devnet(signers: signers, period: UInt64(scenario.period), chainID: Self.chainID)
         scenario.consensus.configure(&genesis, producers: signers.sorted(), period: UInt64(scenario.period))
+        scenario.consensus.faultBound.write(to: &genesis, title: scenario.consensus.title)
         let million = UInt256(1_000_000_000_000_000_000) &* 1_000_000
         let spamming = spammers.sorted { $0.key < $1.key }.flatMap(\.value)
         genesis.setAlloc(

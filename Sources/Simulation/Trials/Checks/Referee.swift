@@ -18,6 +18,8 @@ struct Finding: Hashable, Sendable {
 /// Checks the invariants on a trial's honest instances, and keeps the first violation.
 struct Referee {
     private(set) var finding: Finding?
+    /// The last common block of two conflicting chains.
+    private(set) var forkPoint: ChainHead?
     /// The finalized blocks by height, each with the instance that finalized it first.
     private var finals: [(block: ChainHead, by: Int)] = []
     /// The last reason that an honest engine gave for not producing a block.
@@ -89,6 +91,7 @@ struct Referee {
             }
             let (first, index) = finals[Int(block.number)]
             guard first.hash != block.hash else { continue }
+            forkPoint = forkPoint ?? (try? replica.chain.store.head(block.header.parentHash))
             let (one, other) = (MessageNames.words(for: first.header), MessageNames.words(for: block.header))
             return index == replica.index
                 ? find(.conflict, "\(one) was final at \(replica.name), which reverts it for \(other)")

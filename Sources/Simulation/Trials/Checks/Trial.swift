@@ -191,15 +191,18 @@ final class Trial: @unchecked Sendable {
         }
     }
 
-    /// Whether the finding is a conflict or a stall after the validator set has shrunk so far that its Byzantine members exceed
-    /// the bound. No consensus can prevent that.
+    /// Whether the finding is a conflict or a stall among validators whose set has shrunk so far that its Byzantine members
+    /// exceed the bound. No consensus can prevent that.
     private var isBeyondFaultBound: Bool {
-        guard [.conflict, .standstill].contains(referee.finding?.kind), injector.schedule.isByzantine else {
-            return false
-        }
+        guard injector.schedule.isByzantine else { return false }
         return network.replicas.filter(\.isHonest).contains { replica in
-            sequence(first: replica.chain.head) { try? replica.chain.store.head($0.header.parentHash) }
-                .contains { validators(after: $0, at: replica)?.isTolerated == false }
+            let parent: ChainHead? =
+                switch referee.finding?.kind {
+                case .conflict: referee.forkPoint
+                case .standstill: replica.chain.head
+                default: nil
+                }
+            return parent.flatMap { validators(after: $0, at: replica) }?.isTolerated == false
         }
     }
 

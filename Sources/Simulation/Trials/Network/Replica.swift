@@ -182,7 +182,7 @@ package final class Replica {
         let (requests, next) = (driver.takeRequests(), driver.deadline.map { max($0, network.now) })
         for query in driver.takeQueries() {
             switch query {
-            case .fetch(let hash, _, let replies): if replies { chain.fetch(hash) }
+            case .fetch(let hash, _, _, let replies): if replies { chain.fetch(hash) }
             case .cancelFetch(let hash): chain.cancelFetch(hash)
             case .transactions: at(network.now + Self.workTime) { self.notify(.listed([])) }
             // Twins must keep signing: they stand for a Byzantine validator.

@@ -62,8 +62,8 @@ import Testing
         #expect(asked == [slow, fast, fast, slow])
     }
 
-    /// Peer 1 names 300 unknown blocks, after peer 2 has named one, and before the head is fetched.
-    @Test func onePeersHashesDisplaceOnlyEachOther() throws {
+    /// One validator names 300 unknown blocks, after another has named one, and before the head is fetched.
+    @Test(arguments: [false, true]) func oneValidatorsHashesDisplaceOnlyEachOther(shareARelay: Bool) throws {
         let bench = try Bench(TestChain(length: 2), upTo: 1)
         let head = bench.chain.head(1)
         var host = CapabilityHost(
@@ -83,7 +83,10 @@ import Testing
         _ = bench.join(faulty, at: 1) + bench.join(honest, at: 1)
         with { exchange, node in
             exchange.fetch(hash(0), from: honest.id, replies: true, &node)
-            for number in 1...300 { exchange.fetch(hash(number), from: faulty.id, replies: true, &node) }
+            let (relay, author): (Peer, Address?) = shareARelay ? (honest, .zero) : (faulty, nil)
+            for number in 1...300 {
+                exchange.fetch(hash(number), from: relay.id, namedBy: author, replies: true, &node)
+            }
             exchange.fetch(head.hash, from: faulty.id, replies: true, &node)
             exchange.deadlineReached(&node)
         }

@@ -24,7 +24,7 @@ struct QBFTMessageTests {
     @Test func prepare() throws {
         let signed = Signed(Prepare(height: 1, round: 0, digest: Self.digest), by: try Self.key())
         #expect(
-            Signed<Prepare>.signingHash(signed.content.rlp[...])
+            Prepare.kind.signingHash(signed.content.rlp[...])
                 == Hash32(hex: "611bb7151a72a3d81074f3f6203e5743710670e22b389bb4e1939bb07aa83557"))
         let message = QBFTMessage(signed)
         #expect(
@@ -41,7 +41,7 @@ struct QBFTMessageTests {
         let key = try Self.key()
         let signed = Signed(RoundChange(height: 1, round: 1, prepared: nil), by: key)
         #expect(
-            Signed<RoundChange>.signingHash(signed.content.rlp[...])
+            RoundChange.kind.signingHash(signed.content.rlp[...])
                 == Hash32(hex: "834d3ecc779a1fe0ecb76fde2b3c50a8d549fb838f4b5469ad0a52565c94b3ce"))
         let message = JustifiedRoundChange(signed: signed, prepared: nil).message
         #expect(Hex.encode(message.payload) == "f84b" + Self.roundChange + "c0c0")
@@ -57,7 +57,7 @@ struct QBFTMessageTests {
         let prepared = RoundChange(height: 1, round: 1, prepared: .init(round: 0, digest: Self.digest))
         #expect(Hex.encode(prepared.rlp) == "e50101e280a0" + Self.elevens)
         #expect(
-            Signed<RoundChange>.signingHash(prepared.rlp[...])
+            RoundChange.kind.signingHash(prepared.rlp[...])
                 == Hash32(hex: "5a70db559c2c214ed2293f984942eef371b88be8844f983a65d967be54f27cdb"))
     }
 
@@ -70,7 +70,7 @@ struct QBFTMessageTests {
                 + "1e1a04db814cd239404e00")
         let commit = Commit(height: 1, round: 0, digest: Self.digest, seal: seal)
         #expect(
-            Signed<Commit>.signingHash(commit.rlp[...])
+            Commit.kind.signingHash(commit.rlp[...])
                 == Hash32(hex: "7b12f088be2b110e549d065baba3a9d8174bf55c7d158792dba25d4fc2025b76"))
     }
 

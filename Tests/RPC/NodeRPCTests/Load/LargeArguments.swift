@@ -28,7 +28,7 @@ enum LargeArguments {
     private static let scalars: [(names: String, small: String)] = [
         ("address", quoted(DevAccounts.address(0))), ("hash parent start", word(1)), ("block newest", #""latest""#),
         (
-            "index count number slot value id wei nonce seconds milliseconds timestamp interval timeout gasLimit threads",
+            "index count number slot value id wei nonce seconds milliseconds timestamp interval timeout gasLimit threads follow depth",
             #""0x1""#
         ),
         ("full flag withHistory", "false"), ("url password application subject target node", #""text""#),

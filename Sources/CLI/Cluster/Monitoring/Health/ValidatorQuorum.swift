@@ -7,6 +7,8 @@ struct ValidatorQuorum: Sendable, Equatable {
     let validators: [String]
     /// Nil if neither the cluster nor a node knows the quorum rule of the consensus.
     let needed: Int?
+    /// The number that suffices whatever their weights; nil if it is `needed`.
+    var sufficient: Int?
     /// The current QBFT round.
     let round: UInt64?
 
@@ -36,8 +38,10 @@ struct ValidatorQuorum: Sendable, Equatable {
         case .other:
             let set: JSON? = try? await client.call("starling_validators").json
             guard let all = set?["validators"]?.array?.compactMap(\.string), !all.isEmpty else { return nil }
-            return ValidatorQuorum(
-                consensus, validators: all, reported: quantity(set?["needed"]?.string).map { Int(clamping: $0) })
+            func count(_ name: String) -> Int? { quantity(set?[name]?.string).map { Int(clamping: $0) } }
+            var quorum = ValidatorQuorum(consensus, validators: all, reported: count("needed"))
+            quorum.sufficient = count("sufficient")
+            return quorum
         }
         return validators.isEmpty ? nil : ValidatorQuorum(consensus, validators: validators, round: round)
     }
