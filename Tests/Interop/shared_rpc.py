@@ -28,7 +28,7 @@ READING = re.compile(
     |debug_(trace.*|intermediateRoots|storageRangeAt)
     |eth_(chainId|blockNumber|syncing|mining|hashrate|accounts|config|capabilities|coinbase|sendRawTransaction(Sync)?|call|estimateGas
         |createAccessList|fillTransaction|simulateV1|baseFee|blobBaseFee|gasPrice|maxPriorityFeePerGas|feeHistory|(un)?subscribe|\w+Filter)
-    |starling_(status|transactionStatus|capabilities|bandwidth|blockArrivals|peer\w+|discoveryTable|applications|query|history)""",
+    |starling_(status|transactionStatus|capabilities|bandwidth|blockArrivals|peer\w+|discoveryTable|applications|query|history|validators)""",
     re.VERBOSE,
 )
 

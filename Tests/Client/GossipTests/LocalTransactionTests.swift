@@ -129,6 +129,15 @@ private struct LocalPool {
         #expect(node.status(blob.transaction) == "pending")
     }
 
+    @Test func cellProofsWaitForOsaka() throws {
+        var node = LocalPool()
+        let blob = try wallet.blobs(0)
+        try node.submit(wallet, blob)
+        #expect(node.status(blob.transaction).hasPrefix("pending: its blobs have cell proofs"))
+        node.newHead(fork: .osaka)
+        #expect(node.status(blob.transaction) == "pending")
+    }
+
     @Test(arguments: [false, true]) func sidecarsAreKeptUntilTheirBlockIsFinal(isFinal: Bool) throws {
         var node = LocalPool()
         let blob = try wallet.blobs(0)

@@ -146,6 +146,7 @@ struct DispatchTests {
         let peers: Set = [
             "admin_addPeer", "admin_addTrustedPeer", "admin_removePeer", "admin_removeTrustedPeer", "admin_banPeer",
             "admin_unbanPeer", "admin_resumeSigning", "admin_startTrace", "admin_readTrace", "admin_stopTrace",
+            "admin_dropOnReorg",
         ]
         let changing = peers.union(["debug_setHead", "testing_buildBlockV1"])
         #expect(Set(RPCMethod.all.filter(\.changesNode).map(\.name)) == changing)

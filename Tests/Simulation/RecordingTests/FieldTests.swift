@@ -122,6 +122,12 @@ struct FieldTests {
         try Self.check(
             [false, true].map { .chain(.submit(Submission(batch: pooled, isRestored: $0, ReplyTo { _ in }))) })
         try Self.check([.chain(.submit(Submission(pooled[0], ReplyTo { _ in }))), .chain(.historyStored)])
+        draft.transactions = pooled.map(\.transaction)
+        for allowsSkipping in [false, true] {
+            draft.allowsSkipping = allowsSkipping
+            guard case .build(let copy) = try Self.copy(ChainRequest.build(draft)) else { throw MalformedField() }
+            #expect(copy.transactions == draft.transactions && copy.allowsSkipping == allowsSkipping)
+        }
         try Self.check([.chain(.allowSenders([.zero])), .chain(.resumeSigning(ReplyTo { _ in }))])
         let account = PoolAccount(nonce: 3, balance: 5, isDelegated: true)
         let candidate = PoolCandidate(pooled[0], sender: DevAccounts.address(0), account: account)
@@ -204,7 +210,7 @@ struct FieldTests {
             (node.addresses, 3),
             (node.peerSources, 2), (chain, 18), (chain.pool, 19),
             (chain.pool.unchecked, 5), (DHTOptions(), 4),
-            (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 15),
+            (BlockDraft(parent: Self.hash, timestamp: 0, author: Address()), 16),
         ]
         for (value, count) in counts {
             #expect(

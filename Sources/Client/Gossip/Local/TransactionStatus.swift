@@ -95,7 +95,8 @@ extension SenderQueue {
             return .queued(reason: obstacle.explanation(at: nextNonce, for: entry.nonce))
         }
         for earlier in ready where earlier.nonce <= entry.nonce {
-            guard let obstacle = TransactionSummary(earlier.pooled).obstacle(at: head, balance: .max) else { continue }
+            let obstacle = TransactionSummary(earlier.pooled).obstacle(at: head, balance: .max)
+            guard let obstacle = obstacle ?? head.obstacle(for: earlier.pooled.sidecar) else { continue }
             return .pending(reason: obstacle.explanation(at: earlier.nonce, for: entry.nonce))
         }
         return .pending(reason: nil)

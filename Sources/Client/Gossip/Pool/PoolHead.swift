@@ -56,6 +56,11 @@ public struct PoolHead: Hashable, Sendable {
         if sidecar?.version == 0, fork >= .osaka { throw .invalid(.invalidSidecar) }
     }
 
+    /// Returns why a payload for a consensus client can't use a sidecar that the pool accepts.
+    func obstacle(for sidecar: BlobSidecar?) -> Obstacle? {
+        sidecar?.version == 1 && fork < .osaka ? .cellProofsBeforeOsaka : nil
+    }
+
     /// Checks a transaction that was valid at another fork against the rules of this one.
     func checkRules(_ pooled: PooledTransaction, sender: Address) throws(PoolError) {
         try check(pooled.sidecar)

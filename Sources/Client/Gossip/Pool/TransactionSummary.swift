@@ -47,12 +47,13 @@ enum Obstacle: Hashable, Sendable, CustomStringConvertible {
     case insufficientFunds(balance: UInt256, cost: UInt256)
     case belowBaseFee(UInt256, maxFee: UInt256)
     case belowBlobBaseFee(UInt256, maxFee: UInt256)
+    case cellProofsBeforeOsaka
     case rejected(PoolError)
 
     /// Whether the obstacle can disappear without any action by the sender.
     var isTransient: Bool {
         switch self {
-        case .belowBaseFee, .belowBlobBaseFee: true
+        case .belowBaseFee, .belowBlobBaseFee, .cellProofsBeforeOsaka: true
         case .nonceGap, .insufficientFunds, .rejected: false
         }
     }
@@ -65,6 +66,9 @@ enum Obstacle: Hashable, Sendable, CustomStringConvertible {
         case .belowBaseFee(let fee, let maxFee): "maxFeePerGas \(maxFee) is below the base fee of \(fee) wei"
         case .belowBlobBaseFee(let fee, let maxFee):
             "maxFeePerBlobGas \(maxFee) is below the blob base fee of \(fee) wei"
+        case .cellProofsBeforeOsaka:
+            "its blobs have cell proofs (EIP-7594), which the Engine API carries only from Osaka on; "
+                + "send it with one proof per blob, or activate Osaka"
         case .rejected(let error): "\(error)"
         }
     }

@@ -19,7 +19,10 @@ struct FaultModel: Sendable {
         guard usesWeights || !schedule.isWeighted else { return "this consensus has no weights" }
         guard Instances(first: schedule.validators).contains(schedule.faulty),
             tolerates(schedule, among: Array(0..<schedule.validators))
-        else { return "the faulty validators must have less than 1/\(bound.divisor) of the weight" }
+        else {
+            let share = bound == .third ? "a third" : "1/\(bound.divisor)"
+            return "the faulty validators must have less than \(share) of the weight"
+        }
         guard bound.isByzantine || !schedule.isByzantine else {
             return "with \(bound) validators, faulty ones have no twins, sign no forgeries and keep their disks"
         }

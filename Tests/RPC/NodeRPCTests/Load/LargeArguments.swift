@@ -50,6 +50,7 @@ enum LargeArguments {
         case "options": Parameter(small: "{}", valid: overrides.mapValues { wrap($0, #"{"stateOverrides":"#, "}") })
         case "simulation": Parameter(small: "{}", valid: simulations)
         case "filter": Parameter(small: "{}", valid: ["alternatives": filter])
+        case "hashes": Parameter(small: "[]", valid: ["hashes": { list($0 / 8, word) }])
         case "slots": Parameter(small: "[]", valid: slots)
         case "percentiles": Parameter(small: "[]", valid: ["percentiles": { list($0 / 80) { "\($0)" } }])
         case "data": Parameter(small: #""0x""#, valid: typedData.merging(["bytes": { bytes(32 * $0) }]) { $1 })
