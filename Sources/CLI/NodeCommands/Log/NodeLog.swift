@@ -295,7 +295,7 @@ package struct NodeLog {
             .limited(.info, "syncing", about: .block(target), "syncing to block \(target)")
         case .syncProgress(let phase): .limited(.info, "sync: \(phase.kind)", "sync: \(phase)")
         case .syncFinished(let number):
-            .limited(.info, "in sync", about: .block(number), "in sync at block \(number)")
+            .limited(.info, "in sync", about: .block(number), "the blocks up to \(number) are synced")
         case .stateFetched(let number):
             .limited(.info, "state", about: .block(number), "the state of block \(number) is synced")
         case .stateStopped(let why): .limited(.warning, "no state", "\(why)")
