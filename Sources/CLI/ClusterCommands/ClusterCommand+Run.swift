@@ -65,6 +65,7 @@ extension ClusterCommand {
             let view = PlaybookView(scenario)
             try parent.forwardedNodeOptions.checkSharedPaths(nodes: nil)
             var options = try parent.clusterOptions()
+            options.faultBound = try parent.declaredFaultBound(of: scenario.consensus.title)
             options.upgrade = try upgradeTo.map { try NodeBinary.checked($0, option: "--upgrade-to") }
             let run = try PlaybookRun(scenario, options, tell: view.show)
             view.say("\(scenario.name): \(scenario.about)")

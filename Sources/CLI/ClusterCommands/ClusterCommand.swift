@@ -252,7 +252,7 @@ package struct ClusterCommand: AsyncParsableCommand {
         options.signers = validators
         options.weights = weights?.values
         options.consensus = consensus
-        options.faultBound = try declaredFaultBound()
+        options.faultBound = try declaredFaultBound(of: consensus)
         options.fork = fork
         options.plugins = Program.plugins
         options.shape = topology.flatMap { NetworkShape($0) }

@@ -89,7 +89,7 @@ package struct ExternalConsensus: Sendable {
 
 extension ClusterCommand {
     /// The fault bound that the nodes' external plugin declares, for a new genesis.
-    func declaredFaultBound() throws -> FaultBound? {
+    func declaredFaultBound(of consensus: String?) throws -> FaultBound? {
         guard let consensus, ExternalConsensus.isRequired(by: consensus) else { return nil }
         let socket: String? = try NodeCommand.parse(namedNodeOptions + nodeOptions).programs.consensusPath
         return ExternalConsensus(socket: socket).probing(Program.plugins.first { $0.title == consensus }).declaredBound
