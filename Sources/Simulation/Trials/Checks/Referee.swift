@@ -91,7 +91,7 @@ struct Referee {
             }
             let (first, index) = finals[Int(block.number)]
             guard first.hash != block.hash else { continue }
-            forkPoint = forkPoint ?? (try? replica.chain.store.head(block.header.parentHash))
+            forkPoint = forkPoint ?? lastFinalAncestor(of: block, at: replica)
             let (one, other) = (MessageNames.words(for: first.header), MessageNames.words(for: block.header))
             return index == replica.index
                 ? find(.conflict, "\(one) was final at \(replica.name), which reverts it for \(other)")
@@ -99,6 +99,11 @@ struct Referee {
                     .conflict,
                     "\(one) is final at \(replica.network.replicas[index].name), and \(other) at \(replica.name)")
         }
+    }
+
+    private func lastFinalAncestor(of block: ChainHead, at replica: Replica) -> ChainHead? {
+        sequence(first: block) { try? replica.chain.store.head($0.header.parentHash) }
+            .first { finals[Int($0.number)].0.hash == $0.hash }
     }
 
     /// Checks that verdicts on a topic message agree: a node that accepts it relays it, and a node that rejects it
