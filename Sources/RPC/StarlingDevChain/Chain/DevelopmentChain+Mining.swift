@@ -39,7 +39,7 @@ extension DevelopmentChain {
     }
 
     private func tick() async {
-        guard !isReorganizing else { return }
+        guard reorganizing == nil else { return }
         do throws(RPCError) {
             try await mine()
         } catch {
@@ -52,7 +52,7 @@ extension DevelopmentChain {
     /// - Returns: the transactions that remain because they can't be executed.
     @discardableResult
     func automine() async throws(RPCError) -> [SkippedTransaction] {
-        while mining.isInstant, !isReorganizing {
+        while mining.isInstant, reorganizing == nil {
             let candidates: [RecoveredTransaction] = try await node.candidates()
             guard !candidates.isEmpty else { break }
             let result: DevelopmentResult = try await mineBlock(candidates, allowsEmpty: false)

@@ -40,8 +40,8 @@ package actor DevelopmentChain: DevelopmentControl {
     private(set) var defaultMinGasPrice: UInt256 = .zero
     var mining: Mining = Mining(isInstant: false, interval: nil)
     var ticking: Task<Void, Never>?
-    /// Whether `anvil_reorg` runs, which suspends automine and interval mining.
-    var isReorganizing: Bool = false
+    /// Set while `anvil_reorg` runs, which suspends automine and interval mining.
+    var reorganizing: ReorganizationArrivals?
     var snapshots: [DevelopmentSnapshot] = []
     var lastSnapshot: UInt64 = 0
     var impersonation: Impersonation = Impersonation()
@@ -158,6 +158,7 @@ package actor DevelopmentChain: DevelopmentControl {
         defer { unlock() }
         try settings.checkFees(of: transaction.transaction, in: mining.isInstant ? nextBlock : nil, config: config)
         let hash: Hash32 = try await node.submit(transaction, from: sender)
+        reorganizing?.append((transaction, sender))
         guard let skipped = try await automine().first(where: { $0.transaction.hash == hash }) else { return hash }
         try await node.remove { $0.hash == hash }
         throw .failed("\(skipped.error)")

@@ -1,4 +1,6 @@
 import Chain
+import Gossip
+import Primitives
 import StarlingEthRPC
 import StarlingJSONRPC
 
@@ -18,18 +20,20 @@ extension RPCMethod {
                 + "request, and the index of its new block."
         ) { (chain, arguments, context) async throws(RPCError) in
             let reorganization: Reorganization = try Reorganization(arguments)
-            guard await !chain.update({ exchange(&$0.isReorganizing, with: true) }) else {
-                throw .failed("another reorganization is in progress")
-            }
+            let wasIdle: Bool = await chain.update { exchange(&$0.reorganizing, with: $0.reorganizing ?? []) == nil }
+            guard wasIdle else { throw .failed("another reorganization is in progress") }
             var failure: RPCError?
             do throws(RPCError) { try await reorganization.apply(to: chain, context) } catch { failure = error }
-            await chain.update { $0.isReorganizing = false }
+            await chain.update { $0.reorganizing = nil }
             // Mines the transactions that have arrived meanwhile.
             await chain.setMining { _ in }
             if let failure { throw failure }
             return .null
         })
 }
+
+/// The transactions that the chain has accepted during a reorganization.
+typealias ReorganizationArrivals = [(transaction: PooledTransaction, sender: Address?)]
 
 /// The arguments of `anvil_reorg`, which anvil takes as two parameters or as one object.
 private struct Reorganization {
@@ -58,7 +62,7 @@ private struct Reorganization {
                 entries[index, default: []].append(try Self.entry(parts[0]))
             }
         } catch {
-            throw .invalidArgument(options == nil ? 1 : 0, "\(error)")
+            throw .invalidArgument(options == nil ? 1 : 0, error.description)
         }
     }
 
@@ -70,28 +74,36 @@ private struct Reorganization {
         return .signed(signed)
     }
 
-    /// If this fails, it restores the old blocks.
+    /// If this fails, it restores the old blocks, and the transactions that other clients have sent meanwhile.
     func apply(to chain: DevelopmentChain, _ context: RPCContext) async throws(RPCError) {
         let saved: UInt64 = try await chain.snapshot()
+        var own: Set<Hash32> = []
         do throws(RPCError) {
             try await chain.rollBack(depth)
-            try await mine(on: chain, context)
+            for index in 0..<depth { try await mine(index, on: chain, context, sent: &own) }
             await chain.update { $0.snapshots.removeAll { $0.id == saved } }
         } catch {
             _ = try await chain.revert(to: saved)
+            for (transaction, sender) in await chain.reorganizing ?? [] where !own.contains(transaction.hash) {
+                // As in any reorganization, the restored blocks may have used its nonce.
+                _ = try? await chain.submit(transaction, from: sender)
+            }
             throw error
         }
     }
 
-    private func mine(on chain: DevelopmentChain, _ context: RPCContext) async throws(RPCError) {
-        for index in 0..<depth {
-            for entry in entries[index] ?? [] {
-                switch entry {
-                case .signed(let transaction): _ = try await chain.submit(transaction)
-                case .request(let request): _ = try await OutgoingTransaction(request, context).send()
-                }
+    private func mine(_ index: UInt64, on chain: DevelopmentChain, _ context: RPCContext, sent: inout Set<Hash32>)
+        async throws(RPCError)
+    {
+        for entry in entries[index] ?? [] {
+            switch entry {
+            case .signed(let transaction): sent.insert(try await chain.submit(transaction))
+            case .request(let request): sent.insert(try await OutgoingTransaction(request, context).send())
             }
-            try await chain.mine()
         }
+        try await chain.mine()
+        guard entries[index] != nil, try await chain.drop(where: { [sent] in sent.contains($0.hash) }) else { return }
+        throw .failed(
+            "a transaction for block index \(index) wasn't mined; check its nonce, its fees and the gas limit")
     }
 }
