@@ -21,8 +21,9 @@ struct RandomSteps {
         if let relay = network.keylessRelay { lines.append(step("misbehave", [relay], "background: true")) }
         lines += [until("height(\(first)) >= 5")] + backlog + faults()
         if lines.contains(where: { $0.hasSuffix("background: true }") }) { lines.append(step("finish")) }
-        // By that height, every node has pruned some blocks.
-        lines.append(until(network.has(.pruning) ? "height >= \(PrivateNetwork.history + 40) && lag <= 2" : "lag <= 2"))
+        // By that height, every node has pruned some blocks. Without one validator, every third block waits for a timeout.
+        let pruned = until("height >= \(PrivateNetwork.history + 40) && lag <= 2", within: "20m")
+        lines.append(network.has(.pruning) ? pruned : until("lag <= 2"))
         lines += [
             step("start", network.newcomers),
             until("synced(\(network.list(network.newcomers))) == \(network.newcomers.count)", within: "3m"),
