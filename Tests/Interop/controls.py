@@ -155,6 +155,7 @@ def rollup(network):
     assert [sidecar["blob"] for sidecar in found] == ["0x" + blob.hex() for blob in blobs]
     for sidecar, transaction in zip(found, signed):
         assert sidecar["kzg_commitment"][2:] in transaction.raw_transaction.hex()
+    assert http("GET", f"{url}/eth/v1/beacon/blob_sidecars/head")[2]["version"] == "electra"
     missed = sorted(set(range(slots[-1])) - set(slots))
     assert len(missed) > 3_000 and {get(f"beacon/blobs/{slot}") for slot in [*missed[:5], missed[-1], 2**64 - 1]} == {404}
     network.ok("a rollup reads every blob through missed slots, a reorganization and an advance of time")
@@ -183,9 +184,11 @@ def development(network):
     assert call(url, "anvil_reorg", 3, [[raw, 1], [{"from": eth.accounts[1], "to": emitter}, 2]]) is None
     assert heights() == [44, 42, 40] and not set(old) & {eth.get_block(number)["hash"] for number in range(42, 45)}
     assert [log["blockNumber"] for log in eth.get_logs({"fromBlock": 0})] == [43, 44]
-    assert "below 1" in call(url, "anvil_reorg", {"depth": 1, "txBlockPairs": [[raw, 1]]})
+    assert "0: expected a block index below 1" in call(url, "anvil_reorg", {"depth": 1, "txBlockPairs": [[raw, 1]]})
     head = eth.get_block("latest")["hash"]
     assert "nonce too low" in call(url, "anvil_reorg", 1, [[raw, 0]]) and eth.get_block("latest")["hash"] == head
+    gap = {"from": eth.accounts[2], "to": emitter, "nonce": "0x9"}
+    assert "wasn't mined" in call(url, "anvil_reorg", 1, [[gap, 0]]) and eth.get_block("latest")["hash"] == head
     assert "exceeds" in call(url, "anvil_rollback", 45)
     assert call(url, "anvil_rollback", 10) is None and heights() == [34, 32, 30]
     assert mine(eth, {"to": emitter})["blockNumber"] == 35

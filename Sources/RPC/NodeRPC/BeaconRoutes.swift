@@ -118,8 +118,16 @@ struct BeaconRoutes: Sendable {
                 "kzg_commitment_inclusion_proof": .array([JSON](repeating: zero, count: 17)),
             ]
         }
-        let body: JSON = ["execution_optimistic": false, "finalized": .bool(isFinal), "data": .array(sidecars)]
-        return HTTPResponse(json: body.encoded)
+        // Electra is the last version that defines sidecars.
+        let fork: Fork = context.node.profile.config.fork(number: block.header.number, time: block.header.timestamp)
+        let version: String = fork < .prague ? "deneb" : "electra"
+        let body: JSON = [
+            "version": .string(version), "execution_optimistic": false, "finalized": .bool(isFinal),
+            "data": .array(sidecars),
+        ]
+        return HTTPResponse(
+            .ok, ["Content-Type": "application/json", "Eth-Consensus-Version": version],
+            body: ByteBuffer(bytes: body.encoded))
     }
 
     private static func list(_ name: String, in request: HTTPRequest) -> [String] {

@@ -126,7 +126,8 @@ package struct BeaconChain<Body: Sendable>: Sendable {
             throw Misstatement("block \(id.number) is from before the cluster started; choose a smaller depth")
         }
         guard tree.isAncestor(newest.safe, of: parent) else {
-            throw Misstatement("block \(newest.safe.number) is safe (justified); choose a smaller depth")
+            throw Misstatement(
+                "block \(newest.safe.number) is safe (justified); wait for more blocks, or choose a smaller depth")
         }
         self.now = now
         parent.checkpoints = newest

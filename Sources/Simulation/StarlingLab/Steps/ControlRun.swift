@@ -41,7 +41,9 @@ package struct ControlRun: Sendable {
         /// A block has this timestamp, and the other nodes must follow.
         case spreading(UInt64)
         case paying(Hash32)
-        case ending(String)
+        /// The dropped transactions must stay out of the chain up to this block, which is built after the reorganization.
+        case confirming(dropped: [Hash32], until: UInt64, result: String)
+        case ending(Progress)
     }
 
     /// The number of blocks by which the chain may grow between two surveys without delaying a reorganization.
@@ -72,7 +74,10 @@ package struct ControlRun: Sendable {
 
     /// - Parameter now: the time of the survey in seconds, on any steady clock.
     package mutating func advance(_ survey: Survey, at now: Double) -> Progress {
-        if case .ending(let result) = phase { return .done(result) }
+        if case .ending(let result) = phase { return result }
+        if case .confirming(let dropped, let last, let result) = phase {
+            return confirm(dropped, until: last, survey, result: result)
+        }
         guard let best = survey.readings.max(by: { ($0.value.height, $1.key) < ($1.value.height, $0.key) })?.key else {
             return .waiting(for: "a node to respond")
         }
@@ -109,13 +114,25 @@ package struct ControlRun: Sendable {
         guard let new = hashes[0], new != old.hash, hashes.allSatisfy({ $0 == new }) else {
             return .waiting(for: "all nodes to replace block \(old.number)")
         }
-        let mined = survey.readings.values.flatMap { $0.answers.values.flatMap(\.transactions) }
-        if let hash = dropped.first(where: Set(mined).contains) {
-            return .failed("transaction \(hash) was mined again")
-        }
         let range = depth == 1 ? "block \(old.number)" : "blocks \(old.number) to \(old.number + depth - 1)"
-        phase = .ending("replaced \(range)" + (drops ? ", and dropped \(dropped.count) transactions" : ""))
-        return dropped.isEmpty ? advance(survey, at: now) : .orders(nodes.map { ($0, .dropOnReorganization([])) })
+        let count = "\(dropped.count) transaction\(dropped.count == 1 ? "" : "s")"
+        let result = "replaced \(range)" + (drops ? ", and dropped \(count)" : "")
+        guard !dropped.isEmpty else { return .done(result) }
+        let last = survey.highest + (network.makesBlocks ? 1 : 0)
+        questions = Set((old.number...last).map(Survey.Question.block))
+        phase = .confirming(dropped: dropped, until: last, result: result)
+        return .waiting(for: "block \(last)")
+    }
+
+    private mutating func confirm(_ dropped: [Hash32], until last: UInt64, _ survey: Survey, result: String) -> Progress
+    {
+        if let status = straggler(in: survey, to: "have block \(last)", { $0.answers[.block(last)] != nil }) {
+            return status
+        }
+        let mined = Set(survey.readings.values.flatMap { $0.answers.values.flatMap(\.transactions) })
+        phase = .ending(
+            dropped.first(where: mined.contains).map { .failed("transaction \($0) was mined again") } ?? .done(result))
+        return .orders(ownNodes(in: survey).map { ($0, .dropOnReorganization([])) })
     }
 
     private mutating func beginReorganization(_ depth: UInt64, drops: Bool, _ survey: Survey, best: Int, at now: Double)
