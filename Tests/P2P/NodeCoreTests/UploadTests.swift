@@ -139,9 +139,10 @@ struct UploadTests {
     }
 
     @Test func aDeadlineWithTwoLimitsReleasesItsRequest() throws {
-        let daily = try #require(UploadLimit(bytesPerDay: Int64(rate) * 4_800))
+        // A fifth of the rate: once its burst is used up, a response takes 40 s, and doesn't expire.
+        let daily = try #require(UploadLimit(bytesPerDay: Int64(rate) * 17_280))
         var upload = Upload([try #require(UploadLimit(bytesPerSecond: Int64(rate))), daily], now: start)
-        _ = upload.admit(message(16, .serving), to: peer, now: start)
+        _ = upload.admit(message(64, .serving), to: peer, now: start)
         var now = start
         for _ in 0..<200 {
             let whole = request(8 * rate, of: 1, at: now, isIndivisible: true)
