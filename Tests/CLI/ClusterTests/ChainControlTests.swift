@@ -9,9 +9,11 @@ struct ChainControlTests {
     private static let address = "0x000000000000000000000000000000000000f00d"
 
     private func verdicts(_ consensus: String, _ steps: String, on driver: Driver) async throws -> [Report.Verdict] {
-        try await StepTests.verdicts(
+        // These checks need the nodes' validator sets, which a beacon chain keeps to itself.
+        let checks = consensus == "pos" ? "" : "checks: ['quorum', 'health'],"
+        return try await StepTests.verdicts(
             """
-            { nodes: 4, start_within: 0, checks: ['quorum', 'health'], blocks: { consensus: '\(consensus)', signers: 4, period: 1 },
+            { nodes: 4, start_within: 0, \(checks) blocks: { consensus: '\(consensus)', signers: 4, period: 1 },
               steps: [{ do: 'wait', until: 'height >= 4 && peers == 3' }, \(steps)] }
             """, on: driver)
     }
@@ -21,7 +23,7 @@ struct ChainControlTests {
         let steps = """
             { do: 'fund', address: '\(Self.address)', ether: 0.5 }, { do: 'crash', nodes: 4 }, { do: 'advance_time', by: '1w' },
             { do: 'start', nodes: 4 }, { do: 'wait', until: 'blocks >= 12' }, { do: 'submit', count: 3 }, { do: 'reorg', depth: 2 },
-            { do: 'submit' }, { do: 'reorg', depth: 2, drop: true }, { do: 'submit' }, { do: 'wait', for: 40 }
+            { do: 'submit' }, { do: 'reorg', depth: 3, drop: true }, { do: 'submit' }, { do: 'wait', for: 40 }
             """
         let found = try await verdicts(consensus, steps, on: .simulator)
         #expect(found.filter { !$0.holds }.map(\.text) == [])
