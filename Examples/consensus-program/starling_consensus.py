@@ -53,6 +53,7 @@ class Consensus:
 
     sealing = "quorum"  # "author" for chains with the consensus program-solo.
     fault_divisor = 3  # 5 for a protocol that needs 5f+1 validators.
+    has_finality = False  # Set it if you call `declare_final`.
 
     now: int  # Unix time in milliseconds.
     account: str | None  # None if this node is no validator. With program-dynamic, also check that it is in `validators`.
@@ -128,11 +129,12 @@ class Consensus:
         transactions: list[str] | None = None,
         skip: bool | None = None,
         vote: Vote | None = None,
+        time: int | None = None,
+        size: int | None = None,
     ) -> None:
         """Builds a block without storing it: with `transactions` in that order (with `skip`, those that fit), or the pool's best."""
-        self._ask(
-            "build", parent=parent, timestamp=timestamp, content=content, empty=empty, transactions=transactions, skip=skip, vote=vote
-        )
+        options = {"transactions": transactions, "skip": skip, "vote": vote, "time": time, "bytes": size}
+        self._ask("build", parent=parent, timestamp=timestamp, content=content, empty=empty, **options)
 
     def fetch(self, block: str, author: str | None = None) -> None:
         """Downloads a committed block and its missing ancestors from peers. `author` is the validator whose message has named it."""
@@ -214,6 +216,8 @@ class Consensus:
         self.account, self.period, self.epoch_length = event["account"], event["period"], event.get("epoch")
         if self.fault_divisor != 3 or "faulty" in event:  # Earlier nodes know only a third.
             self._ask("fault_bound", divisor=self.fault_divisor)
+        if self.has_finality and "faulty" in event:
+            self._ask("finality")
         self.random = random.Random(event["seed"])
         unused = [name for name in _ARGUMENTS if getattr(type(self), "on_" + name) is getattr(Consensus, "on_" + name)]
         self._ask("mute", events=[name for name in unused if name not in ("head", "validators")])

@@ -21,6 +21,8 @@ from starling_consensus import Block, Consensus, Message, serve
 
 
 class Streamlet(Consensus):
+    has_finality = True
+
     def on_started(self, record: Any, blocks: list[Block]) -> None:
         self.slot = max(1, self.period)
         self.last: Block = record or self.head  # The block of this validator's last vote.
@@ -36,7 +38,8 @@ class Streamlet(Consensus):
         start = self.now // 1000 // self.slot * self.slot
         self.timer("slot", (start + self.slot) * 1000 - self.now)
         if self.leader(start) == self.account and start >= self.head["timestamp"] + self.slot and not self.syncing:
-            self.build(self.head["hash"], start)
+            # The voters must receive and execute the block within the slot.
+            self.build(self.head["hash"], start, time=self.slot * 250, size=self.slot * 2**18)
 
     def on_built(self, block: Block) -> None:
         self.send("proposal", block["hash"], body=True)

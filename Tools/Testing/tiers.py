@@ -115,6 +115,8 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("address families", run + "address_families.py {starling}", WAITS, no_routers),
         interop("engine cases", "env PYTHONPATH=Tests/Interop {python} -m engine_cases --starling {starling}", 1),
         block_trees("block trees", "--seconds 60"),
+        # In seed 97, restored validators could start a second chain. In 33 a parent is late, and in 87 execution is slow.
+        RELEASE.script("custom configurations", "Tests/Interop/custom_configurations {products} 97 33 87"),
         RELEASE.script("proof-of-stake chaos", "env -C .build {starling} chaos --consensus pos --seeds 1..6 --jobs 1 --no-shrink"),
         interop("curves", run + "curves.py {starling}", 1),
         RELEASE.script("package", "Tests/Package/run {starling}"),

@@ -43,6 +43,8 @@ extension EthNode {
         case .committed(let block, nil):
             if let head = result.outcome.imported.last, result.outcome.knownCount == 0 { committed(block, head) }
         case .notBuilt(.nothingToSeal, _): break
+        // The node fetches a missing parent, and the stall diagnosis reports one that doesn't arrive.
+        case .notBuilt where response.missingBlock != nil, .committed where response.missingBlock != nil: break
         case .notBuilt(let error, _): node.emit(.sealingFailed("\(error)"))
         case .committed(_, let error?): node.emit(.sealingFailed("\(error)"))
         case .inserted(let block, _, let error?):

@@ -78,7 +78,8 @@ final class Machine {
         files = try SignedHeightFiles(
             rule, id: "test", store: store, database: dataDirectory, at: places, unixTime: time)
         gate = SigningGate(
-            try SigningRecord.read(from: store), Self.node, isFinalAtOnce: isFinalAtOnce, head: head.number,
+            try SigningRecord.read(from: store), Self.node, isFinalAtOnce: isFinalAtOnce, hasFinality: isFinalAtOnce,
+            head: head.number,
             now: Instant(unixSeconds: time))
     }
 

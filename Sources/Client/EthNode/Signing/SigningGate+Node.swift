@@ -18,7 +18,7 @@ extension SigningGate {
         let stored = producer == nil ? nil : try SigningRecord.read(from: store.store)
         self.init(
             stored.flatMap { $0.owner ?? producer == producer ? $0 : nil }, producer == nil ? nil : node,
-            isFinalAtOnce: chain.rules.isFinalAtOnce, head: head.number, now: now)
+            isFinalAtOnce: chain.rules.isFinalAtOnce, hasFinality: chain.rules.hasFinality, head: head.number, now: now)
         // The node may have imported its head while it ran without the key.
         inspect(head.header, now: now, unixTime: head.timestamp) {
             producer.map(head.header.bftSealers.contains) ?? false

@@ -28,8 +28,8 @@ package struct SigningGate: Sendable {
     private var requested: SigningRecord?
     private var startup: StartupWait
     private var hasHadPeer: Bool
-    /// Without instant finality a competing block is only a reorg, so an empty database may start a new chain.
-    private let mayStartOver: Bool
+    var hasFinality: Bool
+    private let wasEmpty: Bool
     /// The highest block that the engine has been given to sign since the start.
     private var highest: UInt64 = 0
     /// Nil without instant finality.
@@ -38,13 +38,16 @@ package struct SigningGate: Sendable {
     private var foreignBlock: UInt64?
 
     /// - Parameter node: nil for a node that doesn't sign.
-    package init(_ record: SigningRecord?, _ node: NodeConfiguration?, isFinalAtOnce: Bool, head: UInt64, now: Instant)
-    {
+    package init(
+        _ record: SigningRecord?, _ node: NodeConfiguration?, isFinalAtOnce: Bool, hasFinality: Bool, head: UInt64,
+        now: Instant
+    ) {
         self.record = record
         written = record
         hasHadPeer = record.map { $0.height > 0 || $0.awaited != .unneeded } ?? false
         startup = StartupWait(node, head: head, hasHadPeer: hasHadPeer)
-        mayStartOver = !isFinalAtOnce && head == 0
+        self.hasFinality = hasFinality
+        wasEmpty = head == 0
         if let record, isFinalAtOnce { ownBlocks = OwnBlocks(above: max(record.height, head), since: now) }
     }
 
@@ -52,6 +55,8 @@ package struct SigningGate: Sendable {
     package var isSuspended: Bool { record.map { $0.isLocked || $0.awaited != .unneeded } ?? false }
     package var isOpen: Bool { startup.isOver && !isSuspended }
     var deadline: Instant? { startup.deadline }
+    /// Without finality a competing block is only a reorg, so an empty database may start a new chain.
+    private var mayStartOver: Bool { wasEmpty && !hasFinality }
 
     // MARK: The record
 

@@ -105,12 +105,14 @@ extension ProgramConsensus {
         case .faultBound(let bound):
             let mismatch = bound.mismatch(with: rules.validators.faultBound, title: Self.title)
             if let mismatch { end(ProgramFault(mismatch), &node) }
+        case .finality: break
         case .pool: request { $0.listTransactions() }
         case .build(let building):
             var draft = try building.draft(by: ownKey.publicKey.address, rules, listed: life?.listed ?? [:])
             if draft.transactions == nil || draft.allowsSkipping || chain.hasLegacyPeers {
                 draft.maxTransactionBytes = maxProposalBytes(isRetry: proposedOn == building.parent)
             }
+            draft.maxTransactionBytes = min(draft.maxTransactionBytes, Int(clamping: building.maxBytes ?? .max))
             request { $0.build(draft) }
         case .judge:
             run("check a header", &node) { [rules, store = chain.store, now = node.unixTime] in

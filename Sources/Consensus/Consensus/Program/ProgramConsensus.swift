@@ -255,9 +255,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
             return end(ProgramFault("it sent a response without a pending event"), &node)
         }
         do {
-            let requests = try ProgramRequest.all(in: answer)
-            life?.requests = requests[...]
-            life?.state = .idle
+            try life?.answered(with: ProgramRequest.all(in: answer), &chain)
         } catch {
             end(error, &node)
         }

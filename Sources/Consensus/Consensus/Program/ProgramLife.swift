@@ -1,4 +1,5 @@
 import Chain
+import ConsensusPort
 import Execution
 import Primitives
 import SansIO
@@ -28,6 +29,7 @@ struct ProgramLife: Sendable {
     private static let maxMessageBytes = 16 << 20
 
     var state = State.new
+    private var hasAnswered: Bool = false
     /// When the plugin got its last event.
     private(set) var told = Instant(nanoseconds: 0)
     /// The requests of its last response that haven't been performed yet.
@@ -46,6 +48,15 @@ struct ProgramLife: Sendable {
     var fetching: [Hash32: Int] = [:]
     private var timers = DeadlineHeap<String>()
     private var events = BoundedQueue<ProgramEvent>(maxCount: 2 * Self.maxMessages)
+
+    /// Takes a response. The first one says whether the plugin's blocks become final.
+    mutating func answered(with requests: [ProgramRequest], _ chain: inout ChainPort) {
+        let declaresFinality = requests.contains { if case .finality = $0 { true } else { false } }
+        if !hasAnswered, !declaresFinality { chain.queries.append(.noFinality) }
+        hasAnswered = true
+        self.requests = requests[...]
+        state = .idle
+    }
 
     /// Whether the plugin has received the `started` event.
     var hasStarted: Bool {

@@ -11,6 +11,7 @@ enum ProgramRequest: Sendable {
     case fetch(Hash32, from: Address?)
     case cancelFetch(Hash32)
     case faultBound(FaultBound)
+    case finality
     case pool
     case judge(Hash32)
     case send(Sending)
@@ -32,6 +33,8 @@ enum ProgramRequest: Sendable {
         /// Hashes from the last `pool` event, or encoded transactions; nil for the pool's best.
         var transactions: [[UInt8]]?
         var allowsSkipping: Bool
+        var maxExecutionTime: Duration?
+        var maxBytes: UInt64?
     }
 
     /// A message to the validators.
@@ -60,6 +63,7 @@ enum ProgramRequest: Sendable {
         case .fetch: "fetch"
         case .cancelFetch: "cancel_fetch"
         case .faultBound: "fault_bound"
+        case .finality: "finality"
         case .pool: "pool"
         case .judge: "judge"
         case .send: "send"
@@ -80,7 +84,8 @@ enum ProgramRequest: Sendable {
         case .judge(let hash), .commit(let hash, _, _): [hash]
         case .send(let sending): sending.block.map { [$0] } ?? []
         case .save(_, let blocks): blocks
-        case .timer, .build, .fetch, .cancelFetch, .faultBound, .pool, .setHead, .chooseHead, .declare, .ancestors,
+        case .timer, .build, .fetch, .cancelFetch, .faultBound, .finality, .pool, .setHead, .chooseHead, .declare,
+            .ancestors,
             .mute, .report:
             []
         }
@@ -115,10 +120,13 @@ enum ProgramRequest: Sendable {
                         vote: fields.optional("vote", .vote)),
                     allowsEmptyBlock: fields.optional("empty", .flag) ?? true,
                     transactions: fields.optional("transactions", .transactions),
-                    allowsSkipping: fields.optional("skip", .flag) ?? false))
+                    allowsSkipping: fields.optional("skip", .flag) ?? false,
+                    maxExecutionTime: fields.optional("time", .integer).map(Duration.milliseconds),
+                    maxBytes: fields.optional("bytes", .integer)))
         case "fetch": self = try .fetch(fields.required("block", .hash), from: fields.optional("from", .account))
         case "cancel_fetch": self = .cancelFetch(try fields.required("block", .hash))
         case "fault_bound": self = .faultBound(try fields.required("divisor", .faultBound))
+        case "finality": self = .finality
         case "pool": self = .pool
         case "judge": self = .judge(try fields.required("block", .hash))
         case "send": self = .send(try Self.sending(&fields))
@@ -172,6 +180,7 @@ extension ProgramRequest.Building {
         var draft = rules.draft(on: parent, timestamp: timestamp, author: author, content: content.bytes)
         draft.allowsEmptyBlock = allowsEmptyBlock
         draft.allowsSkipping = allowsSkipping
+        draft.maxExecutionTime = maxExecutionTime
         draft.transactions = try transactions?.enumerated().map { (index, bytes) throws(ProgramFault) in
             if let hash = Hash32(bytes) {
                 guard let transaction = listed[hash] else {
