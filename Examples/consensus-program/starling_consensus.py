@@ -134,6 +134,8 @@ class Consensus:
     ) -> None:
         """Builds a block without storing it: with `transactions` in that order (with `skip`, those that fit), or the pool's best."""
         options = {"transactions": transactions, "skip": skip, "vote": vote, "time": time, "bytes": size}
+        if not self._is_node_current:  # Earlier nodes apply only their own limits.
+            del options["time"], options["bytes"]
         self._ask("build", parent=parent, timestamp=timestamp, content=content, empty=empty, **options)
 
     def fetch(self, block: str, author: str | None = None) -> None:
@@ -214,9 +216,10 @@ class Consensus:
             name = "program" if self.sealing == "quorum" else "program-solo"
             raise ValueError(f"{type(self).__name__} is for chains with the consensus {name}")
         self.account, self.period, self.epoch_length = event["account"], event["period"], event.get("epoch")
-        if self.fault_divisor != 3 or "faulty" in event:  # Earlier nodes know only a third.
+        self._is_node_current: bool = "faulty" in event
+        if self.fault_divisor != 3 or self._is_node_current:  # Earlier nodes know only a third.
             self._ask("fault_bound", divisor=self.fault_divisor)
-        if self.has_finality and "faulty" in event:
+        if self.has_finality and self._is_node_current:
             self._ask("finality")
         self.random = random.Random(event["seed"])
         unused = [name for name in _ARGUMENTS if getattr(type(self), "on_" + name) is getattr(Consensus, "on_" + name)]

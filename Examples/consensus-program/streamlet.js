@@ -19,14 +19,18 @@ class Streamlet {
     Object.assign(this, { account, validators, quorum, tip: head, syncing, slot: Math.max(1, event.period) });
     this.last = event.record ?? head; // The block of this validator's last vote.
     this.votes = new Map(); // Each validator's newest.
-    return [{ request: "mute", events: ["done", "failed", "transactions"] }, ...this.timer(event)];
+    const isCurrent = "faulty" in event; // Earlier nodes know neither `finality` nor these limits.
+    // The voters must receive and execute a block within its slot.
+    this.limits = isCurrent ? { time: this.slot * 250, bytes: this.slot * 2 ** 18 } : {};
+    const finality = isCurrent ? [{ request: "finality" }] : [];
+    return [...finality, { request: "mute", events: ["done", "failed", "transactions"] }, ...this.timer(event)];
   }
 
   timer({ now }) {
     const start = Math.floor(now / 1000 / this.slot) * this.slot;
     const requests = [{ request: "timer", name: "slot", after: (start + this.slot) * 1000 - now }];
     if (this.#leader(start) === this.account && start >= this.tip.timestamp + this.slot && !this.syncing) {
-      requests.push({ request: "build", parent: this.tip.hash, timestamp: start });
+      requests.push({ request: "build", parent: this.tip.hash, timestamp: start, ...this.limits });
     }
     return requests;
   }
