@@ -39,7 +39,8 @@ def read_back(url, item, number):
     for block in [str(number), item["blockHash"], f"{item['blockNumber']}?versioned_hashes={item['hash']},{name}"]:
         assert http("GET", route + block)[2]["data"] == [blob]
     assert http("GET", f"{route}{item['blockHash']}?versioned_hashes={item['hash']}")[2]["data"] == []
-    assert [http("GET", route + block)[0] for block in ["999999", "soon", "1?versioned_hashes=0x12"]] == [404, 400, 400]
+    malformed = ["soon", f"{number}?versioned_hashes=0x12", "999999?versioned_hashes=0x12"]
+    assert [http("GET", route + block)[0] for block in ["999999", *malformed]] == [404, 400, 400, 400]
     with urlopen(Request(route + item["blockHash"], headers={"Accept": "application/octet-stream, application/json;q=0.9"})) as ssz:
         assert ssz.read().hex() == blob[2:]
     start = int(call(url, "eth_getBlockByNumber", "0x0", False)["timestamp"], 16)

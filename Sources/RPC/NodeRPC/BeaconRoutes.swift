@@ -49,9 +49,9 @@ struct BeaconRoutes: Sendable {
                 "DEPOSIT_CHAIN_ID": .string("\(context.node.profile.config.chainID)"),
             ])
         case (let path, _) where path.hasPrefix(Self.blobsPath):
-            return try await blobs(in: block(path.dropFirst(Self.blobsPath.count)), request)
+            return try await blobs(in: path.dropFirst(Self.blobsPath.count), request)
         case (let path, let seconds?) where path.hasPrefix(Self.sidecarsPath):
-            return try await sidecars(in: block(path.dropFirst(Self.sidecarsPath.count)), request, slotSeconds: seconds)
+            return try await sidecars(in: path.dropFirst(Self.sidecarsPath.count), request, slotSeconds: seconds)
         case (let path, _):
             return Self.failure(
                 path.hasPrefix(Self.sidecarsPath) ? .gone : .notFound, "use GET \(Self.blobsPath){block_id}")
@@ -77,11 +77,11 @@ struct BeaconRoutes: Sendable {
         }
     }
 
-    private func blobs(in selector: BlockSelector, _ request: HTTPRequest) async throws -> HTTPResponse {
+    private func blobs(in id: Substring, _ request: HTTPRequest) async throws -> HTTPResponse {
         let hashes: [Hash32] = try Self.list("versioned_hashes", in: request).map {
             try JSON.string($0).fixedBytes("common.Hash")
         }
-        let (blobs, _, isFinal) = try await context.blobs(in: selector, matching: Set(hashes))
+        let (blobs, _, isFinal) = try await context.blobs(in: block(id), matching: Set(hashes))
         if Self.quality(of: Self.sszType, in: request) > Self.quality(of: "application/json", in: request) {
             return HTTPResponse(.ok, ["Content-Type": Self.sszType], body: ByteBuffer(bytes: blobs.flatMap(\.blob)))
         }
@@ -92,12 +92,12 @@ struct BeaconRoutes: Sendable {
     }
 
     /// There are no beacon blocks, so signatures, roots and inclusion proofs are zero.
-    private func sidecars(in selector: BlockSelector, _ request: HTTPRequest, slotSeconds: UInt64) async throws
+    private func sidecars(in id: Substring, _ request: HTTPRequest, slotSeconds: UInt64) async throws
         -> HTTPResponse
     {
         let indices: [Int?] = Self.list("indices", in: request).map { UInt32($0).map(Int.init) }
         guard !indices.contains(nil) else { return Self.failure(.badRequest, "invalid index") }
-        let (blobs, block, isFinal) = try await context.blobs(in: selector, matching: [])
+        let (blobs, block, isFinal) = try await context.blobs(in: self.block(id), matching: [])
         let slot: UInt64 = (block.header.timestamp - (try await context.genesisTime())) / slotSeconds
         let zero: JSON = .data(Hash32.zero)
         let header: JSON = [
