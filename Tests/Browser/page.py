@@ -18,8 +18,8 @@ from pathlib import Path
 from eth_account import Account
 
 import views
-from blobs import send_blob
 from browser import Browser
+from clusters import send_blob
 from nodes import wait_for
 from transfers import connect
 

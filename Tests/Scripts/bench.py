@@ -18,6 +18,7 @@ from unittest import mock
 TOOLS = Path(__file__).resolve().parents[2] / "Tools"
 sys.path.insert(0, str(TOOLS / "Benchmarks"))
 sys.path.insert(0, str(TOOLS.parent / "Tests/Interop"))
+sys.path.insert(0, str(TOOLS.parent / "Tests/Interop/library"))
 # The chain generators need third-party packages.
 sys.modules.update(chains=mock.Mock(genesis=dict), traffic=mock.MagicMock())
 

@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable, Iterable
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests" / "Interop"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests/Interop/library"))
 from fixture_cases import Group, amsterdam, osaka, read_lines
 from fixture_checks import check_group
 

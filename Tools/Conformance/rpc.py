@@ -23,7 +23,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests" / "Interop"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests/Interop/library"))
 from nodes import Network, Node
 
 # Answers that differ, by the beginning of the test's path, each with a reason that holds for every user.

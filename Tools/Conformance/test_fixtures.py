@@ -14,7 +14,7 @@ from dataclasses import replace
 from pathlib import Path
 from unittest.mock import Mock, patch
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests" / "Interop"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests/Interop/library"))
 from fixture_cases import Block, Case, Group, read_lines
 from fixture_checks import EngineCheck, check_group
 from fixtures import FIXTURES, READERS, main, run

@@ -26,6 +26,8 @@ DEFAULT_PROGRAMS: list[str] = ["lottery"]
 INTEGRATION_PROGRAMS: list[str] = [
     *DEFAULT_PROGRAMS, "chat", "crawler", "hotstuff", "key-value", "own-chain", "rotation", "stake", "starling-group-chat",
 ]
+# For the scripts of Tests/Interop that need no package. {python} finds the library by itself.
+PLAIN_PYTHON: str = f"env PYTHONPATH={shlex.quote(str(ROOT))}/Tests/Interop/library python3"
 FLOOR: str = "{products}/starling-bench-floor"
 # Selects every example and tool in Package.swift.
 ALL_PROGRAMS: list[str] = ["programs"]
@@ -40,7 +42,7 @@ def checks(build: Build) -> list[Part]:
         # The build resolves indirect dependencies, which lint can't see before it.
         Part("pinned versions", ["python3", "Tools/Conventions/check.py", "pinned_versions"]),
         build.script("API", "Tests/API/run --build {products}"),
-        replace(build.script("main uses", "python3 Tests/Interop/main_uses.py {starling}", WAITS), uses_network=True),
+        replace(build.script("main uses", PLAIN_PYTHON + " Tests/Interop/tests/main_uses.py {starling}", WAITS), uses_network=True),
         build.script("scenario steady", "{starling} simulate steady --nodes 5 --quiet"),
         build.script("scenario agreement", "{starling} simulate agreement --consensus qbft --quiet"),
         build.script("scenario state-sync", "{starling} simulate state-sync --quiet"),
@@ -75,7 +77,7 @@ def geth() -> Part:
 
 
 def block_trees(name: str, options: str) -> Part:
-    return interop(name, f"env PYTHONPATH=Tests/Interop {{python}} -m block_trees --starling {{starling}} {options}", 1)
+    return interop(name, f"env PYTHONPATH=Tests/Interop/tests {{python}} -m block_trees --starling {{starling}} {options}", 1)
 
 
 def mistakes(name: str, options: str, cores: float) -> Part:
@@ -84,7 +86,7 @@ def mistakes(name: str, options: str, cores: float) -> Part:
 
 def integration_scripts(kills: int) -> list[Part]:
     """Parts that wait come first, and the longest first within each kind. `dns` and `docs` create their own namespaces."""
-    run = "{python} Tests/Interop/"
+    run = "{python} Tests/Interop/tests/"
     return [
         Part("nginx", ["Tests/Interop/nginx"], needs=(), cores=WAITS),
         interop("browser", "Tests/Browser/run {starling}"),
@@ -100,9 +102,9 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("blobs", run + "blobs.py {starling}", WAITS),
         interop("controls", run + "controls.py {starling}", WAITS),
         interop("replay", run + "replay.py {starling} equal 4"),
-        interop("engine", run + "engine.py {starling}", WAITS),
+        interop("engine", "{python} Tests/Interop/engine.py {starling}", WAITS),
         interop("amsterdam", run + "amsterdam.py {starling}", WAITS),
-        RELEASE.script("dns", "python3 Tests/Interop/dns.py {starling}", WAITS),
+        RELEASE.script("dns", PLAIN_PYTHON + " Tests/Interop/dns.py {starling}", WAITS),
         replace(interop("history mirror", run + "history_mirror.py {starling}"), needs=("build", "pip", "nginx")),
         replace(interop("shared RPC", run + "shared_rpc.py {starling}"), needs=("build", "pip", "nginx")),
         interop("damage", run + "damage.py {starling} 30 3"),
@@ -113,10 +115,10 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("resume", run + "resume.py {starling}", WAITS),
         interop("signing", run + "signing.py {starling}", WAITS),
         interop("address families", run + "address_families.py {starling}", WAITS, no_routers),
-        interop("engine cases", "env PYTHONPATH=Tests/Interop {python} -m engine_cases --starling {starling}", 1),
+        interop("engine cases", "env PYTHONPATH=Tests/Interop/tests {python} -m engine_cases --starling {starling}", 1),
         block_trees("block trees", "--seconds 60"),
         # In seed 97, restored validators could start a second chain. In 33 a parent is late, and in 87 execution is slow.
-        RELEASE.script("custom configurations", "Tests/Interop/custom_configurations {products} 97 33 87"),
+        RELEASE.script("custom configurations", "Tests/Interop/tests/custom_configurations {products} 97 33 87"),
         RELEASE.script("proof-of-stake chaos", "env -C .build {starling} chaos --consensus pos --seeds 1..6 --jobs 1 --no-shrink"),
         interop("curves", run + "curves.py {starling}", 1),
         RELEASE.script("package", "Tests/Package/run {starling}"),
@@ -147,7 +149,7 @@ def integration_scripts(kills: int) -> list[Part]:
             "{starling} chaos --profile configurations --seeds 324 --no-shrink --features qbft,star,snap-sync,pruning,newcomers,"
             "upload-limit,slow-links,large-blocks,slow-execution,empty-block-period,free-gas",
         ),
-        RELEASE.script("dynamic engine", "python3 Tests/Interop/dynamic_engine.py {starling} 1"),
+        RELEASE.script("dynamic engine", PLAIN_PYTHON + " Tests/Interop/tests/dynamic_engine.py {starling} 1"),
         RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
         RELEASE.script("sync recovery", "{starling} simulate sync-recovery --seeds 1..10 --jobs 1 --quiet"),
         RELEASE.script("public network", "{starling} simulate public-network --nodes 20000 --seeds 1..3 --jobs 1"),
@@ -163,7 +165,7 @@ def conformance(suite: str, option: str, variable: str, more: str = "", cores: f
 
 
 def nightly_scripts() -> list[Part]:
-    run = "{python} Tests/Interop/"
+    run = "{python} Tests/Interop/tests/"
     low_priority = shlex.join(LOW_PRIORITY)
     evm = conformance("evm", "--tests", "TEST_STARLING_ETHEREUM_TESTS", "--program {products}/conformance --quick --threads 1", 1)
     return [
@@ -178,7 +180,11 @@ def nightly_scripts() -> list[Part]:
         block_trees("block trees campaign", f"--seconds 600 --seed {int(time.time()) // 86_400 * 1_000}"),
         RELEASE.script("instruction counts", "Tools/bench counts --program {starling}"),
         # This checks that the benchmarks work and that responses are complete. It asserts no time.
-        interop("benchmarks", run + "speed.py speed --quick --cache {scratch}/chains --starling {starling} --floor " + FLOOR, 1),
+        interop(
+            "benchmarks",
+            "{python} Tests/Interop/benchmarks/speed.py speed --quick --cache {scratch}/chains --starling {starling} --floor " + FLOOR,
+            1,
+        ),
         interop("messaging benchmark", "{products}/starling-bench-messaging --quick", 1),
         interop("membership campaign", run + "membership.py {starling} 1 20 4"),
         interop("membership rollbacks", run + "membership.py {starling} rollbacks", WAITS),
@@ -201,12 +207,12 @@ def long_scripts() -> list[Part]:
         "crowd": "Tools/interop transports --only crowd",
         "public transports": "Tools/interop public-transports",
         "bittorrent": "Tools/interop bittorrent",
-        "history": "{python} Tests/Interop/history.py {starling} --abrupt --blocks 2000 --file-blocks 256 --holders 20 --seed 2",
-        "large history mirror": "{python} Tests/Interop/history_mirror.py {starling} --blocks 20000",
+        "history": "{python} Tests/Interop/tests/history.py {starling} --abrupt --blocks 2000 --file-blocks 256 --holders 20 --seed 2",
+        "large history mirror": "{python} Tests/Interop/tests/history_mirror.py {starling} --blocks 20000",
         "history on realistic networks": "Tools/interop history",
         "sync recovery, 500 seeds": "{starling} simulate sync-recovery --seeds 1..500 --quiet",
         "public network, 300 seeds": "{starling} simulate public-network --seeds 1..300",
-        "damage, 300 cases": "{python} Tests/Interop/damage.py {starling} 300 50",
+        "damage, 300 cases": "{python} Tests/Interop/tests/damage.py {starling} 300 50",
         "calibration": "Tools/interop calibrate",
         "a day of chaos": "env -C .build {starling} chaos --seeds 2 --nodes 4 --duration 24h --no-shrink",
         "chaos on processes": "env -C .build {starling} chaos --seeds 1..24 --processes --no-shrink",
@@ -216,8 +222,8 @@ def long_scripts() -> list[Part]:
     }
     parts = [replace(RELEASE.script(name, line, ALONE), needs=("build", "pip")) for name, line in lines.items()]
     parts = [replace(part, obstacle=no_quic) if part.name in ("crowd", "public transports") else part for part in parts]
-    mixed = interop("proof of stake with geth", "{python} Tests/Interop/proof_of_stake.py {starling} --only mixed", ALONE, no_geth)
-    tracers = interop("tracers", "{python} Tests/Interop/traces.py tracers --starling {starling}", ALONE, no_geth)
+    mixed = interop("proof of stake with geth", "{python} Tests/Interop/tests/proof_of_stake.py {starling} --only mixed", ALONE, no_geth)
+    tracers = interop("tracers", "{python} Tests/Interop/tests/traces.py tracers --starling {starling}", ALONE, no_geth)
     return [*parts, mixed, tracers, mistakes("all mistakes", "--seconds 300 --misses 2", ALONE)]
 
 

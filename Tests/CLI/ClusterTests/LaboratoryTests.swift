@@ -14,7 +14,7 @@ import Testing
 @testable import Scenarios
 @testable import StarlingLab
 
-@Suite("The laboratory of a cluster; Tests/Interop/laboratory.py has its commands on processes")
+@Suite("The laboratory of a cluster; Tests/Interop/tests/laboratory.py has its commands on processes")
 struct LaboratoryTests {
     static let roster = Roster(nodes: 4, signers: 4)
 

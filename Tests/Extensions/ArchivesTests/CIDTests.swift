@@ -13,7 +13,7 @@ struct CIDTests {
 
     init() throws { scratch = try Scratch() }
 
-    /// A sparse file in which each chunk begins with its number, as in Tests/Interop/ipfs.py.
+    /// A sparse file in which each chunk begins with its number, as in Tests/Interop/tests/ipfs.py.
     private func numbered(_ size: Int) throws -> String {
         let path = try scratch.write("\(size)", [])
         let file = try #require(FileHandle(forWritingAtPath: path))

@@ -3,7 +3,7 @@ import Testing
 
 @testable import StarlingRuntime
 
-/// Real routers are in Tests/Interop/reach.py.
+/// Real routers are in Tests/Interop/tests/reach.py.
 @Suite("What routers and STUN servers answer")
 struct RouterTests {
     /// RFC 5769, section 2.2, up to the address.

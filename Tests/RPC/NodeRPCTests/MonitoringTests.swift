@@ -112,7 +112,7 @@ struct MonitoringTests {
         let text = try String(contentsOf: Self.root.appending(path: "Testnet/monitoring/\(file)"), encoding: .utf8)
         let named = Set(text.matches(of: /\b(?:starling|process)_\w+/).map { String($0.output) })
         #expect(named.count > 5)
-        // The CLI adds this one. Tests/Interop/permissioning.py checks it, and those of QBFT.
+        // The CLI adds this one. Tests/Interop/tests/permissioning.py checks it, and those of QBFT.
         var names: Set<String> = ["starling_validator_key_fingerprint"]
         for family in try await Self.families() { names.formUnion(family.samples.map { family.name + $0.suffix }) }
         #expect(named.subtracting(names).sorted() == [])
