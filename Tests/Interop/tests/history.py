@@ -32,7 +32,9 @@ CHAIN_ID = 13_370
 SIGNER = Account.from_key(b"\x01" * 32)
 
 
-class Cluster:
+class Chain:
+    """A genesis, and the commands that run on its data directories."""
+
     def __init__(self, network: Network) -> None:
         self.network = network
         self.genesis = os.path.join(network.folder, "genesis.json")
@@ -89,12 +91,12 @@ def mine(node: Node, count: int) -> list[str]:
     return hashes
 
 
-def publish(cluster: Cluster, options: argparse.Namespace) -> tuple[Node, str, list[str]]:
+def publish(chain: Chain, options: argparse.Namespace) -> tuple[Node, str, list[str]]:
     """Publishes the history from the running validator, and then the rest of it from its data directory."""
-    seed = cluster.network.new_node("seed")
-    key = cluster.network.write("signer.key", bytes(SIGNER.key).hex())
+    seed = chain.network.new_node("seed")
+    key = chain.network.write("signer.key", bytes(SIGNER.key).hex())
     export = ["--history-seed", "--history-file-blocks", str(options.file_blocks), "--history-depth", "8"]
-    cluster.start(seed, "--miner.key", key, *export, *cluster.torrent(seed, []))
+    chain.start(seed, "--miner.key", key, *export, *chain.torrent(seed, []))
     name = logged(seed, r"history: name: (\w+)")[1]
     wait_for(seed.is_up, "the validator is up")
     transactions = mine(seed, options.blocks)
@@ -102,23 +104,23 @@ def publish(cluster: Cluster, options: argparse.Namespace) -> tuple[Node, str, l
     logged(seed, f"published {full} files? with blocks 0 to {full * options.file_blocks - 1}")
     seed.stop()
     files = {path: path.stat().st_mtime_ns for path in Path(seed.folder, "history", "files").glob("*.ere")}
-    cluster.spawn(seed, "history", "seed", "--history-depth", "8", *cluster.torrent(seed, []))
+    chain.spawn(seed, "history", "seed", "--history-depth", "8", *chain.torrent(seed, []))
     logged(seed, "Ctrl-C stops")
     assert f"name: {name}" in seed.text() and f"with blocks 0 to {options.blocks - 8}" in seed.text()
     assert len(files) == full and all(path.stat().st_mtime_ns == time for path, time in files.items())
-    cluster.network.ok(f"a running node publishes {full} files, and 'history seed' adds the rest under the same name")
+    chain.network.ok(f"a running node publishes {full} files, and 'history seed' adds the rest under the same name")
     return seed, name, transactions
 
 
 def scenario(network: Network, options: argparse.Namespace) -> None:
-    cluster, chance = Cluster(network), random.Random(options.seed)
-    seed, name, transactions = publish(cluster, options)
+    chain, chance = Chain(network), random.Random(options.seed)
+    seed, name, transactions = publish(chain, options)
     holders = [network.new_node(f"holder{index}") for index in range(options.holders)]
 
     def hold(nodes: list[Node], bootstrap: list[Node]) -> None:
         for holder in nodes:
             share = ["--history", str(KEPT), "--history-fetch", name, "--history-share", "1/8", "--metrics"]
-            cluster.start(holder, *share, *cluster.torrent(holder, bootstrap))
+            chain.start(holder, *share, *chain.torrent(holder, bootstrap))
         for holder in nodes:
             logged(holder, r"seeding shard \d+ of 64 for all")
 
@@ -157,14 +159,14 @@ def scenario(network: Network, options: argparse.Namespace) -> None:
     new, empty = network.new_node("new"), network.new_node("empty")
     peers = ",".join(holder.enode for holder in survivors[:3] if wait_for(holder.is_up, "the holder is up"))
     recording = os.path.join(network.folder, "new.recording")
-    backfill = ["--history-fetch", name, *cluster.torrent(new, survivors[:2])]
-    cluster.start(new, "--sync", "snap", "--staticnodes", peers, *backfill, "--record", recording, "--record-keys")
-    fetch = ["history", "fetch", name, *cluster.torrent(empty, survivors[:2])]
-    logged(cluster.spawn(empty, *fetch), "stored blocks 0 to")
+    backfill = ["--history-fetch", name, *chain.torrent(new, survivors[:2])]
+    chain.start(new, "--sync", "snap", "--staticnodes", peers, *backfill, "--record", recording, "--record-keys")
+    fetch = ["history", "fetch", name, *chain.torrent(empty, survivors[:2])]
+    logged(chain.spawn(empty, *fetch), "stored blocks 0 to")
     empty.process.send_signal(signal.SIGKILL)
     empty.process.wait()
-    assert cluster.spawn(empty, *fetch).process.wait(600) == 0 and "stored blocks 0 to" not in empty.text()
-    cluster.verify(empty, options.blocks - 8)
+    assert chain.spawn(empty, *fetch).process.wait(600) == 0 and "stored blocks 0 to" not in empty.text()
+    chain.verify(empty, options.blocks - 8)
     network.ok("'history fetch' fills an empty data directory from shards, and resumes after a kill")
 
     logged(new, r"stored blocks 0 to \d+ from shards")
@@ -173,10 +175,10 @@ def scenario(network: Network, options: argparse.Namespace) -> None:
     assert [int(receipt["blockNumber"], 16) for receipt in receipts] == list(range(1, options.blocks + 1))
     wait_for(lambda: new.call("eth_syncing") is False, "the new node is in sync")
     new.stop()
-    cluster.verify(new, options.blocks)
+    chain.verify(new, options.blocks)
     network.ok(f"a new node gets all {options.blocks} blocks, serves their receipts, and passes 'db verify'")
     assert "recording has stopped" not in new.text(), new.tail()
-    network.ok(f"its recording replays: {cluster.run('replay', recording).splitlines()[-1]}")
+    network.ok(f"its recording replays: {chain.run('replay', recording).splitlines()[-1]}")
 
 
 def main() -> None:

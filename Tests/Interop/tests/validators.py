@@ -9,46 +9,27 @@ so. They are started again: it goes on within ten seconds, and all nodes have th
 
 import argparse
 import datetime
-import glob
 import json
 import os
 import re
 import signal
 import subprocess
-import tempfile
 import time
 import urllib.request
 
+from clusters import Cluster, temporary_network
 from faults import check_same, height
 from nodes import wait_for
 
 HEAD = re.compile(r"^(\S+Z) \w+ +head (\d+) ", re.MULTILINE)
 
 
-class Cluster:
-    def __init__(self, starling, folder, count):
-        self.starling, self.folder = starling, folder
-        self.path = os.path.join(folder, "cluster.json")
-        command = [starling, "cluster", "--consensus", "qbft", "--block-time", "1", "--nodes", str(count)]
-        command += ["--datadir", os.path.join(folder, "data"), "--json-file", self.path]
-        self.process = subprocess.Popen(command, stdout=subprocess.DEVNULL)
-        wait_for(lambda: os.path.exists(self.path), "the cluster is up", 120)
-
-    @property
-    def nodes(self):
-        with open(self.path) as file:
-            return json.load(file)["nodes"]
-
-    def control(self, action, node):
-        folder = os.path.join(self.folder, "data")
-        subprocess.run([self.starling, "cluster", action, "--datadir", folder, node["name"]], check=True, capture_output=True)
-
-    def heads(self):
-        """When each node has had each block, by the nodes' logs."""
-        for path in sorted(glob.glob(os.path.join(self.folder, "data", "**", "*.log"), recursive=True)):
-            with open(path, errors="replace") as log:
-                for moment, number in HEAD.findall(log.read()):
-                    yield path, int(number), datetime.datetime.fromisoformat(moment).timestamp()
+def heads(cluster):
+    """When each node has had each block, by the nodes' logs."""
+    for node in cluster.info["nodes"]:
+        with open(node["log"], errors="replace") as log:
+            for moment, number in HEAD.findall(log.read()):
+                yield int(number), datetime.datetime.fromisoformat(moment).timestamp()
 
 
 def percentile(values, share):
@@ -57,19 +38,20 @@ def percentile(values, share):
 
 def measure(cluster, seconds):
     """The time from a block's timestamp, at which it may be proposed, to the moment at which a node has it for good."""
-    first = max(height(node["rpc"]) for node in cluster.nodes) + 1
+    nodes = cluster.info["nodes"]
+    first = max(height(node["rpc"]) for node in nodes) + 1
     started = time.monotonic()
     time.sleep(seconds)
     took = time.monotonic() - started
-    last = height(cluster.nodes[0]["rpc"])
+    last = height(nodes[0]["rpc"])
     print(f"{last - first + 1} blocks in {took:.0f} s")
     times = {}
     for number in range(first, last + 1):
         body = {"jsonrpc": "2.0", "id": 1, "method": "eth_getBlockByNumber", "params": [hex(number), False]}
-        request = urllib.request.Request(cluster.nodes[0]["rpc"], json.dumps(body).encode(), {"Content-Type": "application/json"})
+        request = urllib.request.Request(nodes[0]["rpc"], json.dumps(body).encode(), {"Content-Type": "application/json"})
         with urllib.request.urlopen(request) as response:
             times[number] = int(json.load(response)["result"]["timestamp"], 16)
-    delays = [1000 * (moment - times[number]) for _, number, moment in cluster.heads() if number in times]
+    delays = [1000 * (moment - times[number]) for number, moment in heads(cluster) if number in times]
     values = ", ".join(f"p{share} {percentile(delays, share / 100):.0f} ms" for share in (50, 95, 99))
     print(f"final after the timestamp, at all nodes: {values}")
     spans = [times[number + 1] - times[number] for number in range(first, last)]
@@ -83,18 +65,13 @@ def main():
     parser.add_argument("--seconds", type=int, default=30)
     options = parser.parse_args()
     faulty = (options.nodes - 1) // 3
-    with tempfile.TemporaryDirectory() as folder:
-        cluster = Cluster(options.starling, folder, options.nodes)
-        try:
-            run(cluster, options, faulty)
-        finally:
-            cluster.process.send_signal(signal.SIGINT)
-            cluster.process.wait(30)
+    with temporary_network(options.starling) as network:
+        run(Cluster(network, "--consensus", "qbft", "--nodes", str(options.nodes)), options, faulty)
     print(f"{options.nodes} validators: passed")
 
 
 def run(cluster, options, faulty):
-    nodes = cluster.nodes
+    nodes = cluster.info["nodes"]
     rpc = nodes[0]["rpc"]
     wait_for(lambda: (height(rpc) or 0) >= 3, "the first blocks", 30)
     measure(cluster, options.seconds)
@@ -110,12 +87,11 @@ def run(cluster, options, faulty):
     time.sleep(12)
     assert height(rpc) == before, "there are blocks without a quorum"
     print(f"{faulty + 1} killed: it stands still at block {before}")
-    logs = glob.glob(os.path.join(cluster.folder, "data", "**", "*.log"), recursive=True)
-    text = subprocess.run(["tail", "-n", "3", "-q", *sorted(logs)[:1]], capture_output=True, text=True, check=False).stdout
+    text = subprocess.run(["tail", "-n", "3", "-q", nodes[0]["log"]], capture_output=True, text=True, check=False).stdout
     print("    " + text.strip().replace("\n", "\n    "))
     started = time.monotonic()
     for node in victims:
-        cluster.control("start", node)
+        cluster.run("start", node["name"])
     wait_for(lambda: height(rpc) > before, "the next block", 30, 0.05)
     took = time.monotonic() - started
     print(f"started again: the next block after {took:.1f} s")
