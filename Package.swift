@@ -409,7 +409,7 @@ let cli = layer(
             """
             Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P Discovery NodeLists PeerBook \
             StarlingAdmission NodeCore StarlingRuntime Chain Storage Execution Applications Consensus EthWire \
-            EthNode RocksStore StarlingAssets Networks NodeNIO EthService NodeRPC StarlingBitTorrent \
+            Sync EthNode RocksStore StarlingAssets Networks NodeNIO EthService NodeRPC StarlingBitTorrent \
             StarlingArchives Trials Cluster CommandSupport NodeCommands ArgumentParser
             """),
         module(

@@ -10,15 +10,7 @@ extension ProbeClient {
     ///
     /// - Throws: if the node can't be reached, or the connection ends before its Hello.
     public func rlpx(_ enode: EnodeURL) async throws(ProbeError) -> PeerReport {
-        let versions: [EthVersion] = EthVersion.allCases
-        let result: ProbeResult<EthStatus> = try await rlpx(enode, capabilities: versions.map(\.descriptor)) {
-            capability, id, payload in
-            let version: EthVersion = versions[capability]
-            guard let message = try? EthMessage(id: id, payload: payload[...], version: version),
-                case .status(let status) = message
-            else { return nil }
-            return (status, OutboundMessage(message, version: version, capability: capability))
-        }
+        let result = try await rlpx(enode, capabilities: EthVersion.allCases.map(\.descriptor), session: StatusEcho())
         var steps: ArraySlice<Duration> = result.latencies[...]
         var latencies: PeerReport.Latencies = PeerReport.Latencies()
         latencies.connect = steps.popFirst() ?? .zero
@@ -26,7 +18,28 @@ extension ProbeClient {
         latencies.hello = steps.popFirst() ?? .zero
         latencies.status = steps.popFirst()
         return PeerReport(
-            endpoint: result.endpoint, publicKey: result.publicKey, hello: result.hello, status: result.status,
+            endpoint: result.endpoint, publicKey: result.publicKey, hello: result.hello, status: result.session.status,
             ended: result.ended, latencies: latencies)
+    }
+}
+
+/// Sends a peer's Status back to it, and ends.
+private struct StatusEcho: ProbeSession {
+    private(set) var status: EthStatus?
+    private(set) var ending: DisconnectReason?
+
+    func opened(with peer: Peer, shared: [Int]) {}
+
+    mutating func received(capability: Int, id: UInt8, _ payload: [UInt8]) -> [OutboundMessage] {
+        let version = EthVersion.allCases[capability]
+        guard let message = try? EthMessage(id: id, payload: payload[...], version: version),
+            case .status(let status) = message
+        else {
+            ending = .subprotocolError
+            return []
+        }
+        self.status = status
+        ending = .requested
+        return [OutboundMessage(message, version: version, capability: capability)]
     }
 }

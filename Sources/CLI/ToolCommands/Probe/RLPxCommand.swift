@@ -14,11 +14,24 @@ package struct RLPxCommand: AsyncParsableCommand {
 
     struct Ping: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Show a node's Hello and the Status of its chain.")
+            abstract: "Show a node's Hello and the Status of its chain.",
+            discussion: """
+                With --sample, the exit code is 0 only if every step passed. The head is the peer's claim: only a \
+                consensus client can tell whether it is on the canonical chain.
+                """)
 
         @OptionGroup var target: ProbeTarget
 
+        @Option(
+            help: ArgumentHelp(
+                """
+                Join as a new node of this network (a name or a genesis file), fetch and verify recent headers, bodies, \
+                receipts and one snap range, and print the result of each step as JSON.
+                """, valueName: "network"), completion: .file())
+        var sample: String?
+
         func run() async throws {
+            if let sample { return try await SampleReport.print(of: target.enode, network: sample) }
             let report: PeerReport
             do {
                 report = try await target.client.rlpx(target.enode)

@@ -1,4 +1,5 @@
 package import DevP2P
+import EthCrypto
 import Logging
 import NIOCore
 import NodeRecord
@@ -6,48 +7,44 @@ package import Primitives
 import SansIO
 
 /// The outcome of an RLPx probe that has received the peer's Hello.
-package struct ProbeResult<Status: Sendable>: Sendable {
+package struct ProbeResult<Session: ProbeSession>: Sendable {
     package let endpoint: Endpoint
     package let publicKey: PublicKey
     package let hello: PeerHello
-    /// The peer's first subprotocol message; nil if none arrived, or it was invalid.
-    package var status: Status?
-    /// Why the connection ended before that message.
+    package var session: Session
+    /// Why the connection ended before the session did.
     package var ended: CloseCause?
-    /// The durations of the completed steps: TCP connect, RLPx handshake, Hello and the first message.
+    /// The durations of the completed steps: TCP connect, RLPx handshake, Hello and the session.
     package var latencies: [Duration]
 }
 
-/// Dials one node, exchanges Hello and the first subprotocol message, and disconnects.
+/// Dials one node, exchanges Hello, runs a session, and disconnects.
 ///
 /// It is `@unchecked Sendable`: its mutable state is confined to `loop`.
-package final class PeerProbe<Status: Sendable>: ConnectionOwner, @unchecked Sendable {
-    /// Decodes the peer's first message, and returns it with the response to send. Returns nil if it is invalid.
-    package typealias Handshake =
-        @Sendable (_ capability: Int, _ id: UInt8, _ payload: [UInt8]) -> (Status, response: OutboundMessage)?
-
-    private typealias Outcome = Result<ProbeResult<Status>, ProbeError>
+package final class PeerProbe<Session: ProbeSession>: ConnectionOwner, @unchecked Sendable {
+    private typealias Outcome = Result<ProbeResult<Session>, ProbeError>
 
     private let contact: NodeContact
     private let loop: any EventLoop
     private let setup: ConnectionSetup
-    private let handshake: Handshake
+    /// The session before its first message; `report` has its current state.
+    private let session: Session
 
     private var continuation: CheckedContinuation<Outcome, Never>?
-    private var report: ProbeResult<Status>?
+    private var report: ProbeResult<Session>?
     private var latencies: [Duration] = []
     private var stepBegan: Instant
     private var timeoutTask: Scheduled<Void>?
 
-    init(_ contact: NodeContact, setup: ConnectionSetup, on loop: any EventLoop, handshake: @escaping Handshake) {
+    init(_ contact: NodeContact, setup: ConnectionSetup, on loop: any EventLoop, session: Session) {
         self.contact = contact
         self.setup = setup
         self.loop = loop
-        self.handshake = handshake
+        self.session = session
         stepBegan = setup.clock.now
     }
 
-    func run(timeout: Duration) async throws(ProbeError) -> ProbeResult<Status> {
+    func run(timeout: Duration) async throws(ProbeError) -> ProbeResult<Session> {
         let result: Outcome = await withCheckedContinuation { continuation in
             loop.execute { self.begin(continuation, timeout: timeout) }
         }
@@ -76,9 +73,14 @@ package final class PeerProbe<Status: Sendable>: ConnectionOwner, @unchecked Sen
         for event in events {
             switch event {
             case .identified: endStep()
-            case .ready(let hello): ready(hello)
+            case .ready(let hello):
+                ready(hello)
+                advance(connection) { session in
+                    session.opened(with: peer(hello), shared: hello.shared)
+                    return []
+                }
             case .message(let capability, let id, let payload):
-                received(capability: capability, id: id, payload, connection)
+                advance(connection) { $0.received(capability: capability, id: id, payload) }
             case .closed(let cause): closed(cause, connection)
             }
         }
@@ -93,20 +95,29 @@ package final class PeerProbe<Status: Sendable>: ConnectionOwner, @unchecked Sen
     private func ready(_ hello: PeerHello) {
         endStep()
         report = ProbeResult(
-            endpoint: contact.tcpEndpoint, publicKey: contact.publicKey, hello: hello, latencies: latencies)
+            endpoint: contact.tcpEndpoint, publicKey: contact.publicKey, hello: hello, session: session,
+            latencies: latencies)
     }
 
-    private func received(capability: Int, id: UInt8, _ payload: [UInt8], _ connection: ConnectionHandler) {
+    private func peer(_ hello: PeerHello) -> Peer {
+        Peer(
+            connection: ConnectionID(rawValue: 0), id: contact.publicKey.nodeID, publicKey: contact.publicKey,
+            isInbound: false, clientID: hello.clientID, endpoint: contact.tcpEndpoint)
+    }
+
+    private func advance(_ connection: ConnectionHandler, _ step: (inout Session) -> [OutboundMessage]) {
         guard continuation != nil, var report else { return }
-        if let (status, response) = handshake(capability, id, payload) {
+        let messages = step(&report.session)
+        self.report = report
+        if !messages.isEmpty { connection.send(messages) }
+        guard let reason = report.session.ending else { return }
+        if reason == .requested {
             endStep()
-            report.status = status
             report.latencies = latencies
-            connection.send([response])
         }
         // The result first, because `disconnect` ends the connection at once.
         finish(.success(report))
-        connection.disconnect(report.status == nil ? .subprotocolError : .requested)
+        connection.disconnect(reason)
     }
 
     private func closed(_ cause: CloseCause, _ connection: ConnectionHandler) {

@@ -30,17 +30,17 @@ public struct ProbeClient: Sendable {
         self.logger = logger
     }
 
-    /// Dials a node, exchanges Hello and the first message of one of `capabilities`, and disconnects.
-    package func rlpx<Status>(
-        _ enode: EnodeURL, capabilities: [CapabilityDescriptor], handshake: @escaping PeerProbe<Status>.Handshake
-    ) async throws(ProbeError) -> ProbeResult<Status> {
+    /// Dials a node, exchanges Hello, runs a session over `capabilities`, and disconnects.
+    package func rlpx<Session: ProbeSession>(
+        _ enode: EnodeURL, capabilities: [CapabilityDescriptor], session: Session
+    ) async throws(ProbeError) -> ProbeResult<Session> {
         let contact = try await resolve(enode)
         guard contact.tcpPort != 0 else { throw .invalidPort(0) }
         let setup = ConnectionSetup(
             identity: identity, hello: LocalHello(clientID: clientID, capabilities: capabilities), clock: NodeClock(),
             logger: logger)
         let loop = MultiThreadedEventLoopGroup.singleton.next()
-        return try await PeerProbe(contact, setup: setup, on: loop, handshake: handshake).run(timeout: timeout)
+        return try await PeerProbe(contact, setup: setup, on: loop, session: session).run(timeout: timeout)
     }
 
     /// Pings a node over UDP and requests its record (discv4, EIP-868).
