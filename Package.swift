@@ -480,6 +480,7 @@ let tools: [Target] = [
 /// The directories of Tests match those of Sources.
 let testDirectories: KeyValuePairs<String, [Target]> = [
     "Support": [
+        fixtures("StarlingTestKernel", "NodeCore"),
         fixtures("TestVectors", "JSONText"),
         fixtures("TestChains", "Consensus"),
         fixtures("EthereumTests", "Consensus TestVectors"),
@@ -498,7 +499,7 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         tests("DevP2PTests", "DevP2P TestVectors"),
         tests("DiscoveryTests", "Discovery TestVectors"),
         tests("FaultsTests", "Faults"),
-        tests("NodeCoreTests", "NodeCore"),
+        tests("NodeCoreTests", "NodeCore StarlingTestKernel"),
         tests("NodeListsTests", "NodeLists TestVectors"),
         tests("NodeNIOTests", "EthService StarlingBrowserPeers StarlingQUIC TestVectors NIOEmbedded"),
         tests("NodeRecordTests", "NodeRecord TestVectors"),
@@ -525,7 +526,7 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
     ],
     "Client": [
         tests("BlockFilesTests", "BlockFiles Networks TestVectors"),
-        tests("EthNodeTests", "EthNode Networks Simulator TestVectors"),
+        tests("EthNodeTests", "EthNode Networks Simulator TestVectors StarlingTestKernel"),
         tests("EthWireTests", "EthWire TestVectors"),
         tests("FormatTests", "Commands TestVectors"),
         tests("FuzzReplayTests", "FuzzTargets TestVectors"),

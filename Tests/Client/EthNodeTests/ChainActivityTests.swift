@@ -5,6 +5,7 @@ import EthWire
 import NodeCore
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Storage
 import Testing
 

@@ -7,6 +7,7 @@ import NodeCore
 import NodeRecord
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Storage
 import Synchronization
 import Testing

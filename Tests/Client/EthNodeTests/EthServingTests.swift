@@ -6,6 +6,7 @@ import KeyValue
 import Primitives
 import RLP
 import SansIO
+import StarlingTestKernel
 import Storage
 import Sync
 import Testing

@@ -9,6 +9,7 @@ import PeerBook
 import Primitives
 import RLP
 import SansIO
+import StarlingTestKernel
 import Storage
 import Testing
 

@@ -4,12 +4,13 @@ import Gossip
 import NodeCore
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Testing
 
 @testable import DevP2P
 
 /// A few nodes whose connections and clock a test holds in its hands. Jobs run at once.
-struct HandWire {
+struct HandWire: KernelLoop {
     /// Whether a message from one node to another arrives.
     typealias Rule = (_ from: Int, _ to: Int, _ message: OutboundMessage) -> Bool
 
@@ -18,8 +19,8 @@ struct HandWire {
         let connection: ConnectionID
     }
 
-    private(set) var nodes: [NodeCore]
-    private(set) var now: Instant
+    var nodes: [NodeCore]
+    var now: Instant
     private let keys: [PrivateKey]
     private var others: [End: End] = [:]
     var arrives: Rule = { _, _, _ in true }
@@ -64,7 +65,7 @@ struct HandWire {
             nodes[end.node].handle(
                 .connection(end.connection, [.identified(keys[other.node].publicKey), .ready(hello)]), now: now)
         }
-        try settle()
+        try drainEffects()
     }
 
     /// Ends the connection of two nodes at the first one's end.
@@ -73,16 +74,11 @@ struct HandWire {
         try handle(.connection(end.connection, [.closed(.network)]), at: first)
     }
 
-    mutating func handle(_ input: NodeInput, at index: Int) throws {
-        nodes[index].handle(input, now: now)
-        try settle()
-    }
-
     /// Hands a node a message as if it came from the other end of its connection to `sender`.
     mutating func inject(_ message: OutboundMessage, from sender: Int, to index: Int) throws {
         let end = try #require(others.keys.first { $0.node == index && others[$0]?.node == sender })
         try deliver(message, to: end)
-        try settle()
+        try drainEffects()
     }
 
     mutating func submit(_ transaction: Transaction, ticket: UInt64, at index: Int) throws {
@@ -99,23 +95,7 @@ struct HandWire {
         let jobs = heldJobs
         heldJobs = []
         for (node, id, job) in jobs { finish(id, job, of: node) }
-        try settle()
-    }
-
-    /// Lets time pass up to a moment, deadline after deadline.
-    mutating func run(for duration: Duration) throws {
-        let end = now + duration
-        while true {
-            var next: (moment: Instant, node: Int)?
-            for index in nodes.indices {
-                guard let deadline = nodes[index].deadline, deadline <= end else { continue }
-                if next.map({ deadline < $0.moment }) ?? true { next = (deadline, index) }
-            }
-            guard let next else { break }
-            now = max(now, next.moment)
-            try handle(.deadlineReached, at: next.node)
-        }
-        now = end
+        try drainEffects()
     }
 
     private mutating func deliver(_ message: OutboundMessage, to end: End) throws {
@@ -124,21 +104,7 @@ struct HandWire {
         nodes[end.node].handle(.connection(end.connection, [event]), now: now)
     }
 
-    /// Carries out effects until there are none.
-    private mutating func settle() throws {
-        var isQuiet = false
-        while !isQuiet {
-            isQuiet = true
-            for index in nodes.indices {
-                for effect in nodes[index].takeEffects() {
-                    isQuiet = false
-                    try carryOut(effect, of: index)
-                }
-            }
-        }
-    }
-
-    private mutating func carryOut(_ effect: NodeEffect, of index: Int) throws {
+    mutating func perform(_ effect: NodeEffect, of index: Int) throws {
         switch effect {
         case .run(let id, let job) where holdsJobs: heldJobs.append((index, id, job))
         case .run(let id, let job):

@@ -7,6 +7,7 @@ import NodeCore
 import Primitives
 import SansIO
 import StarlingAdmission
+import StarlingTestKernel
 import Storage
 import Testing
 

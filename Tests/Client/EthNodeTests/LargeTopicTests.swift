@@ -4,6 +4,7 @@ import KeyValue
 import NodeCore
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Testing
 import Topics
 

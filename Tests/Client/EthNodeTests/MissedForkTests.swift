@@ -8,6 +8,7 @@ import NodeRecord
 import Primitives
 import RLP
 import SansIO
+import StarlingTestKernel
 import Storage
 import Testing
 

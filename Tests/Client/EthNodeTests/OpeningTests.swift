@@ -9,6 +9,7 @@ import NodeCore
 import NodeRecord
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Storage
 import Sync
 import Testing
@@ -160,10 +161,7 @@ struct OpeningTests {
         core.handle(answers.submission(poor, 2), now: now)
         let effects = reply(core.takeEffects())
         #expect(answers.values.count == 1)
-        for case .run(let id, let job) in effects {
-            job.work()
-            core.handle(.jobCompleted(id), now: now)
-        }
+        core.completeJobs(in: effects, now: now)
         _ = reply(core.takeEffects())
         #expect(answers.values.mapValues { (try? $0.get()) != nil } == [1: false, 2: false])
     }

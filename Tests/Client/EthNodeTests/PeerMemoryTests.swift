@@ -7,6 +7,7 @@ import NodeRecord
 import PeerBook
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Testing
 
 @testable import EthNode
@@ -71,14 +72,9 @@ struct PeerMemoryTests {
         let store = MemoryStore()
         var core = try offended(on: store).nodes[0]
         core.handle(.stop, now: start + .seconds(1))
-        var names: [String] = []
-        for case .run(let id, let job) in core.takeEffects() {
-            names.append("\(job.name)")
-            #expect(job.outlivesStop)
-            job.work()
-            core.handle(.jobCompleted(id), now: start + .seconds(1))
-        }
-        #expect(names == ["keep peers"])
+        let jobs = core.completeJobs(in: core.takeEffects(), now: start + .seconds(1))
+        for job in jobs { #expect(job.outlivesStop) }
+        #expect(jobs.map { "\($0.name)" } == ["keep peers"])
         #expect(store.count(.peers) == 1)
     }
 
@@ -90,12 +86,7 @@ struct PeerMemoryTests {
         let running = try #require(older)
         core.run(running, for: .archive(ticket: running.ticket))
         core.handle(.stop, now: start)
-        for _ in 0..<2 {
-            for case .run(let id, let job) in core.takeEffects() {
-                job.work()
-                core.handle(.jobCompleted(id), now: start)
-            }
-        }
+        for _ in 0..<2 { core.completeJobs(in: core.takeEffects(), now: start) }
         #expect(store.count(.peers) == 1 && store.get([1], in: .peers) == nil)
         #expect(core.archive.nextWrite == nil)
     }
@@ -116,10 +107,7 @@ struct PeerMemoryTests {
         #expect(lines.first?.hasPrefix("entry 010505") == true, "\(lines)")
         #expect(store.count(.peers) == 2)
         core.handle(.deadlineReached, now: start + .seconds(123))
-        for case .run(let id, let job) in core.takeEffects() {
-            job.work()
-            core.handle(.jobCompleted(id), now: start + .seconds(123))
-        }
+        core.completeJobs(in: core.takeEffects(), now: start + .seconds(123))
         #expect(store.count(.peers) == 1)
     }
 

@@ -11,6 +11,7 @@ import NodeCore
 import Primitives
 import RLP
 import SansIO
+import StarlingTestKernel
 import Storage
 import Testing
 import Topics

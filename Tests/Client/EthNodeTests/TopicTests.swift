@@ -10,6 +10,7 @@ import PeerBook
 import Primitives
 import RLP
 import SansIO
+import StarlingTestKernel
 import Testing
 import Topics
 

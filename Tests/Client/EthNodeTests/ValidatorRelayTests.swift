@@ -7,6 +7,7 @@ import Execution
 import NodeCore
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Testing
 
 @testable import QBFT

@@ -5,6 +5,7 @@ import NodeCore
 import NodeRecord
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Testing
 
 @Suite("Peers configured by host name")
@@ -31,39 +32,36 @@ struct NamedNodesTests {
         return core
     }
 
-    private struct Activity {
+    private struct Activity: KernelLoop {
+        var nodes: [NodeCore]
+        var now: Instant
+        let addresses: [IPAddress]?
         var dials: [Endpoint] = []
         var lookups: [NameLookup] = []
         var warnings: [String] = []
+
+        mutating func perform(_ effect: NodeEffect, of index: Int) {
+            switch effect {
+            case .resolve(let lookup):
+                lookups.append(lookup)
+                if let addresses { nodes[index].handle(.resolved(lookup, addresses), now: now) }
+            case .dial(let id, let endpoint, _):
+                dials.append(endpoint)
+                nodes[index].handle(.dialFailed(id), now: now)
+            case .event(.nameNotFound(let reason, let pause)):
+                warnings.append("\(reason), again in \(pause.nanoseconds / 1_000_000_000) s")
+            default: break
+            }
+        }
     }
 
     /// Runs the node for some seconds. Each lookup is answered immediately with `addresses`, or never if that is nil;
     /// each dial fails.
     private mutating func run(_ core: inout NodeCore, _ seconds: Int64, _ addresses: [IPAddress]?) -> Activity {
-        let end = now + .seconds(seconds)
-        var activity = Activity()
-        while true {
-            let effects = core.takeEffects()
-            for effect in effects {
-                switch effect {
-                case .resolve(let lookup):
-                    activity.lookups.append(lookup)
-                    if let addresses { core.handle(.resolved(lookup, addresses), now: now) }
-                case .dial(let id, let endpoint, _):
-                    activity.dials.append(endpoint)
-                    core.handle(.dialFailed(id), now: now)
-                case .event(.nameNotFound(let reason, let pause)):
-                    activity.warnings.append("\(reason), again in \(pause.nanoseconds / 1_000_000_000) s")
-                default: break
-                }
-            }
-            // Drain the effects of the responses before advancing time.
-            guard effects.isEmpty else { continue }
-            guard let deadline = core.deadline, deadline <= end else { break }
-            now = max(now, deadline)
-            core.handle(.deadlineReached, now: now)
-        }
-        now = end
+        var activity = Activity(nodes: [core], now: now, addresses: addresses)
+        activity.run(for: .seconds(seconds))
+        core = activity.nodes[0]
+        now = activity.now
         return activity
     }
 

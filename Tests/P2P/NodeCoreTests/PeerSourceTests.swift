@@ -7,6 +7,7 @@ import NodeRecord
 import PeerBook
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Testing
 
 @Suite("DNS node lists and local network discovery")
@@ -43,43 +44,38 @@ struct PeerSourceTests {
         return core
     }
 
-    private struct Activity {
+    private struct Activity: KernelLoop {
+        var nodes: [NodeCore]
+        var now: Instant
+        let texts: [String: String]?
         var dials: [Endpoint] = []
         var lookups = 0
         var warnings: [String] = []
         var datagrams: [Endpoint] = []
         var multicasts: [[UInt8]] = []
+
+        mutating func perform(_ effect: NodeEffect, of index: Int) {
+            switch effect {
+            case .resolveTexts(let lookup):
+                lookups += 1
+                let found = texts.map { $0[lookup.name].map { [$0] } ?? [] }
+                nodes[index].handle(.textsResolved(lookup, found), now: now)
+            case .dial(_, let endpoint, _): dials.append(endpoint)
+            case .sendDatagram(_, let endpoint): datagrams.append(endpoint)
+            case .sendMulticast(let bytes): multicasts.append(bytes)
+            case .event(.nameNotFound(let reason, _)), .event(.peersForgotten(let reason)): warnings.append(reason)
+            case .run: nodes[index].completeJobs(in: [effect], now: now)
+            default: break
+            }
+        }
     }
 
     /// Runs the node for some seconds. Each lookup is answered at once; dials never end.
     private mutating func run(_ core: inout NodeCore, _ seconds: Int64) -> Activity {
-        let end = now + .seconds(seconds)
-        var activity = Activity()
-        while true {
-            let effects = core.takeEffects()
-            for effect in effects {
-                switch effect {
-                case .resolveTexts(let lookup):
-                    activity.lookups += 1
-                    let found = texts.map { $0[lookup.name].map { [$0] } ?? [] }
-                    core.handle(.textsResolved(lookup, found), now: now)
-                case .dial(_, let endpoint, _): activity.dials.append(endpoint)
-                case .sendDatagram(_, let endpoint): activity.datagrams.append(endpoint)
-                case .sendMulticast(let bytes): activity.multicasts.append(bytes)
-                case .event(.nameNotFound(let reason, _)), .event(.peersForgotten(let reason)):
-                    activity.warnings.append(reason)
-                case .run(let id, let job):
-                    job.work()
-                    core.handle(.jobCompleted(id), now: now)
-                default: break
-                }
-            }
-            guard effects.isEmpty else { continue }
-            guard let deadline = core.deadline, deadline <= end else { break }
-            now = max(now, deadline)
-            core.handle(.deadlineReached, now: now)
-        }
-        now = end
+        var activity = Activity(nodes: [core], now: now, texts: texts)
+        activity.run(for: .seconds(seconds))
+        core = activity.nodes[0]
+        now = activity.now
         return activity
     }
 

@@ -7,6 +7,7 @@ import Gossip
 import NodeCore
 import Primitives
 import RLP
+import StarlingTestKernel
 import Storage
 import Synchronization
 import Testing

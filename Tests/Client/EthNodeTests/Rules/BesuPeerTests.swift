@@ -8,6 +8,7 @@ import Networks
 import NodeCore
 import Primitives
 import RLP
+import StarlingTestKernel
 import TestVectors
 import Testing
 

@@ -9,6 +9,7 @@ import KeyValue
 import NodeCore
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Storage
 import Sync
 import Testing

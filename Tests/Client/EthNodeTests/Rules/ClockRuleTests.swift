@@ -8,6 +8,7 @@ import NodeCore
 import PeerBook
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Storage
 import Testing
 

@@ -6,6 +6,7 @@ import NodeCore
 import NodeRecord
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Storage
 import Testing
 

@@ -7,6 +7,7 @@ import NodeCore
 import Primitives
 import RLP
 import SansIO
+import StarlingTestKernel
 import Testing
 
 @testable import EthNode

@@ -11,6 +11,7 @@ import KeyValue
 import NodeCore
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Storage
 import Testing
 

@@ -4,6 +4,7 @@ import EthWire
 import NodeCore
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Testing
 
 @testable import EthNode

@@ -9,6 +9,7 @@ import NodeCore
 import Primitives
 import RLP
 import SansIO
+import StarlingTestKernel
 import Storage
 import Synchronization
 import Testing

@@ -7,6 +7,7 @@ import Gossip
 import NodeCore
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Testing
 
 @Suite("Rules: the allowlist of senders")

@@ -5,6 +5,7 @@ import KeyValue
 import NodeCore
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Testing
 
 /// What a defective capability may do: it wants very much at once.

@@ -13,6 +13,7 @@ import PeerBook
 import Primitives
 import RLP
 import SansIO
+import StarlingTestKernel
 import Storage
 import Sync
 import Testing
@@ -22,14 +23,14 @@ extension ChainStore {
 }
 
 /// One node, and peers that say what a test has them say. Jobs run at once, unless a test holds them.
-struct Stage {
+struct Stage: KernelLoop {
     static let start = Instant(unixSeconds: 1_760_000_000)
     static let (eth68, eth69, eth71, blocks) = (0, 1, 3, EthVersion.offered(withCells: true).count)
     /// In place of `blocks`, which moves up, if the node verifies blobs.
     static let eth72 = 4
 
-    private(set) var node: NodeCore
-    private(set) var now = Stage.start
+    var nodes: [NodeCore]
+    var now = Stage.start
     /// What the node did since a test has looked last.
     private(set) var events: [NodeEvent] = []
     private(set) var sent: [(peer: Int, message: OutboundMessage)] = []
@@ -63,7 +64,7 @@ struct Stage {
             advertisedIP: .loopback, udpPort: 30303, tcpPort: 30303)
         configuration.node.discoveryEnabled = false
         change(&configuration)
-        node = try NodeCore(configuration, store: store, random: NodeRandom(seed: 7), now: now)
+        nodes = [try NodeCore(configuration, store: store, random: NodeRandom(seed: 7), now: now)]
         self.holdsJobs = holdsJobs
         handle(.start)
     }
@@ -74,12 +75,8 @@ struct Stage {
 
     static func connection(_ peer: Int) -> ConnectionID { ConnectionID(accepted: UInt64(peer)) }
 
+    var node: NodeCore { nodes[0] }
     var head: UInt64 { node.ethNode.status.head.number }
-
-    mutating func handle(_ input: NodeInput) {
-        node.handle(input, now: now)
-        carryOut()
-    }
 
     mutating func submit(_ transaction: Transaction, ticket: UInt64) {
         handle(submissions.submission(transaction, ticket))
@@ -88,16 +85,6 @@ struct Stage {
     private mutating func finish(_ id: JobID, _ job: Job) {
         job.work()
         handle(.jobCompleted(id))
-    }
-
-    /// Lets time pass, deadline after deadline.
-    mutating func run(for duration: Duration) {
-        let end = now + duration
-        while let deadline = node.deadline, deadline <= end {
-            now = max(now, deadline)
-            handle(.deadlineReached)
-        }
-        now = end
     }
 
     /// Forgets what the node has done so far.
@@ -261,27 +248,25 @@ struct Stage {
         while !held.isEmpty { try completeFirst() }
     }
 
-    private mutating func carryOut() {
-        for effect in node.takeEffects() {
-            switch effect {
-            case .run(let id, let job):
-                jobs.append("\(job.name)")
-                if holdsJobs { held.append((id, job)) } else { finish(id, job) }
-            case .send(let id, let messages):
-                guard let peer = places.keys.first(where: { Self.connection($0) == id }) else { continue }
-                for message in messages {
-                    sent.append((peer, message))
-                    answer(message, of: peer)
-                }
-            case .dial(let id, _, _): dials.append(id)
-            case .disconnect(let id, let reason): closed[id] = reason
-            case .pause(let id): paused.insert(id)
-            case .resume(let id): paused.remove(id)
-            case .reply(let reply): reply()
-            case .event(let event): events.append(event)
-            case .resolveTexts(let lookup): lookups.append(lookup)
-            case .demandAnswer, .sendDatagram, .resolve, .sendMulticast: break
+    mutating func perform(_ effect: NodeEffect, of index: Int) {
+        switch effect {
+        case .run(let id, let job):
+            jobs.append("\(job.name)")
+            if holdsJobs { held.append((id, job)) } else { finish(id, job) }
+        case .send(let id, let messages):
+            guard let peer = places.keys.first(where: { Self.connection($0) == id }) else { return }
+            for message in messages {
+                sent.append((peer, message))
+                answer(message, of: peer)
             }
+        case .dial(let id, _, _): dials.append(id)
+        case .disconnect(let id, let reason): closed[id] = reason
+        case .pause(let id): paused.insert(id)
+        case .resume(let id): paused.remove(id)
+        case .reply(let reply): reply()
+        case .event(let event): events.append(event)
+        case .resolveTexts(let lookup): lookups.append(lookup)
+        case .demandAnswer, .sendDatagram, .resolve, .sendMulticast: break
         }
     }
 

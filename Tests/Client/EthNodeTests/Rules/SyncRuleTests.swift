@@ -6,6 +6,7 @@ import Gossip
 import PeerBook
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Storage
 import Testing
 

@@ -10,6 +10,7 @@ import Networks
 import NodeCore
 import Primitives
 import SansIO
+import StarlingTestKernel
 import Testing
 
 /// What a node does about transactions of its peers and of its user.

@@ -1,0 +1,17 @@
+public import DevP2P
+public import NodeCore
+public import SansIO
+
+extension NodeCore {
+    /// Runs and completes the jobs among `effects`, and returns them. The effects that follow stay pending.
+    @discardableResult
+    public mutating func completeJobs(in effects: [NodeEffect], now: Instant) -> [Job] {
+        var jobs: [Job] = []
+        for case .run(let id, let job) in effects {
+            job.work()
+            handle(.jobCompleted(id), now: now)
+            jobs.append(job)
+        }
+        return jobs
+    }
+}
