@@ -480,17 +480,19 @@ let tools: [Target] = [
 /// The directories of Tests match those of Sources.
 let testDirectories: KeyValuePairs<String, [Target]> = [
     "Support": [
+        fixtures("StarlingTestIO"),
         fixtures("StarlingTestKernel", "NodeCore"),
-        fixtures("TestVectors", "JSONText"),
+        fixtures("TestVectors", "JSONText StarlingTestIO"),
         fixtures("TestChains", "Consensus"),
         fixtures("EthereumTests", "Consensus TestVectors"),
         fixtures(
-            "FuzzTargets", "StarlingMessaging Sidecar EthNode StarlingHTTP StarlingQUIC StarlingHistory NIOEmbedded"),
+            "FuzzTargets",
+            "StarlingMessaging Sidecar EthNode StarlingHTTP StarlingQUIC StarlingHistory StarlingTestIO NIOEmbedded"),
     ],
     "Core": [
         tests("EthCryptoTests", "EthCrypto TestVectors"),
         tests("FilesTests", "Files StarlingAssets TestVectors"),
-        tests("KeyValueTests", "SansIO RocksStore"),
+        tests("KeyValueTests", "SansIO RocksStore StarlingTestIO"),
         tests("PrimitivesTests", "Primitives SansIO"),
         tests("RLPTests", "SansIO RLP TestVectors"),
     ],
@@ -532,26 +534,26 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         tests("FuzzReplayTests", "FuzzTargets TestVectors"),
         tests("GossipTests", "Gossip"),
         tests("NetworksTests", "Consensus Networks TestVectors"),
-        tests("SigningTests", "EthService"),
-        tests("SnapshotTests", "StarlingSnapshots RocksStore"),
+        tests("SigningTests", "EthService StarlingTestIO"),
+        tests("SnapshotTests", "StarlingSnapshots RocksStore StarlingTestIO"),
         tests("SyncTests", "Sync TestChains"),
     ],
     "RPC": [
         tests("NodeRPCTests", "Networks NodeRPC TestChains TestVectors")
     ],
     "Extensions": [
-        tests("ArchivesTests", "SansIO StarlingArchives"),
+        tests("ArchivesTests", "SansIO StarlingArchives StarlingTestIO"),
         tests("BencodeTests", "SansIO StarlingBencode"),
-        tests("ContentTests", "Simulator StarlingBitTorrent"),
+        tests("ContentTests", "Simulator StarlingBitTorrent StarlingTestIO"),
         tests("DHTTests", "Simulator StarlingDHT"),
-        tests("HistoryTests", "StarlingHistory TestChains"),
+        tests("HistoryTests", "StarlingHistory TestChains StarlingTestIO"),
         tests("QUICTests", "StarlingQUIC"),
         tests("StarlingCryptoTests", "StarlingCrypto"),
         tests("TorrentTests", "Simulator StarlingTorrent"),
     ],
     "Simulation": [
         tests("LinksTests", "Links"),
-        tests("RecordingTests", "StarlingMain TestChains"),
+        tests("RecordingTests", "StarlingMain TestChains StarlingTestIO"),
         tests("ScenarioTests", "Scenarios TestChains TestVectors"),
         tests("SwarmTests", "Swarm"),
         tests("TrialsTests", "Trials"),
@@ -564,13 +566,13 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
             "ExamplesTests",
             """
             starling-calculator starling-secret-sum crawler key-value lottery StarlingServices StarlingP2PService \
-            starling-unix-socket StarlingBitTorrent CoreMetrics MetricsTestKit InMemoryTracing
+            starling-unix-socket StarlingBitTorrent CoreMetrics MetricsTestKit InMemoryTracing StarlingTestIO
             """,
             publicOnly: true
         ),
         tests("NamesTests", "names TestVectors", publicOnly: true),
         tests("OwnChainTests", "own-chain", publicOnly: true),
-        tests("P2PTests", "StarlingTesting Logging"),
+        tests("P2PTests", "StarlingTesting Logging StarlingTestIO"),
         tests("ReleaseTests", "Starling TestVectors", publicOnly: true, exclude: ["Names"]),
         tests(
             "TechniquesTests",

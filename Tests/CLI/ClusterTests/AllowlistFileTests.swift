@@ -4,6 +4,7 @@ import Foundation
 import NodeRecord
 import Primitives
 import SansIO
+import StarlingTestIO
 import Testing
 
 @testable import CommandSupport
@@ -74,9 +75,9 @@ struct AllowlistFileTests {
 
     /// No temporary file can be named after this one. Unlike a mount point, that needs no privileges.
     @Test func aFileThatCannotBeReplacedIsOverwritten() throws {
-        let path = FileManager.default.temporaryDirectory.path + "/\(UUID())" + String(repeating: "a", count: 215)
+        let directory = TemporaryDirectory()
+        let path = directory.path(String(repeating: "a", count: 251))
         try "old".write(toFile: path, atomically: false, encoding: .utf8)
-        defer { try? FileManager.default.removeItem(atPath: path) }
         for text in ["a longer text", "short"] {
             try EditedFile.write(text, to: path, mode: 0o644)
             #expect(try String(contentsOfFile: path, encoding: .utf8) == text)

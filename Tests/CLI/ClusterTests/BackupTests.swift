@@ -4,6 +4,7 @@ import Files
 import Foundation
 import KeyValue
 import RocksStore
+import StarlingTestIO
 import Storage
 import Testing
 
@@ -12,9 +13,8 @@ import Testing
 
 @Suite("Backups")
 final class BackupTests {
-    private let root = FileManager.default.temporaryDirectory.path + "/starling-\(UUID())"
-
-    deinit { try? FileManager.default.removeItem(atPath: root) }
+    private let directory = TemporaryDirectory()
+    private var root: String { directory.path }
 
     @Test func anImageIsConsistentWhileTheDatabaseIsWrittenAndCompacted() async throws {
         let columns = [Column("flushed"), Column("logged")]

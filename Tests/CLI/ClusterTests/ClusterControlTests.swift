@@ -1,5 +1,6 @@
 import Foundation
 import NodeRPC
+import StarlingTestIO
 import Synchronization
 import Testing
 
@@ -9,7 +10,8 @@ import Testing
 struct ClusterControlTests {
     /// A cluster that runs beside the test until it is told to stop.
     final class Running: Sendable {
-        let folder: URL
+        private let directory = TemporaryDirectory()
+        let folder: String
         let client: ControlClient
         private let isOver: Flag
         private let running: Task<String?, Never>
@@ -19,9 +21,9 @@ struct ClusterControlTests {
         }
 
         init(_ nodes: Int, _ change: (inout ClusterOptions) -> Void) async throws {
-            folder = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID())")
+            folder = directory.path("cluster")
             var options = LocalClusterTests.options(nodes, until: nil)
-            options.datadir = folder.path
+            options.datadir = folder
             change(&options)
             let flag = Flag()
             var cluster = try LocalCluster(options)
@@ -34,8 +36,8 @@ struct ClusterControlTests {
                     return "\(error)"
                 }
             }
-            while !FileManager.default.fileExists(atPath: folder.path + "/manifest.json") { await Task.yield() }
-            client = try ControlClient(folder: folder.path)
+            while !FileManager.default.fileExists(atPath: folder + "/manifest.json") { await Task.yield() }
+            client = try ControlClient(folder: folder)
         }
 
         /// The cluster doesn't outlive a test that fails.
@@ -49,11 +51,7 @@ struct ClusterControlTests {
             return await result()
         }
 
-        func result() async -> String? {
-            let result = await running.value
-            try? FileManager.default.removeItem(at: folder)
-            return result
-        }
+        func result() async -> String? { await running.value }
 
         var nodes: [ControlReply.Node] {
             get throws { try client.ask(ControlRequest(.status)).nodes }

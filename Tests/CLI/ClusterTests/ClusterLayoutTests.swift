@@ -3,6 +3,7 @@ import Foundation
 import NodeRecord
 import Primitives
 import StarlingLab
+import StarlingTestIO
 import Testing
 
 @testable import Cluster
@@ -11,9 +12,8 @@ import Testing
 struct ClusterLayoutTests {
     /// Runs `body` with a folder that isn't there yet.
     static func inFolder<Result>(_ body: (String) throws -> Result) rethrows -> Result {
-        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID())")
-        defer { try? FileManager.default.removeItem(at: folder) }
-        return try body(folder.path)
+        let directory = TemporaryDirectory()
+        return try body(directory.path("cluster"))
     }
 
     static func options(_ folder: String?, _ change: (inout ClusterOptions) -> Void = { _ in }) -> ClusterOptions {

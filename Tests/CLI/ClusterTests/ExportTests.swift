@@ -6,6 +6,7 @@ import Foundation
 import Links
 import NodeRPC
 import Primitives
+import StarlingTestIO
 import Testing
 
 @testable import Cluster
@@ -125,8 +126,8 @@ struct ExportTests {
     }
 
     @Test func aMachineGetsOnlyItsOwnKeysAndNothingIsReplaced() throws {
-        let folder = NSTemporaryDirectory() + "starling-test-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let temporary = TemporaryDirectory()
+        let folder = temporary.path("export")
         let network = try Self.network(.systemd) { ($0.signers, $1.hosts) = (2, ["a", "b"]) }
         try network.write(to: folder)
         #expect(throws: ClusterError.self) { try network.write(to: folder) }

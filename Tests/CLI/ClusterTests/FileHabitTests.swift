@@ -5,6 +5,7 @@ import KeyValue
 import Networks
 import Primitives
 import RocksStore
+import StarlingTestIO
 import Storage
 import TestVectors
 import Testing
@@ -12,33 +13,11 @@ import Testing
 /// Commands and the files that people have.
 @Suite("Files on the command line", .serialized, .timeLimit(.minutes(3)))
 struct FileHabitTests {
-    private final class Folder {
-        let path = NSTemporaryDirectory() + "starling-files-\(UUID())"
-
-        init() throws { try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true) }
-
-        deinit { try? FileManager.default.removeItem(atPath: path) }
-
-        var names: [String] { (try? FileManager.default.contentsOfDirectory(atPath: path).sorted()) ?? [] }
-    }
-
-    private let folder: Folder
-
-    init() throws { folder = try Folder() }
+    private let folder = TemporaryDirectory()
 
     /// Runs a line of the shell in the folder, with the program as `$0`.
     private func shell(_ line: String) throws -> (status: Int32, output: String) {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/bin/sh")
-        process.arguments = ["-c", line, URL(fileURLWithPath: LocalClusterTests.executable).path]
-        process.currentDirectoryURL = URL(fileURLWithPath: folder.path)
-        let pipe = Pipe()
-        (process.standardOutput, process.standardError) = (pipe, pipe)
-        process.standardInput = FileHandle.nullDevice
-        try process.run()
-        let output = String(decoding: try pipe.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
-        process.waitUntilExit()
-        return (process.terminationReason == .exit ? process.terminationStatus : -1, output)
+        try TestProcess.run(["/bin/sh", "-c", line, LocalClusterTests.executable], in: folder.path)
     }
 
     /// A mistake in --datadir makes no chain that is whole because it is empty.

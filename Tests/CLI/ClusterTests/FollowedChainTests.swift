@@ -1,4 +1,5 @@
 import Foundation
+import StarlingTestIO
 import TestVectors
 import Testing
 
@@ -14,27 +15,18 @@ import Testing
     .enabled(if: TestVectors.isPresent, "no vectors"))
 struct FollowedChainTests {
     private static let head = "0x44e3809c9a3cda717f00aea3a9da336d149612c8d5657fbc0028176ef8d94d2a"
-    private let folder = NSTemporaryDirectory() + "starling-follow-\(UUID())"
+    private let directory = TemporaryDirectory()
+    private var folder: String { directory.path }
 
     private func path(_ vector: String) throws -> String {
         try #require(TestVectors.root).appendingPathComponent("02-geth-ethtest/" + vector).path
     }
 
     private func run(_ arguments: [String]) throws -> (status: Int32, output: String) {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: LocalClusterTests.executable)
-        process.arguments = arguments
-        let pipe = Pipe()
-        (process.standardOutput, process.standardError) = (pipe, pipe)
-        try process.run()
-        let output = String(decoding: try pipe.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
-        process.waitUntilExit()
-        return (process.terminationStatus, output)
+        try TestProcess.run([LocalClusterTests.executable] + arguments)
     }
 
     @Test func fromAFileToAnotherNode() async throws {
-        defer { try? FileManager.default.removeItem(atPath: folder) }
-        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let chain = ["--genesis", try path("genesis.json"), "--datadir", folder + "/first"]
         let imported = try run(["db", "import", try path("chain.rlp")] + chain)
         #expect(imported.status == 0 && imported.output == "600 new blocks\nhead 600 \(Self.head)\n", "\(imported)")
@@ -84,8 +76,6 @@ struct FollowedChainTests {
 
     /// The state of a chain that isn't executed comes from a file, and is whole and usable.
     @Test func theStateOfTheHeadFromAFile() async throws {
-        defer { try? FileManager.default.removeItem(atPath: folder) }
-        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let chain = ["--genesis", try path("genesis.json"), "--datadir", folder + "/first"]
         let state = ["--state", try path("headstate.json.gz")]
         let blocks = ["db", "import", try path("chain.rlp")]

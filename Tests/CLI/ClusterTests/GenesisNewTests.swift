@@ -1,4 +1,5 @@
 import Foundation
+import StarlingTestIO
 import Testing
 
 @testable import Cluster
@@ -9,22 +10,13 @@ struct GenesisNewTests {
     private static let signer = "0x00000000000000000000000000000000000000Aa"
     private static let other = "0x00000000000000000000000000000000000000bb"
 
-    private func starling(_ words: [String]) throws -> (output: String, status: Int32) {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: LocalClusterTests.executable)
-        process.arguments = words
-        let pipe = Pipe()
-        (process.standardOutput, process.standardError) = (pipe, pipe)
-        process.standardInput = FileHandle.nullDevice
-        try process.run()
-        let output = String(decoding: try pipe.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
-        process.waitUntilExit()
-        return (output, process.terminationStatus)
+    private func starling(_ words: [String]) throws -> (status: Int32, output: String) {
+        try TestProcess.run([LocalClusterTests.executable] + words)
     }
 
     @Test func whatIsWrittenIsTaken() throws {
-        let path = NSTemporaryDirectory() + "starling-genesis-\(UUID()).json"
-        defer { try? FileManager.default.removeItem(atPath: path) }
+        let temporary = TemporaryDirectory()
+        let path = temporary.path("genesis.json")
         let words = [
             "genesis", "new", "--validators", "\(Self.other), \(Self.signer)", "--block-time", "7", "--chain-id",
             "424242",
@@ -69,9 +61,8 @@ struct GenesisNewTests {
 
     /// A devnet that has begun with other rules, as those of earlier releases, goes on with them.
     @Test func aDevnetKeepsItsRules() async throws {
-        let folder = NSTemporaryDirectory() + "starling-devnet-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: folder) }
-        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        let directory = TemporaryDirectory()
+        let folder = directory.path
         let ports = try FreePorts.find(2)
         func run(_ options: [String], until text: String) async throws {
             let process = try NodeProcess(

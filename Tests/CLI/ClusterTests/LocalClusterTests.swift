@@ -1,4 +1,5 @@
 import Foundation
+import StarlingTestIO
 import Testing
 
 @testable import Cluster
@@ -6,7 +7,7 @@ import Testing
 @Suite("Clusters of real processes", .serialized)
 struct LocalClusterTests {
     /// The executable that is built beside the tests.
-    static let starling = Bundle.main.bundleURL.appendingPathComponent("starling").path
+    static let executable = TestProcess.built("starling")
 
     static func options(_ nodes: Int, until block: UInt64?) -> ClusterOptions {
         var options = ClusterOptions(executable: executable)
@@ -17,27 +18,14 @@ struct LocalClusterTests {
         return options
     }
 
-    /// `swift test` runs from a bundle or a runner in the build folder; the executable is found upward from it.
-    static var executable: String {
-        var folder = URL(fileURLWithPath: CommandLine.arguments[0]).deletingLastPathComponent()
-        for _ in 0..<6 {
-            let candidate = folder.appendingPathComponent("starling").path
-            if FileManager.default.isExecutableFile(atPath: candidate) { return candidate }
-            folder.deleteLastPathComponent()
-        }
-        return starling
-    }
-
     @Test func fourNodesReachABlock() async throws {
-        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID())")
-        defer { try? FileManager.default.removeItem(at: folder) }
-        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        let folder = TemporaryDirectory()
         var options = Self.options(4, until: 4)
-        options.manifest = folder.appendingPathComponent("cluster.json").path
+        options.manifest = folder.path("cluster.json")
         var cluster = try LocalCluster(options)
         try await cluster.run { false }
 
-        let data = try Data(contentsOf: folder.appendingPathComponent("cluster.json"))
+        let data = Data(try folder.read("cluster.json"))
         let manifest = try #require(try JSONSerialization.jsonObject(with: data) as? [String: Any])
         let nodes = try #require(manifest["nodes"] as? [[String: Any]])
         #expect(nodes.count == 4)
@@ -51,8 +39,8 @@ struct LocalClusterTests {
     }
 
     @Test func keptClusterGoesOn() async throws {
-        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID())")
-        defer { try? FileManager.default.removeItem(at: folder) }
+        let directory = TemporaryDirectory()
+        let folder = URL(fileURLWithPath: directory.path("cluster"))
         var said: [[[String: String?]]] = []
         for block in [UInt64(2), 4] {
             var options = Self.options(2, until: block)
@@ -83,8 +71,8 @@ struct LocalClusterTests {
 
     /// What the nodes themselves refuse ends the cluster, with their words.
     @Test func aClusterWithoutNodesEnds() async throws {
-        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID())")
-        defer { try? FileManager.default.removeItem(at: folder) }
+        let directory = TemporaryDirectory()
+        let folder = URL(fileURLWithPath: directory.path("cluster"))
         var options = Self.options(2, until: 1)
         options.datadir = folder.path
         options.nodeOptions = ["--verbosity", "9"]

@@ -32,14 +32,14 @@ extension ClusterControlTests {
         #expect(try cluster.nodes[1].executable == LocalClusterTests.executable)
         #expect(try cluster.nodes[1].state == .up)
         #expect(error?.description.contains("exit status 1: no message") == true, "not a line of the previous run")
-        let link = cluster.folder.path + "/next"
+        let link = cluster.folder + "/next"
         symlink(LocalClusterTests.executable, link)
         upgrade.executable = link
         try await change.restart(["node2"], with: upgrade)
         let pid = try #require(try cluster.nodes[1].pid)
         #expect(try FileHandle(forReadingAtPath: "/proc/\(pid)/cmdline")?.readToEnd()?.starts(with: link.utf8) == true)
         try await cluster.goesOn([1])
-        let stored = try #require(try ClusterRecord(folder: cluster.folder.path))
+        let stored = try #require(try ClusterRecord(folder: cluster.folder))
         #expect(stored[node: 0].isRemoved && stored[node: 1].executable == link)
 
         // The dashboard's proxy must not open the administrative methods of the IPC socket.

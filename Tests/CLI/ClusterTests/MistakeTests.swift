@@ -1,4 +1,5 @@
 import Foundation
+import StarlingTestIO
 import Testing
 
 @testable import Cluster
@@ -6,21 +7,16 @@ import Testing
 /// What a user can get wrong, and what the program says then.
 @Suite("Mistakes get a sentence", .serialized, .timeLimit(.minutes(3)))
 struct MistakeTests {
-    private static let folder: String = {
-        let path = FileManager.default.temporaryDirectory.path + "/starling-mistakes-\(getpid())"
-        // Process IDs repeat in a PID namespace, so an earlier run may have left its database here.
-        try? FileManager.default.removeItem(atPath: path)
-        try? FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+    private let directory = TemporaryDirectory()
+
+    init() throws {
         let files = [
             "key": String(repeating: "11", count: 32), "badkey": "0xzz", "comma.json5": "{ nodes: 5,, }",
             "other.json5": "{ nods: 5 }", "genesis.json": "{ \"config\": 5 }", "table": "offence nonsense 5",
         ]
-        for (name, content) in files {
-            try? content.write(toFile: path + "/" + name, atomically: true, encoding: .utf8)
-        }
-        try? Data([0xff, 0xfe, 0x00]).write(to: URL(fileURLWithPath: path + "/binary"))
-        return path
-    }()
+        for (name, content) in files { try directory.write(name, content.utf8) }
+        try directory.write("binary", [0xff, 0xfe, 0x00])
+    }
 
     private static let record =
         "enr:-IS4QHCYrYZbAKWCBRlAy5zzaDZXJBGkcnh4MHcBFZntXNFrdvJjX04jRzjzCBOonrkTfj499SZuOh8R33Ls8RRcy5wBgmlkgnY0gmlwhH8AAAGJ"
@@ -93,24 +89,17 @@ struct MistakeTests {
 
     @Test(arguments: mistakes)
     func sentence(_ words: [String], _ expected: String) throws {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: LocalClusterTests.executable)
-        process.arguments = words.map { $0.replacing("@/", with: Self.folder + "/") }
-            .map { $0 == "@" ? Self.folder : $0 }
-        let pipe = Pipe()
-        (process.standardOutput, process.standardError) = (pipe, pipe)
-        process.standardInput = FileHandle.nullDevice
-        try process.run()
-        let output = String(decoding: try pipe.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
-        process.waitUntilExit()
-        #expect(process.terminationReason == .exit && ![0, 5].contains(process.terminationStatus), "\(output)")
-        let wanted = expected.replacing("@", with: Self.folder)
+        let arguments = words.map { $0.replacing("@/", with: directory.path + "/") }
+            .map { $0 == "@" ? directory.path : $0 }
+        let (status, output) = try TestProcess.run([LocalClusterTests.executable] + arguments)
+        #expect(status > 0 && status != 5, "\(output)")
+        let wanted = expected.replacing("@", with: directory.path)
         #expect(output.contains(wanted), "'\(wanted)' is missing: \(output)")
         for word in ["Error Domain", "NSCocoa", "NSPOSIX", "errno:", "Optional(", "Swift."] {
             #expect(!output.contains(word), "\(word) in: \(output)")
         }
         // A case with its payload, or a name that begins small and goes on with capitals.
-        let typed = words.joined(separator: " ") + Self.folder
+        let typed = words.joined(separator: " ") + directory.path
         let names = output.split { !($0.isLetter || $0.isNumber || $0 == "_" || $0 == "/" || $0 == "-") }.filter {
             word in
             word.first?.isLowercase == true && word.contains { $0.isUppercase } && !typed.contains(word)

@@ -1,4 +1,5 @@
 import Foundation
+import StarlingTestIO
 import Testing
 
 @testable import Cluster
@@ -8,53 +9,41 @@ import Testing
 struct NodeEndTests {
     /// A node that a shell has started, so that its limits and its standard error may be anything.
     private final class Node {
-        let folder = NSTemporaryDirectory() + "starling-end-\(UUID())"
-        let log: String
+        private var process: TestProcess?
+        private let directory = TemporaryDirectory()
         let ports: [UInt16]
-        private let process = Process()
+        var folder: String { directory.path }
+        private var log: String { directory.path("log") }
 
-        init() throws {
-            log = folder + "/log"
-            ports = try FreePorts.find(2)
-            try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        }
-
-        deinit {
-            if process.isRunning { kill(process.processIdentifier, SIGKILL) }
-            try? FileManager.default.removeItem(atPath: folder)
-        }
+        init() throws { ports = try FreePorts.find(2) }
 
         /// - Parameters:
         ///   - before: what a shell does first.
         ///   - after: where the shell lets standard error go.
         func start(_ options: [String] = [], before: String = "", after: String = "2>>\"$LOG\"") throws {
-            process.executableURL = URL(fileURLWithPath: "/bin/sh")
-            process.arguments =
-                [
-                    "-c", "\(before) exec \"$0\" \"$@\" \(after)", LocalClusterTests.executable, "node", "--datadir",
-                    folder + "/data", "--port", "\(ports[0])", "--http.port", "\(ports[1])", "--nodiscover",
-                ] + options
-            process.environment = ProcessInfo.processInfo.environment.merging(["LOG": log]) { $1 }
-            process.standardInput = FileHandle.nullDevice
-            try process.run()
+            let shell = ["LOG=\(log)", "/bin/sh", "-c", "\(before) exec \"$0\" \"$@\" \(after)"]
+            let command = [
+                LocalClusterTests.executable, "node", "--datadir", folder + "/data", "--port", "\(ports[0])",
+                "--http.port", "\(ports[1])", "--nodiscover",
+            ]
+            process = try TestProcess(shell + command + options, output: .standardOnly)
         }
 
-        var pid: Int32 { process.processIdentifier }
-        var isRunning: Bool { process.isRunning }
+        var pid: Int32 { get throws { try #require(process).pid } }
+        var isRunning: Bool { process?.isRunning == true }
         var text: String { (try? String(contentsOfFile: log, encoding: .utf8)) ?? "" }
 
         func until(_ found: (String) -> Bool) async throws {
             while !found(text) {
-                try #require(process.isRunning, "\(text)")
+                try #require(isRunning, "\(text)")
                 try await Task.sleep(for: .milliseconds(10))
             }
         }
 
         /// The exit status; below zero for a signal.
-        func end(_ signal: Int32? = SIGTERM) -> Int32 {
-            if let signal { kill(process.processIdentifier, signal) }
-            process.waitUntilExit()
-            return process.terminationReason == .exit ? process.terminationStatus : -process.terminationStatus
+        func end(_ signal: Int32? = SIGTERM) -> Int32? {
+            if let signal { process?.signal(signal) }
+            return process?.wait()
         }
 
         func blockNumber() async throws -> Data {
@@ -124,10 +113,8 @@ struct NodeEndTests {
         try node.start(before: "trap '' XFSZ; mkfifo \(pipe); cat <\(pipe) >\"$LOG\" &", after: "2>\(pipe)")
         try await node.until { $0.contains(" sealed ") }
         // From here on the system refuses what makes a file longer, as a full disk does.
-        let limit = try Process.run(
-            URL(fileURLWithPath: "/usr/bin/prlimit"), arguments: ["--pid", "\(node.pid)", "--fsize=1000:1000"])
-        limit.waitUntilExit()
-        try #require(limit.terminationStatus == 0)
+        let limit = try TestProcess.run(["/usr/bin/prlimit", "--pid", "\(node.pid)", "--fsize=1000:1000"])
+        try #require(limit.status == 0, "\(limit.output)")
         #expect(node.end(nil) == 1)
         let failures = node.text.split(separator: "\n").filter { $0.contains("; the node stops") }
         #expect(failures.count == 1 && node.text.hasSuffix(" stopped\n"), "\(node.text)")

@@ -1,5 +1,6 @@
 import Faults
 import Foundation
+import StarlingTestIO
 import Testing
 
 @testable import Cluster
@@ -9,7 +10,7 @@ import Testing
 extension ClusterControlTests {
     @Test func subcommandsTakeRangesOfNodes() async throws {
         let cluster = try await Running(3) { $0.signers = 1 }
-        let directory = cluster.folder.path
+        let directory = cluster.folder
         let paused = try Self.starling("cluster", "pause", "2,3", "--cluster", directory)
         #expect(paused.status == 0 && paused.lines == ["node2: paused", "node3: paused"], "\(paused)")
         for (command, nodes, count) in [("resume", "node2-3", 2), ("stop", "2-3", 2), ("start", "all", 3)] {
@@ -35,9 +36,8 @@ struct NodeSelectionTests {
     }
 
     @Test func logsAreMergedByTimeAndFollowed() throws {
-        let directory = NSTemporaryDirectory() + "starling-test-\(UUID())"
-        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let temporary = TemporaryDirectory()
+        let directory = temporary.path
         func time(_ second: Int) -> String { "2026-01-01T00:00:0\(second).000Z" }
         let json = #"{"message":"b","time":"\#(time(2))"}"#
         let files = [

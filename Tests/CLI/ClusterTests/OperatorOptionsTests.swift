@@ -6,6 +6,7 @@ import KeyValue
 import Networks
 import Primitives
 import RocksStore
+import StarlingTestIO
 import Storage
 import Testing
 
@@ -21,10 +22,8 @@ struct OperatorOptionsTests {
     }
 
     private func withDirectory(_ body: (String) throws -> Void) throws {
-        let path = FileManager.default.temporaryDirectory.appendingPathComponent("starling-\(UUID())").path
-        try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(atPath: path) }
-        try body(path)
+        let directory = TemporaryDirectory()
+        try body(directory.path)
     }
 
     @Test func theFlagsOfGoEthereumAreAcceptedOrNameTheirEquivalent() throws {

@@ -6,6 +6,7 @@ import KeyValue
 import Networks
 import Primitives
 import Scenarios
+import StarlingTestIO
 import Storage
 import Testing
 
@@ -16,11 +17,8 @@ import Testing
 
 @Suite("Commands keep the data that they don't replace")
 final class OverwriteGuardTests {
-    private let directory: String = NSTemporaryDirectory() + "starling-guards-\(UUID())/"
-
-    init() throws { try Folder.make(directory) }
-
-    deinit { try? FileManager.default.removeItem(atPath: directory) }
+    private let temporary = TemporaryDirectory()
+    private var directory: String { temporary.path + "/" }
 
     @Test func anEmptyCrawlKeepsAnEarlierOne() throws {
         let crawl = CrawlRun(file: directory + "nodes.json", asksForClients: false)

@@ -1,4 +1,5 @@
 import Foundation
+import StarlingTestIO
 import TestVectors
 import Testing
 
@@ -11,24 +12,7 @@ struct OwnConsensusTests {
 
     /// Runs a program that was built beside the tests.
     private func run(_ program: String, _ arguments: [String]) throws -> (status: Int32, output: String) {
-        let path = URL(fileURLWithPath: LocalClusterTests.executable).deletingLastPathComponent()
-            .appendingPathComponent(program).path
-        return try start(path, arguments, in: Self.root)
-    }
-
-    private func start(_ path: String, _ arguments: [String], in folder: URL) throws -> (status: Int32, output: String)
-    {
-        let process = Process()
-        let output = Pipe()
-        process.executableURL = URL(fileURLWithPath: path)
-        process.arguments = arguments
-        process.currentDirectoryURL = folder
-        process.standardOutput = output
-        process.standardError = output
-        try process.run()
-        let text = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-        process.waitUntilExit()
-        return (process.terminationStatus, text)
+        try TestProcess.run([TestProcess.built(program)] + arguments, in: Self.root.path)
     }
 
     @Test(arguments: [
@@ -78,11 +62,10 @@ struct OwnConsensusTests {
     func aProgramGetsItsVerdict(old: String, new: String, expected: String) throws {
         let examples = Self.root.path + "/Examples/consensus-program"
         let source = try String(contentsOfFile: examples + "/streamlet.py", encoding: .utf8)
-        let file = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID()).py")
+        let directory = TemporaryDirectory()
         let changed = old.isEmpty ? source : source.replacingOccurrences(of: old, with: new)
-        try Data("import sys; sys.path.insert(0, '\(examples)')\n\(changed)".utf8).write(to: file)
-        defer { try? FileManager.default.removeItem(at: file) }
-        try with("python3", file.path) { socket in
+        let file = try directory.write("plugin.py", "import sys; sys.path.insert(0, '\(examples)')\n\(changed)".utf8)
+        try with("python3", file) { socket in
             let (status, text) = try run(
                 "starling", ["fuzz", "--consensus-program", socket, "--schedules", "128", "--validators", "4"])
             #expect(status == (old.isEmpty ? 5 : 1) && text.contains(expected), "\(text)")
@@ -115,7 +98,7 @@ struct OwnConsensusTests {
     }
 
     @Test func aPluginsExceptionEndsTheSimulation() throws {
-        let file = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID()).py")
+        let directory = TemporaryDirectory()
         let source = """
             import sys; sys.path.insert(0, '\(Self.root.path)/Examples/consensus-program')
             from starling_consensus import *
@@ -123,9 +106,8 @@ struct OwnConsensusTests {
                 def on_started(self, *arguments, **members): raise ValueError("a bug")
             serve(Broken)
             """
-        try Data(source.utf8).write(to: file)
-        defer { try? FileManager.default.removeItem(at: file) }
-        try with("python3", file.path) { socket in
+        let file = try directory.write("plugin.py", source.utf8)
+        try with("python3", file) { socket in
             let (status, text) = try run("starling", ["simulate", "no-quorum", "--consensus-program", socket])
             #expect(
                 status == 1 && text.contains("consensus plugin of node1 failed") && text.contains("a bug"), "\(text)")
@@ -142,19 +124,12 @@ struct OwnConsensusTests {
 
     /// Runs a consensus program for the time of `body`, which gets its socket.
     private func with(_ interpreter: String, _ file: String, _ body: (String) throws -> Void) throws {
-        let socket = "/tmp/starling-turns-\(UUID().uuidString.prefix(8)).sock"
-        let program = Process()
-        program.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-        program.arguments = [interpreter, file, socket]
-        let output = Pipe()
-        program.standardOutput = output
-        try program.run()
-        defer {
-            kill(program.processIdentifier, SIGKILL)
-            unlink(socket)
-        }
+        let directory = TemporaryDirectory()
+        let socket = directory.path("plugin.sock")
+        let program = try TestProcess([interpreter, file, socket], output: .standardOnly)
+        defer { program.end() }
         // It says so once it listens.
-        try #require(!output.fileHandleForReading.availableData.isEmpty)
+        try #require(!program.nextOutput().isEmpty)
         try body(socket)
     }
 
@@ -162,10 +137,9 @@ struct OwnConsensusTests {
     @Test(arguments: [("consensus", "Consensus"), ("capability", "Capability")])
     func newPackages(kind: String, type: String) throws {
         let files = FileManager.default
-        let folder = files.temporaryDirectory.appendingPathComponent("starling-test-\(UUID())")
-        defer { try? files.removeItem(at: folder) }
-        try files.createDirectory(at: folder, withIntermediateDirectories: true)
-        let starling = URL(fileURLWithPath: LocalClusterTests.executable).path
+        let directory = TemporaryDirectory()
+        let folder = URL(fileURLWithPath: directory.path)
+        let new = [LocalClusterTests.executable, "new", kind]
         // A checkout with a debug build. The real one has none if only this tier has run.
         let modules = folder.appendingPathComponent("starling/.build/quick/debug/Modules")
         try FileManager.default.createDirectory(at: modules, withIntermediateDirectories: true)
@@ -174,7 +148,7 @@ struct OwnConsensusTests {
         try files.createDirectory(
             at: folder.appendingPathComponent("starling/Tools"), withIntermediateDirectories: true)
         try Data().write(to: folder.appendingPathComponent("starling/Tools/swiftpm"))
-        let (status, text) = try start(starling, ["new", kind, "relay", "--source", "starling"], in: folder)
+        let (status, text) = try TestProcess.run(new + ["relay", "--source", "starling"], in: folder.path)
         #expect(status == 0 && text.contains("starling/Tools/swiftpm quick test"), "\(text)")
         let package = folder.appendingPathComponent("relay")
         let main = try String(
@@ -188,8 +162,8 @@ struct OwnConsensusTests {
         }
         #expect(try String(contentsOf: tests, encoding: .utf8).contains("@testable import relay_node\n"))
         #expect(main.contains(kind == "consensus" ? "[RelayConsensus.self]" : "[RelayCapability()]"))
-        #expect(try start(starling, ["new", kind, "relay"], in: folder).status == 64, "nothing is overwritten")
-        #expect(try start(starling, ["new", kind, "Relay"], in: folder).status == 64)
+        #expect(try TestProcess.run(new + ["relay"], in: folder.path).status == 64, "nothing is overwritten")
+        #expect(try TestProcess.run(new + ["Relay"], in: folder.path).status == 64)
         #expect(text.contains("swiftpm quick run") && text.contains("relay-node fuzz") == (kind == "consensus"))
     }
 

@@ -1,4 +1,5 @@
 import Foundation
+import StarlingTestIO
 import Testing
 
 @testable import Cluster
@@ -71,8 +72,8 @@ struct PortPlanTests {
     }
 
     @Test func oneClusterHasTheStandardPorts() {
-        let file = NSTemporaryDirectory() + "/starling-test-\(UUID())"
-        defer { unlink(file) }
+        let temporary = TemporaryDirectory()
+        let file = temporary.path("lock")
         var first = StandardPorts(lockFile: file)
         #expect(first != nil && StandardPorts(lockFile: file) == nil)
         first = nil

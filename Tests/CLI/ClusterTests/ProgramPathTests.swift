@@ -1,4 +1,5 @@
 import Foundation
+import StarlingTestIO
 import Testing
 
 @testable import ClusterCommands
@@ -8,9 +9,8 @@ struct ProgramPathTests {
     /// A home folder with a program in a build folder, which has a shorter link, and another program in `bin`.
     static func inHome(_ body: (String) throws -> Void) throws {
         let files = FileManager.default
-        let home = files.temporaryDirectory.resolvingSymlinksInPath().appendingPathComponent("starling-test-\(UUID())")
-            .path
-        defer { try? files.removeItem(atPath: home) }
+        let directory = TemporaryDirectory()
+        let home = directory.path
         for folder in ["build/x86/release", "bin", "it's here"] {
             try files.createDirectory(atPath: "\(home)/\(folder)", withIntermediateDirectories: true)
             _ = files.createFile(

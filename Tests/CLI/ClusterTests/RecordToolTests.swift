@@ -1,4 +1,5 @@
 import Foundation
+import StarlingTestIO
 import Testing
 
 @testable import Cluster
@@ -7,23 +8,15 @@ import Testing
 @Suite("Keys and records on the command line", .timeLimit(.minutes(3)))
 struct RecordToolTests {
     private func starling(_ words: [String]) throws -> String {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: LocalClusterTests.executable)
-        process.arguments = words
-        let pipe = Pipe()
-        process.standardOutput = pipe
-        process.standardInput = FileHandle.nullDevice
-        try process.run()
-        let output = String(decoding: try pipe.fileHandleForReading.readToEnd() ?? Data(), as: UTF8.self)
-        process.waitUntilExit()
-        #expect(process.terminationStatus == 0, "\(words): \(output)")
+        let (status, output) = try TestProcess.run([LocalClusterTests.executable] + words, output: .standardOnly)
+        #expect(status == 0, "\(words): \(output)")
         return output.trimmingCharacters(in: .newlines)
     }
 
     /// The key and the node id are those of EIP-778's example.
     @Test func aKeyBecomesAnIdAndARecord() throws {
-        let file = NSTemporaryDirectory() + "starling-key-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: file) }
+        let temporary = TemporaryDirectory()
+        let file = temporary.path("key")
         try "b71c71a67e1177ad4e901695e1b4b9ee17ae16c6668d313eac2f96dbcda3f291".write(
             toFile: file, atomically: true, encoding: .utf8)
         let id = "a448f24c6d18e575453db13171562b71999873db5b286df957af199ec94617f7"

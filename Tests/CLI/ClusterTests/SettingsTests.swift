@@ -2,6 +2,7 @@ import ArgumentParser
 import Foundation
 import NodeNIO
 import NodeRPC
+import StarlingTestIO
 import TestVectors
 import Testing
 
@@ -16,9 +17,9 @@ struct SettingsTests {
     private static func settings(
         _ typed: [String] = [], file: String? = nil, _ variables: [String: String] = [:]
     ) throws -> Settings {
-        let path = NSTemporaryDirectory() + "starling-settings-\(UUID()).toml"
+        let temporary = TemporaryDirectory()
+        let path = temporary.path("settings.toml")
         try file?.write(toFile: path, atomically: true, encoding: .utf8)
-        defer { try? FileManager.default.removeItem(atPath: path) }
         let tokens = ArgumentToken.tokenize(typed + (file == nil ? [] : ["--config", path]))
         return Settings(CommandLineSettings(tokens[...], try node), environment: variables)
     }

@@ -1,6 +1,7 @@
 import Foundation
 import Networks
 import NodeRPC
+import StarlingTestIO
 import Testing
 
 @testable import Cluster
@@ -12,9 +13,7 @@ struct SingleNodeTests {
     ///
     /// - Returns: the log until then.
     static func log(_ options: [String], until text: String) async throws -> String {
-        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID())")
-        defer { try? FileManager.default.removeItem(at: folder) }
-        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        let folder = TemporaryDirectory()
         let ports = try FreePorts.find(2)
         let process = try NodeProcess(
             executable: LocalClusterTests.executable,
@@ -50,9 +49,8 @@ struct SingleNodeTests {
 
     @Test(arguments: [1, 2])
     func onlyTheSoleNodeOfAClusterNeedsNoPeers(_ count: Int) async throws {
-        let directory = NSTemporaryDirectory() + "starling-test-\(UUID())"
-        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let temporary = TemporaryDirectory()
+        let directory = temporary.path
         try NetworkDefinition.devnet().genesisJSON.write(toFile: directory + "/g", atomically: true, encoding: .utf8)
         let port = try FreePorts.find(1)[0]
         let process = try NodeProcess(
@@ -72,19 +70,19 @@ struct SingleNodeTests {
     }
 
     @Test func theDevNodeAppliesTheEVMTimeoutAndRequestSize() async throws {
-        let log = FileManager.default.temporaryDirectory.appendingPathComponent("starling-test-\(UUID())")
-        defer { try? FileManager.default.removeItem(at: log) }
+        let directory = TemporaryDirectory()
+        let log = directory.path("log")
         let port = try FreePorts.find(1)[0]
         let process = try NodeProcess(
             executable: LocalClusterTests.executable,
             arguments: [
                 "dev", "--port", "\(port)", "--rpc.evmtimeout", "1ms", "--rpc.max-request-size", "8",
                 "--until-stdin-closes",
-            ], log: log.path)
+            ], log: log)
         defer { process.kill() }
         let client = RPCClient(url: try #require(URL(string: "http://127.0.0.1:\(port)")))
         while (try? await client.call("eth_blockNumber")) == nil {
-            try #require(process.termination == nil, "\((try? String(contentsOf: log, encoding: .utf8)) ?? "")")
+            try #require(process.termination == nil, "\((try? String(contentsOfFile: log, encoding: .utf8)) ?? "")")
             try await Task.sleep(for: .milliseconds(20))
         }
         // JUMPDEST, PUSH0, JUMP: an endless loop.

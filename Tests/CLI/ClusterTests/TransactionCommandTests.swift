@@ -4,6 +4,7 @@ import Foundation
 import Networks
 import NodeRPC
 import Primitives
+import StarlingTestIO
 import Testing
 
 @testable import Cluster
@@ -13,8 +14,8 @@ extension ClusterControlTests {
         let cluster = try await Running(1) { $0.signers = 1 }
         let url = try #require(URL(string: try cluster.nodes[0].rpc))
         func tx(_ hash: Hash32) throws -> String {
-            let program = try TypedProgram("starling", ["tx", "\(hash)", "--rpc", "\(url)"])
-            return "\(try program.line()) (\(program.status()))"
+            let program = try TestProcess([LocalClusterTests.executable, "tx", "\(hash)", "--rpc", "\(url)"])
+            return "\(try program.line()) (\(program.wait()))"
         }
         func send(nonce: UInt64, price: UInt256) async throws -> Hash32 {
             let transaction = LegacyTransaction(

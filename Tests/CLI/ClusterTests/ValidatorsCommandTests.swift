@@ -5,6 +5,7 @@ import Foundation
 import Networks
 import NodeRPC
 import Primitives
+import StarlingTestIO
 import Testing
 
 @testable import Cluster
@@ -15,13 +16,8 @@ import Testing
 extension ClusterControlTests {
     /// Runs `starling` to its end, and returns its exit status and its output lines.
     static func starling(_ arguments: String...) throws -> (status: Int32, lines: [String]) {
-        let (process, output) = (Process(), Pipe())
-        process.executableURL = URL(fileURLWithPath: LocalClusterTests.executable)
-        (process.arguments, process.standardOutput, process.standardError) = (arguments, output, output)
-        try process.run()
-        let text = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-        process.waitUntilExit()
-        return (process.terminationStatus, text.split(separator: "\n").map(String.init))
+        let (status, text) = try TestProcess.run([LocalClusterTests.executable] + arguments)
+        return (status, text.split(separator: "\n").map(String.init))
     }
 
     @Test(arguments: ["clique", "qbft"])
@@ -44,7 +40,7 @@ extension ClusterControlTests {
         try #require(added.status == 0)
         #expect(added.lines.first?.contains("the quorum is 2 of 2 validators, and 1 of them") == true, "\(added.lines)")
         func logs() -> [String] {
-            (1...2).map { (try? String(contentsOfFile: "\(cluster.folder.path)/node\($0).log", encoding: .utf8)) ?? "" }
+            (1...2).map { (try? String(contentsOfFile: "\(cluster.folder)/node\($0).log", encoding: .utf8)) ?? "" }
         }
         try await cluster.until(living: [0, 1]) { _ in logs().allSatisfy { $0.contains("added \(new); 2 validators") } }
         #expect(try Self.starling("validators", "--rpc", rpc).lines.contains("  \(new)"))

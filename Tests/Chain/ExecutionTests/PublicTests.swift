@@ -1,5 +1,6 @@
 import EthereumTests
 import Foundation
+import StarlingTestIO
 import Testing
 
 @Suite("The EVM passes the public tests")
@@ -20,11 +21,9 @@ struct PublicTests {
 
     @Test("long files begin first though they are small, and a quick run leaves them out")
     func order() throws {
-        let folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
-        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(at: folder) }
+        let folder = TemporaryDirectory()
         for (name, size) in [("add.json", 20), ("call.json", 30), ("loopMul.json", 10)] {
-            try Data(count: size).write(to: folder.appendingPathComponent(name))
+            try folder.write(name, Data(count: size))
         }
         var run = TestRun(folder.path)
         #expect(run.files == ["loopMul.json", "call.json", "add.json"])

@@ -7,6 +7,7 @@ import Networks
 import Primitives
 import RLP
 import SansIO
+import StarlingTestIO
 import Storage
 import TestVectors
 import Testing
@@ -16,10 +17,8 @@ import Testing
 @Suite("Archives of blocks: era1")
 struct EraFileTests {
     private func withFile<Value>(_ bytes: [UInt8], _ body: (String) throws -> Value) throws -> Value {
-        let path = NSTemporaryDirectory() + "starling-era-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: path) }
-        try Data(bytes).write(to: URL(fileURLWithPath: path))
-        return try body(path)
+        let directory = TemporaryDirectory()
+        return try body(directory.write("blocks", bytes))
     }
 
     private func blocks(_ file: BlockFile) throws -> [FiledBlock] {
@@ -89,12 +88,7 @@ struct EraFileTests {
         }
         #expect(read.map(\.block) == blocks.map(\.0))
         let packed = try withFile(bytes) { path in
-            let gzip = Process()
-            gzip.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-            gzip.arguments = ["gzip", "-1", path]
-            try gzip.run()
-            gzip.waitUntilExit()
-            defer { unlink(path + ".gz") }
+            _ = try TestProcess.run(["gzip", "-1", path])
             return try self.blocks(BlockFile(path + ".gz"))
         }
         #expect(packed.map(\.block) == read.map(\.block))

@@ -4,6 +4,7 @@ import Foundation
 import KeyValue
 import Primitives
 import RLP
+import StarlingTestIO
 import Storage
 import Testing
 import Trie
@@ -52,9 +53,8 @@ struct EreFileTests {
     }
 
     private func read(_ bytes: [UInt8]) throws -> [FiledBlock] {
-        let path = NSTemporaryDirectory() + "starling-ere-\(UUID())"
-        defer { unlink(path) }
-        try Data(bytes).write(to: URL(fileURLWithPath: path))
+        let directory = TemporaryDirectory()
+        let path = try directory.write("blocks", bytes)
         var (file, blocks) = (try BlockFile(path), [FiledBlock]())
         while let block = try file.next() { blocks.append(block) }
         return blocks

@@ -3,6 +3,7 @@ import Foundation
 import Networks
 import Primitives
 import RLP
+import StarlingTestIO
 import Testing
 
 @testable import BlockFiles
@@ -20,10 +21,8 @@ struct RLPBlockFileTests {
     private static let bytes = blocks.flatMap(\.rlp)
 
     private func read(_ bytes: [UInt8]) throws -> (blocks: [Block], error: String?) {
-        let path = NSTemporaryDirectory() + "starling-blocks-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: path) }
-        try Data(bytes).write(to: URL(fileURLWithPath: path))
-        return try read(path)
+        let directory = TemporaryDirectory()
+        return try read(directory.write("blocks", bytes))
     }
 
     private func read(_ path: String) throws -> (blocks: [Block], error: String?) {

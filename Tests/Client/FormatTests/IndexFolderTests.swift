@@ -6,6 +6,7 @@ import KeyValue
 import NodeCore
 import Primitives
 import RocksStore
+import StarlingTestIO
 import Storage
 import Testing
 
@@ -17,9 +18,9 @@ struct IndexFolderTests {
         "give the same answers before, during and after indexing",
         arguments: ["1-clique", "2-clique", "2-qbft", "2-snap/complete", "2-history/publisher"])
     func answers(name: String) throws {
-        let copy = FileManager.default.temporaryDirectory.appendingPathComponent("starling-\(UUID().uuidString)")
+        let directory = TemporaryDirectory()
+        let copy = URL(fileURLWithPath: directory.path("copy"))
         try FileManager.default.copyItem(at: OldFolder.all.appendingPathComponent(name), to: copy)
-        defer { try? FileManager.default.removeItem(at: copy) }
         let folder = ChainFolder(
             path: copy.path + "/chain", columns: NodeCore.columns + EthConfiguration.columns, say: { _ in })
         let store = try #require(try folder.open(isStopped: { false }))

@@ -1,6 +1,7 @@
 import Chain
 import Foundation
 import Networks
+import StarlingTestIO
 import TestVectors
 import Testing
 
@@ -27,18 +28,17 @@ final class OldFolder {
         let storage: [UInt8]?
     }
 
+    private let directory = TemporaryDirectory()
     let path: String
     let genesis: Genesis
     let facts: Facts
 
     init(_ name: String) throws {
-        let url = FileManager.default.temporaryDirectory.appendingPathComponent("starling-\(UUID().uuidString)")
+        let url = URL(fileURLWithPath: directory.path("copy"))
         try FileManager.default.copyItem(at: Self.all.appendingPathComponent(name), to: url)
         path = url.path
         genesis = try GenesisFile.load(path + "/genesis.json")
         facts = try JSONDecoder().decode(
             Facts.self, from: Data(contentsOf: url.appendingPathComponent("expected.json")))
     }
-
-    deinit { try? FileManager.default.removeItem(atPath: path) }
 }

@@ -7,6 +7,7 @@ import Networks
 import Primitives
 import RocksStore
 import StarlingHistory
+import StarlingTestIO
 import Storage
 import Testing
 
@@ -59,9 +60,9 @@ struct OldHistory {
         let facts = try JSONDecoder().decode(
             Facts.self, from: Data(contentsOf: source.appendingPathComponent("expected.json")))
         let contract = Keccak256.hash(try #require(Address(hex: facts.contract)).bytes)
-        let copy = FileManager.default.temporaryDirectory.appendingPathComponent("starling-\(UUID().uuidString)")
+        let directory = TemporaryDirectory()
+        let copy = URL(fileURLWithPath: directory.path("copy"))
         try FileManager.default.copyItem(at: source.appendingPathComponent(node), to: copy)
-        defer { try? FileManager.default.removeItem(at: copy) }
         let folder = ChainFolder(path: copy.path + "/chain", columns: DatabaseCommand.Target.columns, say: { _ in })
         let store = try #require(try folder.open(isStopped: { false }))
         defer { store.close() }

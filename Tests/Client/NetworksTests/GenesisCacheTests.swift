@@ -1,6 +1,7 @@
 import Chain
 import Execution
 import Foundation
+import StarlingTestIO
 import Testing
 
 @testable import Networks
@@ -8,8 +9,8 @@ import Testing
 @Suite("The cache of a large genesis") struct GenesisCacheTests {
     @Test(arguments: ["", #", "nonce": "0x7""#]) func aCacheCountsOnlyIfItAndItsFileAreUnchanged(_ tail: String) throws
     {
-        let directory = FileManager.default.temporaryDirectory.path + "/starling-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let temporary = TemporaryDirectory()
+        let directory = temporary.path("data")
         func text(_ value: Int) -> [UInt8] {
             let account =
                 #""\#(String(repeating: "b1", count: 20))": {"balance": "5", "nonce": "2", "code": "0x00", "storage": {"0x01": "0x0\#(value)"}}"#

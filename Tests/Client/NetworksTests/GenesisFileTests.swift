@@ -2,6 +2,7 @@ import Chain
 import Foundation
 import Networks
 import Primitives
+import StarlingTestIO
 import Testing
 
 @Suite struct GenesisFileTests {
@@ -320,8 +321,8 @@ import Testing
     @Test func oneGenesisInTheFormsOfWindows() throws {
         let genesis = Genesis.devnet(signers: [DevAccounts.signer(0)], period: 2)
         let json = GenesisFile.json(genesis).replacing("\n", with: "\r\n")
-        let path = NSTemporaryDirectory() + "starling-genesis-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: path) }
+        let temporary = TemporaryDirectory()
+        let path = temporary.path("genesis")
         let utf16 = ([0xfeff] + Array(json.utf16)).flatMap { [UInt8($0 & 0xff), UInt8($0 >> 8)] }
         for bytes in [utf16, [0xef, 0xbb, 0xbf] + Array(json.utf8)] {
             try Data(bytes).write(to: URL(fileURLWithPath: path))

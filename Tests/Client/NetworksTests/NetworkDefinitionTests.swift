@@ -4,6 +4,7 @@ import Execution
 import Foundation
 import NodeRecord
 import Primitives
+import StarlingTestIO
 import TestVectors
 import Testing
 
@@ -134,9 +135,8 @@ import Testing
     }
 
     @Test func filesBesideAGenesis() throws {
-        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("starling-\(UUID().uuidString)")
-        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(at: folder) }
+        let directory = TemporaryDirectory()
+        let folder = URL(fileURLWithPath: directory.path)
         func write(_ file: String, _ text: String) throws -> String {
             let path = folder.appendingPathComponent(file)
             try text.write(to: path, atomically: true, encoding: .utf8)

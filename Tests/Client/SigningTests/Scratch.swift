@@ -1,8 +1,9 @@
 import Foundation
+import StarlingTestIO
 
 /// Temporary directories, in memory if possible, because the tests sync files about a million times.
 final class Scratch {
-    private let root: String
+    private let root = TemporaryDirectory(inMemory: true)
     private var directories: [String] = []
 
     /// Runs `body` with the file permissions of an ordinary user. Root could write to a read-only file.
@@ -15,25 +16,11 @@ final class Scratch {
         return try body()
     }
 
-    init() {
-        root = (access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp") + "/signing-\(UInt64.random(in: 0 ... .max))"
-        mkdir(root, 0o755)
-    }
-
-    deinit {
-        for directory in directories {
-            chmod(directory, 0o755)
-            for name in ["signed-height-test", "key.signed-height-test", "validator.signed-height-test", "ROLLED-BACK"]
-            {
-                unlink("\(directory)/\(name)")
-            }
-            rmdir(directory)
-        }
-        rmdir(root)
-    }
+    /// A read-only directory can't be emptied.
+    deinit { for directory in directories { chmod(directory, 0o755) } }
 
     func newDirectory() -> String {
-        directories.append("\(root)/\(directories.count)")
+        directories.append(root.path("\(directories.count)"))
         mkdir(directories[directories.count - 1], 0o755)
         return directories[directories.count - 1]
     }

@@ -1,6 +1,7 @@
 import Chain
 import KeyValue
 import Primitives
+import StarlingTestIO
 import Storage
 import Testing
 
@@ -9,7 +10,8 @@ import Testing
 @Suite("Exporting a state snapshot")
 struct ExportTests {
     @Test func theBytesDependOnlyOnTheBlockEvenIfItsStateIsPrunedMeanwhile() throws {
-        var (source, scratch) = (try TestChain(), try Scratch())
+        var source = try TestChain()
+        let scratch = TemporaryDirectory()
         let atHead = try scratch.export(source.chain)
         try source.grow(by: 5)
         let chain = source.chain
@@ -21,7 +23,8 @@ struct ExportTests {
     }
 
     @Test func theDefaultIsTheFinalizedBlockOrElseTheHead() throws {
-        let (source, scratch) = (try TestChain(), try Scratch())
+        let source = try TestChain()
+        let scratch = TemporaryDirectory()
         #expect(try scratch.export(source.chain) == scratch.export(source.chain, block: 3))
         let behind = try source.follower()
         try scratch.load(try scratch.export(source.chain, block: 1), into: behind)
@@ -34,7 +37,8 @@ struct ExportTests {
     }
 
     @Test func noFileRemainsAfterAnInterruptionOrFromADamagedDatabase() throws {
-        let (source, scratch) = (try TestChain(), try Scratch())
+        let source = try TestChain()
+        let scratch = TemporaryDirectory()
         #expect(refusal { try scratch.export(source.chain) { _, share, _ in share < 0.5 } }.hasPrefix("interrupted"))
         var batch = WriteBatch()
         batch.put(slot: [100], at: TestChain.hash("slot 1"), of: TestChain.hash("account 4"))
@@ -43,11 +47,12 @@ struct ExportTests {
         batch.deleteState()
         try source.chain.store.write(batch, durable: false)
         #expect(refusal { try scratch.export(source.chain) }.contains("no complete state"))
-        #expect(scratch.files.isEmpty)
+        #expect(scratch.names.isEmpty)
     }
 
     @Test func aLargeStorageIsSplitAndSharedBytecodeIsWrittenOnce() throws {
-        let (source, scratch) = (try TestChain(slots: [1_000, 1, 1, 1, 1, 1, 1], blocks: 1), try Scratch())
+        let source = try TestChain(slots: [1_000, 1, 1, 1, 1, 1, 1], blocks: 1)
+        let scratch = TemporaryDirectory()
         let file = try scratch.export(source.chain)
         #expect(try #require(pieces(of: file).map(\.count).max()) < 4_000)
         #expect(file.ranges(of: [UInt8](repeating: 1, count: 40)).count == 1)

@@ -1,6 +1,7 @@
 import Chain
 import KeyValue
 import Primitives
+import StarlingTestIO
 import Storage
 import Synchronization
 import Testing
@@ -12,7 +13,8 @@ import Testing
 struct ImportTests {
     @Test(arguments: [(0, [], 600), (1, [1], 600), (60, [150, 1, 2, 3, 20, 1], 1), (300, [900, 5, 1, 70], 2_000)])
     func theImportedTablesEqualTheSources(accounts: Int, slots: [Int], rangeBytes: Int) throws {
-        let (source, scratch) = (try TestChain(accounts: accounts, slots: slots, blocks: 1), try Scratch())
+        let source = try TestChain(accounts: accounts, slots: slots, blocks: 1)
+        let scratch = TemporaryDirectory()
         let (file, target) = (try scratch.export(source.chain, rangeBytes: rangeBytes), try source.follower())
         let snapshot = try #require(try scratch.load(file, into: target))
         #expect([snapshot.accounts, snapshot.slots, snapshot.byteCount] == [accounts, slots.reduce(0, +), file.count])
@@ -20,7 +22,8 @@ struct ImportTests {
     }
 
     @Test func anArchiveKeepsItsStates() throws {
-        let (source, scratch) = (try TestChain(blocks: 3), try Scratch())
+        let source = try TestChain(blocks: 3)
+        let scratch = TemporaryDirectory()
         let (file, archive) = (try scratch.export(source.chain), try TestChain(blocks: 2).chain)
         try archive.store.write(TestChain.batch(adding: source.headers[3]), durable: false)
         try StateRetention(archive).set(.max)
@@ -30,7 +33,8 @@ struct ImportTests {
     }
 
     @Test func everyChangedByteIsRefusedAndChangesNothing() throws {
-        let (source, scratch) = (try TestChain(accounts: 6, slots: [9, 1], blocks: 1), try Scratch())
+        let source = try TestChain(accounts: 6, slots: [9, 1], blocks: 1)
+        let scratch = TemporaryDirectory()
         let (file, target) = (try scratch.export(source.chain, rangeBytes: 150), try source.follower())
         let before = try target.contents(ChainStore.columns)
         for index in file.indices {
@@ -42,7 +46,8 @@ struct ImportTests {
     }
 
     @Test func missingRepeatedAndReorderedRecordsAreRefused() throws {
-        let (source, scratch) = (try TestChain(), try Scratch())
+        let source = try TestChain()
+        let scratch = TemporaryDirectory()
         let (records, target) = (pieces(of: try scratch.export(source.chain)), try source.follower())
         let before = try target.contents(ChainStore.columns)
         func problem(_ change: (inout [[UInt8]]) -> Void) -> String {
@@ -65,7 +70,8 @@ struct ImportTests {
     }
 
     @Test func theHeaderMustBeCanonical() throws {
-        let (source, scratch) = (try TestChain(), try Scratch())
+        let source = try TestChain()
+        let scratch = TemporaryDirectory()
         let (file, target) = (try scratch.export(source.chain), try source.follower())
         let (foreign, fork) = (try TestChain(seed: 1), try TestChain(accounts: 61))
         #expect(refusal { try scratch.load(file, into: foreign.follower()) }.contains("the chain with genesis"))
@@ -78,7 +84,8 @@ struct ImportTests {
     }
 
     @Test func onlyANewerStateReplacesTheStoredOne() throws {
-        let (source, scratch) = (try TestChain(), try Scratch())
+        let source = try TestChain()
+        let scratch = TemporaryDirectory()
         let target = try source.follower()
         for (block, isNeeded) in [(2 as UInt64, true), (2, false), (1, false), (3, true)] {
             #expect(try (scratch.load(scratch.export(source.chain, block: block), into: target) != nil) == isNeeded)
@@ -87,7 +94,8 @@ struct ImportTests {
     }
 
     @Test func anUnfinishedSnapSyncIsDiscarded() throws {
-        let (source, scratch) = (try TestChain(), try Scratch())
+        let source = try TestChain()
+        let scratch = TemporaryDirectory()
         let target = try source.follower()
         _ = StateTask(work: .open(keepsState: false, isNew: false)).run(on: target)
         var batch = WriteBatch()
@@ -99,7 +107,8 @@ struct ImportTests {
     }
 
     @Test func anInterruptionOrAChangedFileLeavesTheOldState() throws {
-        let (source, scratch) = (try TestChain(), try Scratch())
+        let source = try TestChain()
+        let scratch = TemporaryDirectory()
         let (file, target) = (try scratch.export(source.chain), try source.follower())
         try scratch.load(try scratch.export(source.chain, block: 1), into: target)
         let before = try target.contents()
@@ -119,7 +128,8 @@ struct ImportTests {
 
     @Test(arguments: [false, true])
     func aKillAtAnyWriteLeavesACompleteState(repeatsImport: Bool) throws {
-        let (source, scratch) = (try TestChain(accounts: 30, slots: [40, 2]), try Scratch())
+        let source = try TestChain(accounts: 30, slots: [40, 2])
+        let scratch = TemporaryDirectory()
         let (old, file) = (try scratch.export(source.chain, block: 1), try scratch.export(source.chain))
         var adoptions = 0
         for writes in 0... {

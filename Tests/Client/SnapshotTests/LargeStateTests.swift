@@ -4,6 +4,7 @@ import KeyValue
 import Primitives
 import RocksStore
 import StarlingSnapshots
+import StarlingTestIO
 import Storage
 import Testing
 
@@ -13,7 +14,7 @@ import Testing
 struct LargeStateTests {
     /// The file has about 200 MB, and most of it is one contract's storage.
     @Test func memoryDoesNotGrowWithTheState() throws {
-        let scratch = try Scratch()
+        let scratch = TemporaryDirectory()
         let stores = try ["source", "target"].map {
             try RocksStore.open(
                 path: "\(scratch.path)/\($0)", columns: ChainStore.columns, options: RocksOptions(cacheBytes: 8 << 20))

@@ -4,6 +4,7 @@ import Foundation
 import KeyValue
 import Primitives
 import RLP
+import StarlingTestIO
 import Storage
 import Synchronization
 import Testing
@@ -107,15 +108,8 @@ extension ChainStore {
     }
 }
 
-/// A temporary directory for snapshot files.
-final class Scratch {
-    let path = FileManager.default.temporaryDirectory.appendingPathComponent("starling-\(UUID().uuidString)").path
-
-    init() throws { try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true) }
-    deinit { try? FileManager.default.removeItem(atPath: path) }
-
-    var files: [String] { (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? [] }
-
+/// Snapshot files.
+extension TemporaryDirectory {
     func export(
         _ chain: ChainStore, block: UInt64? = nil, rangeBytes: Int = 600,
         progress: StateSnapshot.Progress = { _, _, _ in true }

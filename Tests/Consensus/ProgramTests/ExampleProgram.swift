@@ -1,4 +1,5 @@
 import Foundation
+import StarlingTestIO
 import TestVectors
 import Testing
 
@@ -11,7 +12,8 @@ final class ExampleProgram: Sendable {
     }
 
     let path: String
-    private let process = Process()
+    private let process: TestProcess
+    private let directory = TemporaryDirectory()
 
     /// A file of the examples.
     convenience init(_ file: String) throws {
@@ -30,24 +32,11 @@ final class ExampleProgram: Sendable {
     }
 
     private init(_ command: [String], at path: String? = nil) throws {
-        self.path = path ?? "/tmp/starling-\(UUID().uuidString.prefix(8)).sock"
-        let output = Pipe()
-        process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-        process.arguments = command + [self.path]
-        process.standardOutput = output
-        try process.run()
+        self.path = path ?? directory.path("plugin.sock")
+        process = try TestProcess(command + [self.path], output: .standardOnly)
         // It says so once it listens.
-        try #require(!output.fileHandleForReading.availableData.isEmpty)
+        try #require(!process.nextOutput().isEmpty)
     }
 
-    func end() {
-        guard process.isRunning else { return }
-        kill(process.processIdentifier, SIGKILL)
-        process.waitUntilExit()
-    }
-
-    deinit {
-        if process.isRunning { kill(process.processIdentifier, SIGKILL) }
-        unlink(path)
-    }
+    func end() { process.end() }
 }

@@ -1,23 +1,14 @@
 import Files
 import Foundation
+import StarlingTestIO
 import Testing
 
 @Suite("Small files are there whole or not at all")
 struct AtomicFileTests {
-    private final class Folder {
-        let path = NSTemporaryDirectory() + "starling-files-\(UUID())"
-
-        init() throws { try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true) }
-
-        deinit { try? FileManager.default.removeItem(atPath: path) }
-
-        var names: [String] { (try? FileManager.default.contentsOfDirectory(atPath: path).sorted()) ?? [] }
-    }
-
     private static func text(_ path: String) -> String? { try? String(contentsOfFile: path, encoding: .utf8) }
 
     @Test func isWrittenAndReplaced() throws {
-        let folder = try Folder()
+        let folder = TemporaryDirectory()
         let path = folder.path + "/key"
         try AtomicFile.write("one".utf8, to: path, mode: 0o600)
         let mode = try FileManager.default.attributesOfItem(atPath: path)[.posixPermissions] as? Int
@@ -27,7 +18,7 @@ struct AtomicFileTests {
     }
 
     @Test func theDiskIsWaitedForOrAnErrorSaysWhy() throws {
-        let folder = try Folder()
+        let folder = TemporaryDirectory()
         let path = folder.path + "/lines"
         try AtomicFile.write("one".utf8, to: path)
         try AtomicFile.sync(path)
@@ -38,7 +29,7 @@ struct AtomicFileTests {
     }
 
     @Test func keepsWhatIsThereWhereItIsTold() throws {
-        let folder = try Folder()
+        let folder = TemporaryDirectory()
         let path = folder.path + "/key"
         try AtomicFile.write("one".utf8, to: path, replacing: false)
         let error = FileError.exists(path: path)
@@ -50,7 +41,7 @@ struct AtomicFileTests {
     /// As a full disk does it: the file can't be written to its end. The old one is still there, and nothing is left over.
     @Test func aFailureLeavesEverythingAsItWas() async throws {
         await #expect(processExitsWith: .success) {
-            let folder = try Folder()
+            let folder = TemporaryDirectory()
             let path = folder.path + "/key"
             try AtomicFile.write("one".utf8, to: path)
             signal(SIGXFSZ, SIG_IGN)
@@ -75,7 +66,7 @@ struct AtomicFileTests {
         try AtomicFile.write("text".utf8, to: "/dev/null")
         var status = stat()
         #expect(stat("/dev/null", &status) == 0 && status.st_mode & S_IFMT == S_IFCHR)
-        let folder = try Folder()
+        let folder = TemporaryDirectory()
         try FileManager.default.createSymbolicLink(
             atPath: folder.path + "/link", withDestinationPath: folder.path + "/file")
         try AtomicFile.write("one".utf8, to: folder.path + "/file")

@@ -1,4 +1,5 @@
 import Foundation
+import StarlingTestIO
 import Testing
 
 @testable import Files
@@ -6,23 +7,15 @@ import Testing
 @Suite("Files that users bring")
 struct InputFileTests {
     private static func withFile(_ bytes: some Sequence<UInt8>, _ body: (String) throws -> Void) throws {
-        let path = NSTemporaryDirectory() + "starling-input-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: path) }
-        try Data(bytes).write(to: URL(fileURLWithPath: path))
-        try body(path)
+        let directory = TemporaryDirectory()
+        try body(directory.write("input", bytes))
     }
 
     /// Runs a program with a text as its input.
     private static func packed(_ text: String, by program: String) throws -> [UInt8] {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-        process.arguments = [program, "-c"]
-        let (input, output) = (Pipe(), Pipe())
-        (process.standardInput, process.standardOutput) = (input, output)
-        try process.run()
-        try input.fileHandleForWriting.write(contentsOf: Data(text.utf8))
-        try input.fileHandleForWriting.close()
-        return [UInt8](try output.fileHandleForReading.readToEnd() ?? Data())
+        let process = try TestProcess([program, "-c"], output: .standardOnly)
+        try process.write(text)
+        return try process.finish().output
     }
 
     private static let text = "# Knoten für alle\none two\n\nthree"
@@ -143,8 +136,8 @@ struct InputFileTests {
 @Suite("Large files get their name when they are complete")
 struct OutputFileTests {
     private static func withFolder(_ body: (String) throws -> Void) throws {
-        let path = NSTemporaryDirectory() + "starling-output-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: path) }
+        let directory = TemporaryDirectory()
+        let path = directory.path("output")
         try Folder.make(path + "/a/b")
         try body(path + "/a/b")
     }

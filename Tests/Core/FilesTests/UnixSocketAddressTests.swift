@@ -1,4 +1,5 @@
 import StarlingLibC
+import StarlingTestIO
 import Testing
 
 @Suite struct UnixSocketAddressTests {
@@ -10,14 +11,14 @@ import Testing
     }
 
     @Test func connectsToABoundSocket() throws {
-        let path = "/tmp/starling-address-test-\(UInt64.random(in: 0 ... .max))"
+        let directory = TemporaryDirectory()
+        let path = directory.path("socket")
         let address = try #require(UnixSocketAddress(path: path))
         let server = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0)
         let client = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue), 0)
         defer {
             close(server)
             close(client)
-            unlink(path)
         }
         #expect(!address.connectSocket(client))
         #expect(address.bindSocket(server))

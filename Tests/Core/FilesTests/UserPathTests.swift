@@ -1,5 +1,6 @@
 import Files
 import Foundation
+import StarlingTestIO
 import Testing
 
 struct UserPathTests {
@@ -10,9 +11,9 @@ struct UserPathTests {
     }
 
     @Test func theParentOfALinkIsThatOfItsTarget() throws {
-        let root = UserPath(NSTemporaryDirectory()).resolvingLinks + "/starling-path-\(UUID())"
+        let directory = TemporaryDirectory()
+        let root = directory.path
         try Folder.make(root + "/a/b")
-        defer { try? FileManager.default.removeItem(atPath: root) }
         try FileManager.default.createSymbolicLink(atPath: root + "/link", withDestinationPath: "a/b")
         #expect(UserPath(root + "/link/../new").absolute == root + "/a/new")
         #expect(UserPath(root + "/link").name == "link" && UserPath(root + "/link").resolvingLinks == root + "/a/b")

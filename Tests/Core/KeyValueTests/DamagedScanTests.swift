@@ -2,6 +2,7 @@ import Foundation
 import KeyValue
 import RocksStore
 import SansIO
+import StarlingTestIO
 import Testing
 
 @Suite("Scans of a table with a damaged file")
@@ -25,7 +26,7 @@ struct DamagedScanTests {
     }
 
     @Test func aScanIsCompleteOrFails() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let path = folder.path + "/chain"
         let keys = try Self.write(to: path)
         let files = try FileManager.default.contentsOfDirectory(atPath: path).filter { $0.hasSuffix(".sst") }.sorted()

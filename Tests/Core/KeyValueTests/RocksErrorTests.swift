@@ -1,5 +1,6 @@
 import Foundation
 import KeyValue
+import StarlingTestIO
 import Testing
 
 @testable import RocksStore
@@ -43,7 +44,7 @@ struct RocksErrorTests {
     /// After a write that failed there is no other, however much room there is again; what was written is read, and the
     /// next one who opens the database has it.
     @Test func nothingIsWrittenAfterAFailure() async throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let path = folder.path
         await #expect(processExitsWith: .success) { [path = path as String] in
             try await RocksErrorTests.failAWrite(path)

@@ -1,16 +1,16 @@
 import Foundation
 import KeyValue
+import StarlingTestIO
 import Testing
 
 @testable import RocksStore
 
 /// A file system of its own, which is soon full.
 final class SmallFileSystem: Sendable {
-    let folder: TemporaryFolder
+    let folder = TemporaryDirectory()
 
     /// - Throws: if this user may not mount file systems.
     init() throws {
-        folder = try TemporaryFolder()
         guard mount("tmpfs", folder.path, "tmpfs", 0, "size=24m") == 0 else {
             throw POSIXError(POSIXErrorCode(rawValue: errno) ?? .EPERM)
         }
@@ -116,7 +116,7 @@ struct RocksFaultTests {
 
     @Test("a log that ends anywhere has whole batches, and none without those before it")
     func tornLog() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path + "/whole")
         for number in 0..<6 as Range<UInt32> {
             var batch = WriteBatch()
@@ -157,7 +157,7 @@ struct RocksFaultTests {
     /// A read must not give another value than the one that was written, and no text may be missing.
     @Test("lost and damaged files are named, and nothing false is read", arguments: Damage.allCases)
     func damagedFiles(damage: Damage) throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let path = folder.path + "/chain"
         let value = Self.value(10_000)
         let first = try RocksStore.open(path: folder.path + "/first")
@@ -209,7 +209,7 @@ struct RocksFaultTests {
     }
 
     @Test func aFolderOfAnotherUserIsNamed() async throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let path = folder.path + "/chain"
         try RocksStore.open(path: path).close()
         try FileManager.default.setAttributes([.posixPermissions: 0o555], ofItemAtPath: path)
@@ -237,7 +237,7 @@ struct RocksFaultTests {
     }
 
     @Test(arguments: [false, true]) func afterARebootOnlyDurableBatchesMustBeIntact(isDurable: Bool) throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let path = folder.path + "/copy"
         let store = try RocksStore.open(path: folder.path + "/chain")
         defer { store.close() }

@@ -1,5 +1,6 @@
 import Foundation
 import KeyValue
+import StarlingTestIO
 import Testing
 
 @testable import RocksStore
@@ -7,8 +8,8 @@ import Testing
 @Suite("A database that is changed as a whole, or only read")
 struct RocksReplacingTests {
     /// A database with a text and a hash.
-    private static func make() throws -> (folder: TemporaryFolder, path: String) {
-        let folder = try TemporaryFolder()
+    private static func make() throws -> (folder: TemporaryDirectory, path: String) {
+        let folder = TemporaryDirectory()
         let path = folder.path + "/chain"
         let store = try RocksStore.open(path: path, columns: [.texts, .hashes])
         defer { store.close() }
@@ -17,7 +18,7 @@ struct RocksReplacingTests {
         return (folder, path)
     }
 
-    private static func names(_ folder: TemporaryFolder) throws -> [String] {
+    private static func names(_ folder: TemporaryDirectory) throws -> [String] {
         try FileManager.default.contentsOfDirectory(atPath: folder.path).sorted()
     }
 

@@ -2,12 +2,13 @@ import CRocksDB
 import Foundation
 import KeyValue
 import RocksStore
+import StarlingTestIO
 import Testing
 
 /// What only a store on disk does.
 struct RocksStoreTests {
     @Test func reopens() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         for round in 0..<3 as Range<UInt8> {
             let store = try RocksStore.open(path: folder.path)
             #expect(try store.keys().count == Int(round))
@@ -16,7 +17,7 @@ struct RocksStoreTests {
     }
 
     @Test func aTableWithInsertionHintsBehavesLikeOneInMemory() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let model = MemoryStore()
         var seed: UInt64 = 1
         func number(below limit: UInt64) -> UInt8 {
@@ -47,7 +48,7 @@ struct RocksStoreTests {
 
     /// As on a read-only file system: everything that was written can be read, also what is only in the log, and no file changes.
     @Test func isReadWhereNothingCanBeWritten() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let files = { try FileManager.default.subpathsOfDirectory(atPath: folder.path).sorted() }
         #expect(!RocksStore.isPresent(at: folder.path) && !RocksStore.isPresent(at: folder.path + "/none"))
         try RocksStore.open(path: folder.path).put([([1], [2])])
@@ -60,7 +61,7 @@ struct RocksStoreTests {
     }
 
     @Test func aLargeLogIsNotReplayedAfterAClose() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path)
         try store.put((0..<8).map { ([$0], [UInt8](repeating: $0, count: 1 << 20)) }, in: .hashes)
         store.close()
@@ -70,7 +71,7 @@ struct RocksStoreTests {
     }
 
     @Test func prefetchesInParallelOnceTheDataExceedsTheCache() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path, options: RocksOptions(cacheBytes: 1 << 20))
         #expect(!store.exceedsCache([.hashes]))
         try store.put([([1], [UInt8](repeating: 1, count: 2 << 20))], in: .hashes)
@@ -87,7 +88,7 @@ struct RocksStoreTests {
     }
 
     @Test func isLockedWhileOpen() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path)
         let error = StorageError.locked(path: folder.path)
         #expect(throws: error) { try RocksStore.open(path: folder.path) }
@@ -96,7 +97,7 @@ struct RocksStoreTests {
     }
 
     @Test func isLockedForOtherProcesses() async throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path)
         let path = folder.path
         await #expect(processExitsWith: .exitCode(77)) { [path = path as String] in
@@ -111,7 +112,7 @@ struct RocksStoreTests {
 
     /// A process killed while it writes leaves whole batches, and none without those before it.
     @Test func survivesBeingKilled() async throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let path = folder.path
         await #expect(processExitsWith: .signal(SIGKILL)) { [path = path as String] in
             let store = try RocksStore.open(path: path)
@@ -133,7 +134,7 @@ struct RocksStoreTests {
     }
 
     @Test func checkpointsAreCopies() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path + "/live")
         try store.put([([1], [1])])
         try store.checkpoint(path: folder.path + "/copy")
@@ -145,7 +146,7 @@ struct RocksStoreTests {
     }
 
     @Test func aSnapshotMayOutliveTheStore() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path)
         try store.put([([1], [1])])
         let snapshot = try store.snapshot()
@@ -158,7 +159,7 @@ struct RocksStoreTests {
     }
 
     @Test func loadedFilesAreThereAfterOpening() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         do {
             let store = try RocksStore.open(path: folder.path)
             let (loader, other) = (try store.loader(for: .hashes), try store.loader(for: .hashes))
@@ -181,7 +182,7 @@ struct RocksStoreTests {
     }
 
     @Test func compactionFreesSpace() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path)
         let value = [UInt8](repeating: 1, count: 1000)
         for round in 0..<10 as Range<UInt8> {
@@ -193,7 +194,7 @@ struct RocksStoreTests {
     }
 
     @Test func compactionLeavesNothingOfAnEmptiedTable() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path)
         var batch = WriteBatch()
         batch.delete(.hashes, from: [], to: nil)
@@ -203,7 +204,7 @@ struct RocksStoreTests {
     }
 
     @Test func aTableThatTheDatabaseLacksIsMade() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         try RocksStore.open(path: folder.path, columns: [.texts]).put([([1], [1])])
         let store = try RocksStore.open(path: folder.path, columns: [.hashes, .texts])
         #expect(try store.keys(.texts) == [[1]])
@@ -213,7 +214,7 @@ struct RocksStoreTests {
     }
 
     @Test func aTableOfANewerProgramIsNamed() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         _ = try RocksStore.open(path: folder.path)
         try Self.addTable("moon_rocks", to: folder.path)
         let error = StorageError.unknownColumn("moon_rocks")
@@ -238,7 +239,7 @@ struct RocksStoreTests {
     }
 
     @Test func aFolderThatCannotBeMade() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         try Data([1]).write(to: URL(fileURLWithPath: folder.path + "/file"))
         #expect(throws: StorageError.self) { try RocksStore.open(path: folder.path + "/file/database") }
         #expect(throws: StorageError.self) { try RocksStore.open(path: "") }
@@ -246,7 +247,7 @@ struct RocksStoreTests {
 
     /// Whoever still has the store gets an error, and no handle that was freed.
     @Test func isClosedOnce() async throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path)
         try store.put([([1], [1])])
         // In threads of their own: they call until they are refused.
@@ -280,7 +281,7 @@ struct RocksStoreTests {
     }
 
     @Test func manyThreadsAtOnce() async throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path, options: RocksOptions(cacheBytes: 1 << 20))
         try await withThrowingTaskGroup(of: Void.self) { group in
             for thread in 0..<4 as Range<UInt8> {

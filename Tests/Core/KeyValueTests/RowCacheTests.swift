@@ -1,6 +1,7 @@
 import Dispatch
 import KeyValue
 import SansIO
+import StarlingTestIO
 import Synchronization
 import Testing
 
@@ -84,7 +85,7 @@ struct RowCacheTests {
         "a store with a tiny cache and its snapshots read what a store in memory does",
         arguments: 1...3 as ClosedRange<UInt64>)
     func equalsModel(seed: UInt64) throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let (store, model) = (
             try RocksStore.open(path: folder.path, options: RocksOptions(cacheBytes: 1)), MemoryStore()
         )
@@ -115,7 +116,7 @@ struct RowCacheTests {
     }
 
     @Test func readersOnOtherThreadsSeeWholeBatchesInOrder() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path)
         let isDone = Atomic(false)
         let faults = Atomic(0)
@@ -146,7 +147,7 @@ struct RowCacheTests {
     }
 
     @Test func loadedFilesReplaceCachedRows() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path)
         try store.put([([1], [1])])
         #expect(try store.get([1], in: .texts) == store.cachedValue(of: [1], in: .texts))

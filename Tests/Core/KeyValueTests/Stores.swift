@@ -1,6 +1,7 @@
 import Foundation
 import KeyValue
 import RocksStore
+import StarlingTestIO
 import Testing
 
 extension Column {
@@ -20,19 +21,6 @@ extension RocksStore {
     }
 }
 
-/// A folder that exists as long as the value, for a database.
-final class TemporaryFolder: Sendable {
-    let path: String
-
-    init() throws {
-        let url = FileManager.default.temporaryDirectory.appendingPathComponent("starling-\(UUID().uuidString)")
-        try FileManager.default.createDirectory(at: url, withIntermediateDirectories: true)
-        path = url.path
-    }
-
-    deinit { try? FileManager.default.removeItem(atPath: path) }
-}
-
 /// The stores that behave alike.
 enum StoreKind: CaseIterable, CustomTestStringConvertible {
     case memory, rocks
@@ -43,7 +31,7 @@ enum StoreKind: CaseIterable, CustomTestStringConvertible {
         switch self {
         case .memory: return try body(MemoryStore())
         case .rocks:
-            let folder = try TemporaryFolder()
+            let folder = TemporaryDirectory()
             return try body(RocksStore.open(path: folder.path + "/a/b"))
         }
     }

@@ -1,5 +1,6 @@
 import CRocksDB
 import KeyValue
+import StarlingTestIO
 import Synchronization
 import Testing
 
@@ -16,7 +17,7 @@ struct WriteStallTests {
     }
 
     @Test func whileCompactionsAreBehindBackgroundWorkWaits() throws {
-        let folder = try TemporaryFolder()
+        let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path)
         try RocksStore.checked { error in
             RocksStore.withCStrings(["disable_auto_compactions"]) { names in

@@ -1,6 +1,7 @@
 import Files
 import Foundation
 import Primitives
+import StarlingTestIO
 import Testing
 
 @testable import StarlingArchives
@@ -9,9 +10,7 @@ import Testing
 @Suite("IPFS content identifiers and CAR files")
 struct CIDTests {
     private static let chunk = 262_144
-    private let scratch: Scratch
-
-    init() throws { scratch = try Scratch() }
+    private let scratch = TemporaryDirectory()
 
     /// A sparse file in which each chunk begins with its number, as in Tests/Interop/tests/ipfs.py.
     private func numbered(_ size: Int) throws -> String {

@@ -3,15 +3,14 @@ import EthCrypto
 import Foundation
 import Primitives
 import SansIO
+import StarlingTestIO
 import Testing
 
 @testable import StarlingArchives
 
 @Suite("Reed-Solomon shards")
 struct ErasureCodeTests {
-    private let scratch: Scratch
-
-    init() throws { scratch = try Scratch() }
+    private let scratch = TemporaryDirectory()
 
     private func content(_ count: Int, seed: UInt64 = 1) -> [UInt8] {
         var random = NodeRandom(seed: seed)

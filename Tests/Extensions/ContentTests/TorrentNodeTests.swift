@@ -1,11 +1,13 @@
 import Foundation
 import StarlingBitTorrent
 import StarlingRuntime
+import StarlingTestIO
 import Testing
 
 @Suite("The BitTorrent library on loopback", .timeLimit(.minutes(1)))
 struct TorrentNodeTests {
-    private let folder = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
+    private let temporary = TemporaryDirectory()
+    private var folder: URL { URL(filePath: temporary.path) }
     private let content = Data((0..<700_000).map { UInt8(truncatingIfNeeded: $0 &* 2_654_435_761 >> 11) })
 
     private static func settings(port: UInt16 = 0, bootstrap: [Endpoint] = []) -> TorrentSettings {
@@ -18,7 +20,6 @@ struct TorrentNodeTests {
     private func withNodes(_ body: (TorrentNode, TorrentNode, Metainfo) async throws -> Void) async throws {
         try FileManager.default.createDirectory(
             at: folder.appending(path: "set/sub"), withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(at: folder) }
         try content.write(to: folder.appending(path: "set/sub/file"))
         let first = try await TorrentNode.start(Self.settings())
         let second = try await TorrentNode.start(

@@ -7,6 +7,7 @@ import KeyValue
 import Primitives
 import SansIO
 import StarlingDHT
+import StarlingTestIO
 import Storage
 import Synchronization
 import TestChains
@@ -27,7 +28,8 @@ final class HistoryNode: Sendable {
     private static let now = Instant(unixSeconds: 2_000_000_000)
 
     let chain = ChainStore(MemoryStore())
-    let path = NSTemporaryDirectory() + "starling-history-\(UUID())"
+    private let directory = TemporaryDirectory()
+    var path: String { directory.path("data") }
     let peer: LocalSwarm.Peer
     let rules: CliqueRules
     let health = HistoryHealth()
@@ -44,8 +46,6 @@ final class HistoryNode: Sendable {
         #expect(
             importer().importHeaders(try Self.blocks.get().prefix(headers).map(\.header), now: Self.now).failure == nil)
     }
-
-    deinit { try? FileManager.default.removeItem(atPath: path) }
 
     static func makeBlocks(_ count: UInt64, value: UInt256) throws -> [Block] {
         let node = try HistoryNode(LocalSwarm())

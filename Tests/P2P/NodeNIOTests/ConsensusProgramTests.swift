@@ -7,6 +7,7 @@ import KeyValue
 import NIOCore
 import NodeNIO
 import Primitives
+import StarlingTestIO
 import Storage
 import Synchronization
 import Testing
@@ -83,7 +84,8 @@ struct ConsensusProgramTests {
 
     @Test("the node reconnects, and reports why each connection ended")
     func reconnects() async throws {
-        let path = ScriptedProgram.newPath
+        let directory = TemporaryDirectory()
+        let path = directory.path("plugin.sock")
         let service = try service()
         try await service.start()
         let deciding = try #require(try await ConsensusProgram(path: path, deciding: service))

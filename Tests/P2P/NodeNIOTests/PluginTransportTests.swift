@@ -1,6 +1,7 @@
 import Chain
 import EthService
 import NIOCore
+import StarlingTestIO
 import Synchronization
 import Testing
 
@@ -47,7 +48,9 @@ struct PluginTransportTests {
     }
 
     @Test func missingPlugin() {
-        let (path, long) = (ScriptedProgram.newPath, "/tmp/" + String(repeating: "x", count: 200))
+        let directory = TemporaryDirectory()
+        let path = directory.path("plugin.sock")
+        let long = "/tmp/" + String(repeating: "x", count: 200)
         #expect(throws: BlobVerifierError("no plugin is listening at \(path): No such file or directory")) {
             try SocketBlobVerifier(path: path).probe()
         }

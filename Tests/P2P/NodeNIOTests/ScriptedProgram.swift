@@ -1,6 +1,7 @@
 import Foundation
 import NIOCore
 import NIOPosix
+import StarlingTestIO
 
 /// A program that listens on a Unix socket, and answers each frame (docs/specs/plugin-frames.md) as a test wants.
 final class ScriptedProgram: Sendable {
@@ -8,9 +9,8 @@ final class ScriptedProgram: Sendable {
     typealias Script = @Sendable (_ type: UInt8, _ content: [UInt8]) -> [ByteBuffer]?
 
     let path: String
+    private let directory = TemporaryDirectory()
     private let channel: any Channel
-
-    static var newPath: String { "/tmp/starling-\(UUID().uuidString.prefix(8)).sock" }
 
     private final class Answering: ChannelInboundHandler, @unchecked Sendable {
         typealias InboundIn = ByteBuffer
@@ -36,11 +36,11 @@ final class ScriptedProgram: Sendable {
         }
     }
 
-    init(_ path: String = newPath, _ script: @escaping Script) async throws {
-        self.path = path
+    init(_ path: String? = nil, _ script: @escaping Script) async throws {
+        self.path = path ?? directory.path("plugin.sock")
         channel = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
             .childChannelInitializer { $0.pipeline.addHandler(Answering(script)) }
-            .bind(unixDomainSocketPath: path, cleanupExistingSocketFile: true).get()
+            .bind(unixDomainSocketPath: self.path, cleanupExistingSocketFile: true).get()
     }
 
     /// Stops to listen. A connection ends when the script says so.

@@ -5,6 +5,7 @@ import NodeCore
 import Primitives
 import RLP
 import Sidecar
+import StarlingTestIO
 import TestVectors
 import Testing
 
@@ -53,23 +54,11 @@ struct SidecarTests {
     static let example = TestVectors.repository
         .appendingPathComponent("Examples/python-capability/chat.py").path
 
-    private func path() -> String {
-        FileManager.default.temporaryDirectory.appendingPathComponent("starling-\(UUID().uuidString.prefix(8))").path
-    }
+    private let directory = TemporaryDirectory()
+    private var path: String { directory.path("chat.sock") }
 
-    /// Starts the example, and tells how it ends.
-    private func run(_ path: String) throws -> (Process, AsyncStream<Int32>) {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: try #require(Self.python))
-        process.arguments = [Self.example, path]
-        process.standardOutput = FileHandle.nullDevice
-        let (ends, continuation) = AsyncStream.makeStream(of: Int32.self)
-        process.terminationHandler = { process in
-            if process.terminationReason == .exit { continuation.yield(process.terminationStatus) }
-            continuation.finish()
-        }
-        try process.run()
-        return (process, ends)
+    private func startExample() throws -> TestProcess {
+        try TestProcess([try #require(Self.python), Self.example, path], output: .standardOnly)
     }
 
     /// Whether the program has attached, by the next event that says so or the opposite.
@@ -85,13 +74,12 @@ struct SidecarTests {
     func aPythonProgramTalksToASwiftCapabilityOnAnotherNode() async throws {
         let first = try TestNode.service(0)
         let second = try TestNode.service(1)
-        let path = path()
         try await first.register(SidecarReservation(name: Chat.name, messageCount: 1, path: path))
         try await second.register(Chat())
         let (programs, lines) = (first.events(), second.events())
         try await first.start()
         try await second.start()
-        let (process, _) = try run(path)
+        let process = try startExample()
         #expect(try await isAttached(programs))
         try await second.addPeer(TestNode.contact(first))
         #expect(try await heard(lines) == "hello from Python")
@@ -99,7 +87,7 @@ struct SidecarTests {
         #expect(try await heard(lines) == "re: how are you?")
 
         // The program is killed; the peers stay, and hear nothing until it is back.
-        kill(process.processIdentifier, SIGKILL)
+        process.signal(SIGKILL)
         #expect(try await !isAttached(programs))
         #expect(try await first.snapshot.peers.count == 1)
         try await second.send("anybody there?", to: Chat.self)
@@ -108,7 +96,7 @@ struct SidecarTests {
         {
             await Task.yield()
         }
-        let (_, ends) = try run(path)
+        let restarted = try startExample()
         #expect(try await heard(lines) == "hello from Python")
         try await second.send("good to see you", to: Chat.self)
         #expect(try await heard(lines) == "re: good to see you")
@@ -117,14 +105,13 @@ struct SidecarTests {
         #expect(sent?.messagesSent == 4 && sent?.messagesReceived == 3 && sent?.malformed == 0)
         await first.stop()
         // It has seen the end of the stream.
-        #expect(await ends.first { _ in true } == 0)
+        #expect(try await restarted.exitStatus() == 0)
         #expect(!FileManager.default.fileExists(atPath: path))
         await second.stop()
     }
 
     @Test func oneProgramAtATimeAndAMistakeIsNamed() async throws {
         let service = try TestNode.service(0)
-        let path = path()
         try await service.register(SidecarReservation(name: Chat.name, messageCount: 1, path: path))
         let programs = service.events()
         try await service.start()
@@ -153,7 +140,6 @@ struct SidecarTests {
     @Test func whatAProgramSendsIsCheckedByTheOtherNode() async throws {
         let first = try TestNode.service(0)
         let second = try TestNode.service(1)
-        let path = path()
         try await first.register(SidecarReservation(name: Chat.name, messageCount: 1, path: path))
         try await second.register(Chat())
         let events = second.events()
@@ -175,7 +161,6 @@ struct SidecarTests {
     }
 
     @Test func aPathInUseIsNamedAndOneLeftBehindIsTaken() async throws {
-        let path = path()
         let reservation = SidecarReservation(name: Chat.name, messageCount: 1, path: path)
         let first = try TestNode.service(0)
         try await first.register(reservation)

@@ -10,12 +10,14 @@ import NodeCore
 import NodeNIO
 import NodeRecord
 import Primitives
+import StarlingTestIO
 import Storage
 import Testing
 
 @Suite("A library program's validator keeps its signed height", .timeLimit(.minutes(1)))
 struct SignedHeightTests {
-    private let directory = FileManager.default.temporaryDirectory.appending(path: "height-\(UUID())").path
+    private let temporary = TemporaryDirectory()
+    private var directory: String { temporary.path("data") }
     private let key = DevAccounts.signerKey(0)
 
     private func configuration(validates: Bool) throws -> ChainNodeConfiguration {
@@ -65,7 +67,6 @@ struct SignedHeightTests {
     }
 
     @Test func aFounderWithALostDatabaseWaitsUnlessItIsOverridden() async throws {
-        defer { try? FileManager.default.removeItem(atPath: directory) }
         let name = try await signBlocks()
         var services: [NodeService] = []
         for resumeAfter in [nil, UInt64(0)] {

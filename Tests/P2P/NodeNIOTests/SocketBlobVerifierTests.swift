@@ -2,6 +2,7 @@ import Chain
 import EthService
 import Foundation
 import Primitives
+import StarlingTestIO
 import TestVectors
 import Testing
 
@@ -14,19 +15,15 @@ import Testing
     .enabled(if: Python.hasLibrary, "no Python with ckzg and eth-account (TEST_STARLING_PYTHON)"))
 struct SocketBlobVerifierTests {
     @Test func realBlobs() throws {
-        let path = "/tmp/starling-kzg-\(UUID().uuidString.prefix(8))"
+        let directory = TemporaryDirectory()
+        let path = directory.path("plugin.sock")
         let verifier = SocketBlobVerifier(path: path)
         #expect(throws: BlobVerifierError.self) { try verifier.probe() }
         let script = TestVectors.repository
             .appendingPathComponent("Examples/blob-verifier/verifier.py").path
-        let output = Pipe()
-        let program = try Python.start([script, path], output: output)
-        defer {
-            Python.end(program)
-            unlink(path)
-        }
+        let program = try TestProcess([Python.path, script, path], output: .standardOnly)
         // It says so once it listens.
-        try #require(!output.fileHandleForReading.availableData.isEmpty)
+        try #require(!program.nextOutput().isEmpty)
         // A blob with one proof, and one with a proof for each cell.
         for (file, version) in [("4844rlp-3", UInt8(0)), ("7594rlp-1", 1)] {
             let bytes = try TestVectors.hex("05-mainnet-samples/alloy-blob/\(file).hex.gz")
@@ -43,7 +40,7 @@ struct SocketBlobVerifierTests {
             let isBlobFirst = try verifier.cells(of: sidecar.blobs[0]).starts(with: sidecar.blobs[0])
             #expect(isBlobFirst, "the first half of the cells is the blob itself")
         }
-        Python.end(program)
+        program.end()
         #expect(throws: BlobVerifierError.self) {
             try verifier.probe(); _ = try verifier.cells(of: [0][...])
         }
@@ -57,28 +54,7 @@ struct SocketBlobVerifierTests {
 }
 
 private enum Python {
-    private static let path = ProcessInfo.processInfo.environment["TEST_STARLING_PYTHON"] ?? "python3"
+    static let path = ProcessInfo.processInfo.environment["TEST_STARLING_PYTHON"] ?? "python3"
 
-    static let hasLibrary: Bool = {
-        guard let process = try? start(["-c", "import ckzg, eth_account"]) else { return false }
-        process.waitUntilExit()
-        return process.terminationStatus == 0
-    }()
-
-    static func start(_ arguments: [String], output: Pipe? = nil) throws -> Process {
-        let process = Process()
-        process.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-        process.arguments = [path] + arguments
-        process.standardOutput = output ?? FileHandle.nullDevice
-        process.standardError = FileHandle.nullDevice
-        try process.run()
-        return process
-    }
-
-    /// Children of a test inherit the signal mask of its thread, which may block SIGTERM: `terminate` would do nothing.
-    static func end(_ process: Process) {
-        guard process.isRunning else { return }
-        kill(process.processIdentifier, SIGKILL)
-        process.waitUntilExit()
-    }
+    static let hasLibrary = (try? TestProcess.run([path, "-c", "import ckzg, eth_account"]))?.status == 0
 }

@@ -6,6 +6,7 @@ import KeyValue
 import NIOCore
 import Primitives
 import RLP
+import StarlingTestIO
 import Storage
 import Synchronization
 import Testing
@@ -158,7 +159,8 @@ struct SocketExecutorTests {
 
     @Test("a program that has ended is an error; once it is back, it is used again")
     func ends() async throws {
-        let path = ScriptedProgram.newPath
+        let directory = TemporaryDirectory()
+        let path = directory.path("plugin.sock")
         let executor = SocketExecutor(path: path)
         #expect(throws: ExecutionError.self) { try executor.probe() }
         let isClosing = Mutex(false)

@@ -5,6 +5,7 @@ import NIOCore
 import NIOPosix
 import NodeCore
 import StarlingRuntime
+import StarlingTestIO
 import Synchronization
 import Testing
 
@@ -44,8 +45,8 @@ struct StartupTests {
     }
 
     @Test func aUnixSocketIsPrivateBeforeItListens() async throws {
-        let path = "/tmp/starling-\(UUID()).sock"
-        defer { unlink(path) }
+        let temporary = TemporaryDirectory()
+        let path = temporary.path("socket")
         let descriptor = try PrivateSocket.bound(to: path)
         defer { close(descriptor) }
         var status = stat()

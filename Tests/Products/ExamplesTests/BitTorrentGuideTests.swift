@@ -1,14 +1,13 @@
 import Foundation
 import StarlingBitTorrent
+import StarlingTestIO
 import Testing
 
 @Suite("The code in docs/guides/bittorrent.md", .timeLimit(.minutes(1)))
 struct BitTorrentGuideTests {
     @Test func downloadsAndStores() async throws {
-        let root = FileManager.default.temporaryDirectory.appending(path: UUID().uuidString)
-        try FileManager.default.createDirectory(at: root, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(at: root) }
-        try Data("content".utf8).write(to: root.appending(path: "file"))
+        let root = TemporaryDirectory()
+        try root.write("file", "content".utf8)
         let torrent = try Metainfo(contentsOf: root.path + "/file")
         let other = try await TorrentNode.start()
         try await other.seed(torrent, from: root.path)
@@ -22,6 +21,6 @@ struct BitTorrentGuideTests {
 
         #expect(try await other.get(key) == Array("Hello World!".utf8))
         await other.stop()
-        #expect(try Data(contentsOf: root.appending(path: "out/file")) == Data("content".utf8))
+        #expect(try root.read("out/file") == Array("content".utf8))
     }
 }

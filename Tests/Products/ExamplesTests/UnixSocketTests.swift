@@ -1,5 +1,6 @@
 import Foundation
 import StarlingP2P
+import StarlingTestIO
 import Testing
 
 @testable import starling_unix_socket
@@ -10,8 +11,8 @@ struct UnixSocketTests {
 
     @Test(arguments: [("a", "unix"), ("b", "tcp")])
     func nodesPreferTheSocketAndFallBackToTCP(clientDirectory: String, expected: String) async throws {
-        let root = "/tmp/starling-\(UUID().uuidString.prefix(8))"
-        defer { try? FileManager.default.removeItem(atPath: root) }
+        let temporary = TemporaryDirectory()
+        let root = temporary.path
         for name in ["a", "b"] {
             try FileManager.default.createDirectory(atPath: "\(root)/\(name)", withIntermediateDirectories: true)
         }

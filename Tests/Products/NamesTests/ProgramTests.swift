@@ -1,19 +1,19 @@
 import Foundation
 import Starling
+import StarlingTestIO
 import Testing
 
 @Suite("Examples/application-program, and the commands", .serialized, .timeLimit(.minutes(3)))
 final class ProgramTests {
     private let alice = DevAccounts.address(0)
     private let bob = DevAccounts.address(1)
-    private let socket = Child.temporaryPath()
-    private let folder = Child.temporaryPath()
-
-    deinit { for path in [socket, folder] { try? FileManager.default.removeItem(atPath: path) } }
+    private let directory = TemporaryDirectory()
+    private var socket: String { directory.path("names.sock") }
+    private var folder: String { directory.path("data") }
 
     @Test("nodes with the registry in Python and in Swift have one chain")
     func bothLanguages() throws {
-        let program = try Child.python(at: socket)
+        let program = try TestProcess.python(at: socket)
         defer { program.end() }
         let python = SocketApplication(name: "names", path: socket)
         let registry = try Registry(validators: 2)
@@ -38,7 +38,7 @@ final class ProgramTests {
 
     @Test("while the program is away or hangs, blocks have the other transactions", arguments: [SIGKILL, SIGSTOP])
     func away(signal: Int32) throws {
-        var program = try Child.python(at: socket)
+        var program = try TestProcess.python(at: socket)
         defer { program.end() }
         let registry = try Registry(validators: 1)
         let node = try registry.add(SocketApplication(name: "names", path: socket))
@@ -55,7 +55,7 @@ final class ProgramTests {
         #expect(try registry.receipts(at: node).count == 1)
         #expect(node.chain.status.pendingCount == 18)
         guard signal == SIGKILL else { return }
-        program = try Child.python(at: socket)
+        program = try TestProcess.python(at: socket)
         registry.settle()
         #expect(try registry.lookUp("n8", at: node) == "\(DevAccounts.address(8)) ")
     }
@@ -69,7 +69,7 @@ final class ProgramTests {
         try registry.send("register a hello", from: 0, at: 0)
         registry.simulation.run(for: .seconds(60))
         #expect(node.chain.status.head.number + 50 < registry.nodes[0].chain.status.head.number)
-        let program = try Child.python(at: socket)
+        let program = try TestProcess.python(at: socket)
         defer { program.end() }
         registry.settle()
         #expect(try registry.lookUp("a", at: node) == "\(alice) hello")
@@ -84,7 +84,7 @@ final class ProgramTests {
             ("000000028f21", "has failed: !"), ("00000009950000000000000000", "didn't respond in time"),
         ])
     func nonsense(frame: String, reason: String) throws {
-        let program = try Child.answering(frame, forever: reason == "didn't respond in time", at: socket)
+        let program = try TestProcess.answering(frame, forever: reason == "didn't respond in time", at: socket)
         defer { program.end() }
         let registry = try Registry(validators: 1)
         try registry.add(SocketApplication(name: "names", path: socket))
@@ -95,12 +95,12 @@ final class ProgramTests {
 
     @Test("JSON-RPC knows the application, and keeps the EVM for the rest")
     func methods() throws {
-        let chain = try Child.names(["dev", "--port", "0"])
+        let chain = try TestProcess([TestProcess.names, "dev", "--port", "0"])
         defer { chain.end() }
         let url = String(try #require(chain.nextOutput().firstMatch(of: /http:\/\/\S+/)).0)
         let address = try #require(Address(application: "names"))
         func call(_ method: String, _ parameters: String = "") throws -> String {
-            try Child.call(method, parameters, at: url)
+            try TestProcess.call(method, parameters, at: url)
         }
         func hex(_ text: String) -> String { "0x" + Hex.encode(Array(text.utf8)) }
         #expect(try call("starling_applications").contains(#"[{"name":"names","address":"\#(address)"}]"#))
@@ -126,14 +126,15 @@ final class ProgramTests {
 
     @Test("`app send` and `app query` on a development chain", arguments: [false, true])
     func commands(isOutside: Bool) throws {
-        let program = try Child.python(at: socket)
+        let program = try TestProcess.python(at: socket)
         defer { program.end() }
-        let chain = try Child.names(["dev", "--port", "0"] + (isOutside ? ["--application", "names@\(socket)"] : []))
+        let chain = try TestProcess(
+            [TestProcess.names, "dev", "--port", "0"] + (isOutside ? ["--application", "names@\(socket)"] : []))
         defer { chain.end() }
         let url = String(try #require(chain.nextOutput().firstMatch(of: /http:\/\/\S+/)).0)
         func app(_ line: String) throws -> String {
-            let result = try Child.names(["app"] + line.split(separator: " ").map(String.init) + ["--rpc", url])
-                .result()
+            let result = try TestProcess.run(
+                [TestProcess.names, "app"] + line.split(separator: " ").map(String.init) + ["--rpc", url])
             return "\(result.status) \(result.output)"
         }
         #expect(try app("send names register alice hello there").hasPrefix("0 in block 1, with "))
@@ -148,24 +149,25 @@ final class ProgramTests {
 
     @Test("a cluster gets the applications of its program and of its options")
     func cluster() throws {
-        let program = try Child.python(at: socket)
+        let program = try TestProcess.python(at: socket)
         defer { program.end() }
         let options = [
             "--nodes", "2", "--block-time", "1", "--until-block", "2", "--http.port", "0", "--datadir", folder,
         ]
-        let result = try Child.names(["cluster"] + options + ["--", "--application", "names@\(socket)"]).result()
+        let result = try TestProcess.run(
+            [TestProcess.names, "cluster"] + options + ["--", "--application", "names@\(socket)"])
         #expect(result.status == 0, "\(result.output.suffix(1000))")
         #expect(try GenesisFile.load(folder + "/genesis.json").applications == ["names"])
     }
 
     @Test("a node doesn't start without an application of its genesis, nor with one too many")
     func refusals() throws {
-        let program = try Child.python(at: socket)
+        let program = try TestProcess.python(at: socket)
         defer { program.end() }
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         let file = folder + "/genesis.json"
         let new = ["genesis", "new", "--validators", "\(alice)", "--application", "votes", "--output", file]
-        try #require(try Child.names(new).result().status == 0)
+        try #require(try TestProcess.run([TestProcess.names] + new).status == 0)
         let cases = [
             ([], "the genesis requires the application votes, which this binary doesn't include"),
             (["--application", "more@\(socket)"], "--application more: the genesis doesn't list this application"),
@@ -175,7 +177,7 @@ final class ProgramTests {
         ]
         let node = ["node", "--genesis", file, "--datadir", folder, "--addr", "127.0.0.1", "--port", "0", "--no-http"]
         for (options, reason) in cases {
-            let result = try Child.names(node + options).result()
+            let result = try TestProcess.run([TestProcess.names] + node + options)
             #expect(result.status != 0 && result.output.contains(reason), "\(result.output)")
         }
     }

@@ -1,5 +1,6 @@
 import Foundation
 import StarlingP2P
+import StarlingTestIO
 import Testing
 
 @Suite("P2PNode on sockets", .serialized, .timeLimit(.minutes(2)))
@@ -81,8 +82,8 @@ struct P2PNodeTests {
     }
 
     @Test func aKeyFileIsReadOrItsProblemIsNamed() throws {
-        let path = NSTemporaryDirectory() + "key-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: path) }
+        let temporary = TemporaryDirectory()
+        let path = temporary.path("key")
         func problem() -> String? {
             #expect(throws: StartError.self) { try PrivateKey(contentsOfFile: path) }?.description
         }
@@ -285,8 +286,8 @@ struct P2PNodeTests {
     }
 
     @Test func aDataDirectoryKeepsTheKeyAndThePeers() async throws {
-        let path = NSTemporaryDirectory() + "p2p-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: path) }
+        let temporary = TemporaryDirectory()
+        let path = temporary.path("data")
         let settings = P2PSettings(host: "127.0.0.1", dataDirectory: path) { $0.node.discoveryEnabled = false }
         try await P2PNode.run(.tested, settings: Self.local) { server in
             let key = try await P2PNode.run("tested", settings: settings) { node in

@@ -1,5 +1,6 @@
 import Files
 import Foundation
+import StarlingTestIO
 import Testing
 
 @testable import StarlingEthRPC
@@ -16,12 +17,10 @@ struct JournalFormatTests {
     }
 
     @Test func anUnreadableJournalIsNotReplaced() throws {
-        let directory = NSTemporaryDirectory() + "starling-journal-\(UUID())"
-        let path = directory + "/journal"
-        try Folder.make(directory)
-        defer { try? FileManager.default.removeItem(atPath: directory) }
+        let directory = TemporaryDirectory()
+        let path = directory.path("journal")
         try AtomicFile.write([1], to: path, mode: 0)
-        chmod(directory, 0o777)
+        chmod(directory.path, 0o777)
         try withoutPrivileges {
             var lines: [JournalFormat.Line] = []
             #expect(throws: FileError.self) { try JournalFormat.rewrite(path, start: [], lines: &lines) }

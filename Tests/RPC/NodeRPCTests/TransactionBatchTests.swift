@@ -5,6 +5,7 @@ import Logging
 import NodeNIO
 import NodeRPC
 import Primitives
+import StarlingTestIO
 import TestVectors
 import Testing
 
@@ -22,8 +23,8 @@ struct TransactionBatchTests {
     private func run(
         _ bodies: [String], _ options: RPCOptions = RPCOptions()
     ) async throws -> (responses: [JSONValue], journal: [UInt64]) {
-        let path = FileManager.default.temporaryDirectory.appendingPathComponent("starling-\(UUID().uuidString)").path
-        defer { try? FileManager.default.removeItem(atPath: path) }
+        let temporary = TemporaryDirectory()
+        let path = temporary.path("journal")
         let journal = TransactionJournal(path: path, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
         let service = try RunningNodeTests.service(0, isSealing: false)
         try await service.start()

@@ -8,6 +8,7 @@ import Networks
 import NodeCore
 import NodeNIO
 import Primitives
+import StarlingTestIO
 import Testing
 
 @testable import NodeRPC
@@ -16,9 +17,8 @@ import Testing
 
 @Suite("The journal of transactions that were handed in here")
 struct TransactionJournalTests {
-    private static func path() -> String {
-        FileManager.default.temporaryDirectory.appendingPathComponent("starling-\(UUID().uuidString)").path
-    }
+    private let directory = TemporaryDirectory()
+    private var path: String { directory.path("journal") }
 
     private static func journal(_ path: String, maxBytes: Int = 16 << 20) -> TransactionJournal {
         TransactionJournal(
@@ -30,8 +30,6 @@ struct TransactionJournalTests {
 
     @Test("what is written is read again in order, but for damaged lines, whatever follows them")
     func damage() async throws {
-        let path = Self.path()
-        defer { try? FileManager.default.removeItem(atPath: path) }
         let journal = Self.journal(path)
         #expect(await journal.transactions().isEmpty)
         await journal.append(Array(all[..<3]), pooled: none)
@@ -50,8 +48,6 @@ struct TransactionJournalTests {
 
     @Test("when the file is written anew, what the pool doesn't have is left out")
     func rotation() async throws {
-        let path = Self.path()
-        defer { try? FileManager.default.removeItem(atPath: path) }
         let journal = Self.journal(path)
         for transaction in all { await journal.append([transaction], pooled: none) }
         let kept = Set([all[1].hash, all[4].hash])
@@ -60,8 +56,6 @@ struct TransactionJournalTests {
     }
 
     @Test func appendsToThePathAfterTheOpenFileIsDeletedOrReplaced() throws {
-        let path = Self.path()
-        defer { try? FileManager.default.removeItem(atPath: path) }
         var file = AppendOnlyFile(path: path)
         var sizes = [try file.append([1]), try file.append([2])]
         try FileManager.default.removeItem(atPath: path)
@@ -74,8 +68,6 @@ struct TransactionJournalTests {
     }
 
     @Test func aLargeJournalLeavesSpaceToTheDatabase() async throws {
-        let path = Self.path()
-        defer { try? FileManager.default.removeItem(atPath: path) }
         let journal = TransactionJournal(
             path: path, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }, sync: { _ in },
             freeSpace: { _ in 31 << 20 }, pause: {})
@@ -95,8 +87,6 @@ struct TransactionJournalTests {
     }
 
     @Test func concurrentAppendsShareOneRewrite() async throws {
-        let path = Self.path()
-        defer { try? FileManager.default.removeItem(atPath: path) }
         let journal = Self.journal(path, maxBytes: 1_200_000)
         let many = (0..<3_000 as Range<UInt64>).map { PooledTransaction(EthMethodTests.transfer(nonce: $0)) }
         let line = 2 * many[0].size + 1
@@ -121,8 +111,6 @@ struct TransactionJournalTests {
 
     @Test("it never has more than its bound, and makes room by itself")
     func bound() async throws {
-        let path = Self.path()
-        defer { try? FileManager.default.removeItem(atPath: path) }
         let line = 2 * all[0].encoded.count + 1
         let journal = Self.journal(path, maxBytes: 3 * line + 20)
         // All are in the pool: the first ones stay.
@@ -135,8 +123,6 @@ struct TransactionJournalTests {
 
     @Test("of a batch it keeps what fits, and while the pool has all of a full file, it isn't written anew")
     func full() async throws {
-        let path = Self.path()
-        defer { try? FileManager.default.removeItem(atPath: path) }
         func identity() throws -> UInt64? {
             try FileManager.default.attributesOfItem(atPath: path)[.systemFileNumber] as? UInt64
         }
@@ -150,8 +136,6 @@ struct TransactionJournalTests {
 
     @Test("a replaced or dropped transaction isn't revived, unless it is sent again, and its status survives restarts")
     func outcomes() async throws {
-        let path = Self.path()
-        defer { try? FileManager.default.removeItem(atPath: path) }
         let statuses: [TransactionStatus] = [
             .dropped(reason: "a reason"), .replaced(by: all[4].hash), .replaced(by: nil),
         ]
@@ -185,8 +169,6 @@ struct TransactionJournalTests {
         "the disk is waited for at once, and then once a pause, for all that came in the meantime",
         .timeLimit(.minutes(1)))
     func sync() async throws {
-        let path = Self.path()
-        defer { try? FileManager.default.removeItem(atPath: path) }
         let (syncs, onSync) = AsyncStream.makeStream(of: Int.self)
         let (pauses, endPause) = AsyncStream.makeStream(of: Void.self)
         let journal = TransactionJournal(
@@ -210,8 +192,6 @@ struct TransactionJournalTests {
         "after a restart the pool has what wasn't mined, and the file keeps the rest until it is final",
         .timeLimit(.minutes(1)))
     func restart() async throws {
-        let path = Self.path()
-        defer { try? FileManager.default.removeItem(atPath: path) }
         var service = try RunningNodeTests.service(0, isSealing: false)
         try await service.start()
         let node = try await RunningNode(service, journal: Self.journal(path))

@@ -13,8 +13,7 @@ import Testing
 @Suite("Replaying BitTorrent and its DHT", .timeLimit(.minutes(1)))
 struct ContentReplayTests {
     @Test func aDownloadReplaysWithoutItsFiles() async throws {
-        let desk = try Desk()
-        defer { desk.remove() }
+        let desk = Desk()
         try Data((0..<600_000).map { UInt8(truncatingIfNeeded: $0 / 251) }).write(
             to: URL(filePath: desk.folder + "/file"))
         let torrent = try Metainfo(contentsOf: desk.folder + "/file")

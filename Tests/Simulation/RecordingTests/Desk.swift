@@ -8,19 +8,26 @@ import NodeCore
 import NodeNIO
 import NodeRecord
 import Primitives
+import StarlingTestIO
 import Testing
 
 @testable import Recording
 
 /// A folder with the record of one node on loopback.
 struct Desk: Codable {
-    var folder = FileManager.default.temporaryDirectory.path + "/starling-test-\(UUID())"
+    /// The process of an exit test gets only the path, so it doesn't remove the directory.
+    private enum CodingKeys: CodingKey { case folder }
+
+    private var directory: TemporaryDirectory?
+    let folder: String
 
     static let key = DevAccounts.nodeKey(0)
 
-    init() throws { try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true) }
-
-    func remove() { try? FileManager.default.removeItem(atPath: folder) }
+    init() {
+        let directory = TemporaryDirectory()
+        self.directory = directory
+        folder = directory.path
+    }
 
     var path: String { folder + "/record" }
 

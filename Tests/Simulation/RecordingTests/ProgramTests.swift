@@ -6,6 +6,7 @@ import EthNode
 import Foundation
 import NodeCore
 import Primitives
+import StarlingTestIO
 import Storage
 import TestChains
 import Testing
@@ -18,30 +19,20 @@ import Testing
 
 @Suite("Whole nodes in processes, on RocksDB", .timeLimit(.minutes(3)))
 final class ProgramTests: Sendable {
-    private let desk: Desk
-    private static let program =
-        URL(fileURLWithPath: CommandLine.arguments[0]).deletingLastPathComponent().path + "/starling"
+    private let desk = Desk()
 
-    init() throws { desk = try Desk() }
-
-    deinit { desk.remove() }
-
-    private func start(_ arguments: [String]) throws -> (process: Process, output: () throws -> String) {
-        let (process, path) = (Process(), "\(desk.folder)/\(UUID()).log")
-        try Data().write(to: URL(fileURLWithPath: path))
-        let output = FileHandle(forWritingAtPath: path)
-        (process.executableURL, process.arguments) = (URL(fileURLWithPath: Self.program), arguments)
-        (process.standardOutput, process.standardError) = (output, output)
-        try process.run()
+    private func start(_ arguments: [String]) throws -> (process: TestProcess, output: () throws -> String) {
+        let path = "\(desk.folder)/\(UUID()).log"
+        let process = try TestProcess([TestProcess.built("starling")] + arguments, output: .file(path))
         return (process, { try String(contentsOfFile: path, encoding: .utf8) })
     }
 
     private func expect(_ arguments: [String], _ status: Int32, _ words: String...) async throws {
         let (process, output) = try start(arguments)
-        while process.isRunning { try await Task.sleep(for: .milliseconds(20)) }
+        let actual = try await process.exitStatus()
         let text = try output()
         #expect(
-            process.terminationStatus == status && words.allSatisfy { text.contains($0) },
+            actual == status && words.allSatisfy { text.contains($0) },
             "\(arguments): \(text.suffix(1000))")
     }
 
@@ -52,7 +43,6 @@ final class ProgramTests: Sendable {
             "--datadir", desk.folder, "--addr", "127.0.0.1", "--port", "\(ports[0])", "--http.port", "\(ports[1])",
         ]
         let (node, log) = try start(["node", "--record", "record"] + place + options)
-        defer { if node.isRunning { kill(node.processIdentifier, SIGKILL) } }
         func line(with text: String) async throws -> Substring {
             while true {
                 let log = try log()
@@ -66,8 +56,8 @@ final class ProgramTests: Sendable {
         _ = try await client.call(
             "eth_sendRawTransaction", ["0x" + Hex.encode(PooledTransaction(Fixture.transfer(nonce)).encoded)])
         let head = try await line(with: "gas 21000")
-        kill(node.processIdentifier, signal)
-        while node.isRunning { try await Task.sleep(for: .milliseconds(20)) }
+        node.signal(signal)
+        _ = try await node.exitStatus()
         return String(head.drop { $0 != " " })
     }
 

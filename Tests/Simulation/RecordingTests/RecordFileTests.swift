@@ -5,11 +5,7 @@ import Testing
 
 @Suite("The file of a record, and those of earlier starts")
 final class RecordFileTests {
-    private let desk: Desk
-
-    init() throws { desk = try Desk() }
-
-    deinit { desk.remove() }
+    private let desk = Desk()
 
     private func write(_ bodies: [[UInt8]] = [], crashes: Bool = false) throws {
         var file = try RecordingFile(path: desk.path, maxBytes: 1 << 24)

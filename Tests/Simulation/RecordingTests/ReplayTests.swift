@@ -18,11 +18,7 @@ import Testing
 
 @Suite("A node on sockets, and its replay", .timeLimit(.minutes(2)))
 final class ReplayTests: Sendable {
-    private let desk: Desk
-
-    init() throws { desk = try Desk() }
-
-    deinit { desk.remove() }
+    private let desk = Desk()
 
     @Test func racingJobsGetWhatTheyGotFromAStoreThatIsGone() async throws {
         let store = MemoryStore()

@@ -12,7 +12,7 @@ private let componentTypes: [UInt64] = [0x03, 0x04, 0x0a]
 
 /// ere and era1 archives: any entries, and any blocks under valid checksums and a valid index.
 func fuzzEre(_ bytes: [UInt8]) throws(BrokenProperty) {
-    let directory = try FuzzDirectory()
+    let directory = FuzzDirectory()
     defer { withExtendedLifetime(directory) {} }
     let path = try directory.write(bytes.starts(with: versionEntry) ? bytes : archive(of: bytes), as: "archive")
     let claimed = BlockFile.blocks(ofArchive: path)

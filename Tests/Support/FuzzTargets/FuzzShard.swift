@@ -4,7 +4,7 @@ import StarlingArchives
 
 /// Shard files: any set of them restores the file that their headers name, or leaves no file.
 func fuzzShard(_ bytes: [UInt8]) throws(BrokenProperty) {
-    let directory = try FuzzDirectory()
+    let directory = FuzzDirectory()
     var input = FuzzInput(bytes)
     var paths: [String] = []
     while !input.isAtEnd, paths.count < 8 {
@@ -21,7 +21,7 @@ extension Seeds {
     @Sendable static func shard() -> [[UInt8]] {
         let cases: [(size: Int, indices: [Int])] = [(0, [0]), (40, [200]), (33, [0, 1]), (100, [1, 7, 254])]
         return cases.compactMap { size, indices in
-            guard let directory = try? FuzzDirectory() else { return nil }
+            let directory = FuzzDirectory()
             let paths = Dictionary(uniqueKeysWithValues: indices.map { ($0, directory.path("\($0)")) })
             try? ErasureCode(dataShards: indices.count, totalShards: 255)
                 .writeShards(of: directory.write(noise(size, 1), as: "file"), to: paths)

@@ -23,7 +23,7 @@ private let snapshotSource: ChainStore = {
 func fuzzSnapshot(_ bytes: [UInt8]) throws(BrokenProperty) {
     // Other first bytes could start a decompression program.
     guard bytes.first == UInt8(ascii: "s") else { return }
-    let directory = try FuzzDirectory()
+    let directory = FuzzDirectory()
     defer { withExtendedLifetime(directory) {} }
     guard let header = try? snapshotSource.header(number: 0) else { throw BrokenProperty("there is no genesis block") }
     let target = ChainStore(MemoryStore())
@@ -53,7 +53,7 @@ private func stateRows(_ chain: ChainStore) -> [[UInt8]] {
 extension Seeds {
     /// Small ranges need proofs.
     static let snapshots: [[UInt8]] = [300, 100_000].compactMap { rangeBytes in
-        guard let directory = try? FuzzDirectory() else { return nil }
+        let directory = FuzzDirectory()
         _ = try? StateSnapshot.export(
             from: snapshotSource, block: 0, to: directory.path("file"), rangeBytes: rangeBytes
         ) {

@@ -1,4 +1,5 @@
 public import Foundation
+import StarlingTestIO
 
 /// External test data: the known answers in `Tests/Support/KnownAnswers`, and an optional directory of larger test vectors.
 ///
@@ -100,15 +101,8 @@ public enum TestVectors {
     }
 
     private static func unpack(_ file: URL) throws -> [UInt8] {
-        let gzip = Process()
-        gzip.executableURL = URL(fileURLWithPath: "/usr/bin/env")
-        gzip.arguments = ["gzip", "-dc", file.path]
-        let output = Pipe()
-        gzip.standardOutput = output
-        try gzip.run()
-        let bytes = [UInt8](try output.fileHandleForReading.readToEnd() ?? Data())
-        gzip.waitUntilExit()
-        guard gzip.terminationStatus == 0 else { throw TestVectorsError.notUnpacked(file.lastPathComponent) }
+        let (status, bytes) = try TestProcess(["gzip", "-dc", file.path], output: .standardOnly).finish()
+        guard status == 0 else { throw TestVectorsError.notUnpacked(file.lastPathComponent) }
         return bytes
     }
 }

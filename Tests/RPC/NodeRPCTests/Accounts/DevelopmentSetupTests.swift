@@ -5,6 +5,7 @@ import Foundation
 import Networks
 import NodeRPC
 import Primitives
+import StarlingTestIO
 import TestChains
 import TestVectors
 import Testing
@@ -16,10 +17,8 @@ struct DevelopmentSetupTests {
     static let factory = "0x4e59b44847b379578588920ca78fbf26c0b4956c"
 
     private static func withDirectory(_ body: (String) throws -> Void) throws {
-        let path = NSTemporaryDirectory() + "/starling-dev-\(UUID())"
-        try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
-        defer { try? FileManager.default.removeItem(atPath: path) }
-        try body(path)
+        let directory = TemporaryDirectory()
+        try body(directory.path)
     }
 
     @Test("the published vectors of BIP-39 and BIP-32")

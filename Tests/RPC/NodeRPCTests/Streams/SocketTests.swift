@@ -1,5 +1,6 @@
 import Foundation
 import NodeRPC
+import StarlingTestIO
 import TestVectors
 import Testing
 
@@ -9,7 +10,8 @@ struct SocketTests {
     static func withSocket(
         _ options: RPCOptions = RPCOptions(), _ body: (_ path: String, _ server: RPCServer) async throws -> Void
     ) async throws {
-        let path = NSTemporaryDirectory() + "starling-\(UUID().uuidString.prefix(8)).ipc"
+        let directory = TemporaryDirectory()
+        let path = directory.path("node.ipc")
         let server = RPCServer(node: try TestNode(), port: 0, options: options)
         _ = try await server.start()
         do {
