@@ -107,6 +107,7 @@ def integration_scripts(kills: int) -> list[Part]:
         RELEASE.script("dns", PLAIN_PYTHON + " Tests/Interop/dns.py {starling}", WAITS),
         replace(interop("history mirror", run + "history_mirror.py {starling}"), needs=("build", "pip", "nginx")),
         replace(interop("shared RPC", run + "shared_rpc.py {starling}"), needs=("build", "pip", "nginx")),
+        interop("network check", run + "network_check.py {starling}", obstacle=no_routers),
         interop("damage", run + "damage.py {starling} 30 3"),
         interop("reach", run + "reach.py reach --only checks,hosts,library --starling {starling}", WAITS, no_routers),
         interop("transports", run + "transports.py transports --only ports,mixed,replay,guards --starling {starling}", WAITS, no_quic),
