@@ -374,7 +374,7 @@ let cli = layer(
             """
             StarlingLibC Primitives SansIO EthCrypto Files NodeRecord Discovery PeerBook StarlingAdmission Faults \
             NodeCore Chain Storage EVM Execution Applications Consensus EthNode StarlingAssets Networks NodeNIO \
-            EthService NodeRPC StarlingQUIC Links StarlingLab NIOCore NIOHTTP1 NIOPosix
+            EthService NodeRPC StarlingQUIC Links StarlingLab StarlingRuntime StarlingSockets NIOCore NIOHTTP1 NIOPosix
             """),
         module(
             "CommandSupport",

@@ -1,6 +1,7 @@
 #include "CCurl.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #if __has_include(<curl/curl.h>)
 #include <curl/curl.h>
@@ -12,13 +13,15 @@
 
 #define FUNCTIONS(X) \
     X(global_init) X(easy_init) X(easy_cleanup) X(easy_setopt) X(easy_getinfo) X(easy_strerror) X(multi_init) X(multi_cleanup) \
-    X(multi_add_handle) X(multi_remove_handle) X(multi_perform) X(multi_poll) X(multi_wakeup) X(multi_info_read)
+    X(multi_add_handle) X(multi_remove_handle) X(multi_perform) X(multi_poll) X(multi_wakeup) X(multi_info_read) X(slist_append) \
+    X(slist_free_all)
 
 #define DECLARE(name) __typeof__(curl_##name) *name;
 static struct { FUNCTIONS(DECLARE) } curl;
 
 struct starling_curl_transfer {
     CURL *handle;
+    struct curl_slist *headers;
     starling_curl_receiver receiver;
     void *context;
     char message[CURL_ERROR_SIZE];
@@ -30,7 +33,7 @@ const char *starling_curl_load(void) {
     for (size_t index = 0; !library && index < sizeof names / sizeof *names; index++) library = dlopen(names[index], RTLD_NOW);
 #define FIND(name) &&(*(void **)&curl.name = dlsym(library, "curl_" #name))
     bool is_loaded = library FUNCTIONS(FIND) && curl.global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK;
-    return is_loaded ? NULL : "HTTP downloads need libcurl 7.68 or newer; install the package libcurl4";
+    return is_loaded ? NULL : "HTTP downloads and https URLs need libcurl 7.68 or newer; install the package libcurl4";
 }
 
 void *starling_curl_session_new(void) { return curl.multi_init(); }
@@ -61,7 +64,8 @@ static bool configure(starling_curl_transfer *transfer, const char *url, const c
     (void)SET(QUICK_EXIT, 1L);
 #endif
     // The curl program reads these variables, but the library doesn't.
-    const char *file = getenv("SSL_CERT_FILE"), *directory = getenv("SSL_CERT_DIR");
+    const char *bundle = getenv("CURL_CA_BUNDLE"), *directory = getenv("SSL_CERT_DIR");
+    const char *file = bundle && *bundle ? bundle : getenv("SSL_CERT_FILE");
     if (file && *file && !SET(CAINFO, file)) return false;
     if (directory && *directory && !SET(CAPATH, directory)) return false;
     // The successors of these options need 7.85, and the library may be older than its header.
@@ -78,23 +82,38 @@ static bool configure(starling_curl_transfer *transfer, const char *url, const c
         && SET(WRITEFUNCTION, write_body) && SET(WRITEDATA, transfer) && SET(PRIVATE, transfer);
 }
 
+static bool make_post(starling_curl_transfer *transfer, const starling_curl_post *post) {
+    for (size_t at = 0; post->headers[at]; at += strlen(post->headers + at) + 1) {
+        struct curl_slist *headers = curl.slist_append(transfer->headers, post->headers + at);
+        if (!headers) return false;
+        transfer->headers = headers;
+    }
+    // The body of an error is a response too, and a redirect must not receive the request's secrets.
+    return SET(FAILONERROR, 0L) && SET(FOLLOWLOCATION, 0L) && SET(NOPROGRESS, 1L) && SET(LOW_SPEED_LIMIT, 0L)
+        && SET(TIMEOUT_MS, post->timeout_ms) && SET(HTTPHEADER, transfer->headers)
+        && SET(POSTFIELDSIZE_LARGE, (curl_off_t)post->length) && SET(COPYPOSTFIELDS, post->body);
+}
+
+static void free_transfer(starling_curl_transfer *transfer) {
+    curl.easy_cleanup(transfer->handle);
+    curl.slist_free_all(transfer->headers);
+    free(transfer);
+}
+
 starling_curl_transfer *starling_curl_start(
-    void *session, const char *url, const char *range, starling_curl_receiver receiver, void *context) {
+    void *session, const char *url, const char *range, const starling_curl_post *post, starling_curl_receiver receiver, void *context) {
     starling_curl_transfer *transfer = malloc(sizeof *transfer);
     if (!transfer) return NULL;
     *transfer = (starling_curl_transfer){.handle = curl.easy_init(), .receiver = receiver, .context = context};
-    if (transfer->handle && configure(transfer, url, range) && curl.multi_add_handle(session, transfer->handle) == CURLM_OK) {
-        return transfer;
-    }
-    curl.easy_cleanup(transfer->handle);
-    free(transfer);
+    bool is_ready = transfer->handle && configure(transfer, url, range) && (!post || make_post(transfer, post));
+    if (is_ready && curl.multi_add_handle(session, transfer->handle) == CURLM_OK) return transfer;
+    free_transfer(transfer);
     return NULL;
 }
 
 void starling_curl_end(void *session, starling_curl_transfer *transfer) {
     curl.multi_remove_handle(session, transfer->handle);
-    curl.easy_cleanup(transfer->handle);
-    free(transfer);
+    free_transfer(transfer);
 }
 
 void starling_curl_run(void *session) {
@@ -105,7 +124,7 @@ void starling_curl_run(void *session) {
 
 void starling_curl_wake(void *session) { curl.multi_wakeup(session); }
 
-void *starling_curl_next_finished(void *session, long *status, const char **problem) {
+void *starling_curl_next_finished(void *session, long *status, const char **problem, bool *is_untrusted) {
     int remaining;
     for (CURLMsg *message; (message = curl.multi_info_read(session, &remaining));) {
         if (message->msg != CURLMSG_DONE) continue;
@@ -115,6 +134,7 @@ void *starling_curl_next_finished(void *session, long *status, const char **prob
         starling_curl_transfer *transfer = (starling_curl_transfer *)context;
         CURLcode code = message->data.result;
         *problem = code == CURLE_OK ? NULL : *transfer->message ? transfer->message : curl.easy_strerror(code);
+        *is_untrusted = code == CURLE_PEER_FAILED_VERIFICATION;
         if (code == CURLE_ABORTED_BY_CALLBACK) *problem = "a redirect has a body of more than 256 KiB";
         return transfer->context;
     }
@@ -131,10 +151,12 @@ const char *starling_curl_load(void) {
 void *starling_curl_session_new(void) { abort(); }
 void starling_curl_session_free(void *session) { abort(); }
 starling_curl_transfer *starling_curl_start(
-    void *session, const char *url, const char *range, starling_curl_receiver receiver, void *context) { abort(); }
+    void *session, const char *url, const char *range, const starling_curl_post *post, starling_curl_receiver receiver, void *context) {
+    abort();
+}
 void starling_curl_end(void *session, starling_curl_transfer *transfer) { abort(); }
 void starling_curl_run(void *session) { abort(); }
 void starling_curl_wake(void *session) { abort(); }
-void *starling_curl_next_finished(void *session, long *status, const char **problem) { abort(); }
+void *starling_curl_next_finished(void *session, long *status, const char **problem, bool *is_untrusted) { abort(); }
 
 #endif

@@ -19,7 +19,11 @@ package struct FetchFailure: Error, Hashable, Sendable, CustomStringConvertible 
     package let status: Int?
     package let description: String
 
-    package init(status: Int? = nil, _ description: String) {
+    /// Whether only the user can remove the cause: a missing library, or an untrusted certificate.
+    package let needsSetup: Bool
+
+    package init(status: Int? = nil, _ description: String, needsSetup: Bool = false) {
+        self.needsSetup = needsSetup
         self.status = status
         self.description = description
     }

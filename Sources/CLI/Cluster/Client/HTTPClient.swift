@@ -2,6 +2,8 @@ import Foundation
 import NIOCore
 import NIOHTTP1
 import NIOPosix
+import StarlingRuntime
+import StarlingSockets
 import Synchronization
 
 /// An HTTP client for one URL, with keep-alive connections.
@@ -17,6 +19,8 @@ final class HTTPClient: Sendable {
 
     static let maxResponseBytes = 64 << 20
     private static let maxIdle = 16
+    /// Created by the first `https` request, which loads libcurl.
+    private static let fetcher: HTTPFetcher = .init()
 
     private let url: URL
     private let socket: String?
@@ -35,13 +39,23 @@ final class HTTPClient: Sendable {
     {
         try Task.checkCancellation()
         guard url.scheme == "http" || socket != nil else {
-            return try await Curl.post(body, to: url, headers: headers, timeout: timeout)
+            return try await postWithTLS(body, headers: headers, timeout: timeout)
         }
         return try await send(head(.POST, length: body.count, headers), body, timeout: timeout)
     }
 
     /// Returns the body of the response to a GET request, whatever its status is. Only for `http` URLs.
     func get() async throws -> [UInt8] { try await send(head(.GET, length: 0, [:]), [], timeout: .seconds(5)) }
+
+    private func postWithTLS(_ body: [UInt8], headers: [String: String], timeout: Duration) async throws -> [UInt8] {
+        let headers = headers.merging(["Content-Type": "application/json"]) { own, _ in own }
+        do {
+            return try await Self.fetcher.post(
+                body, to: url.absoluteString, headers: headers, timeout: timeout, maxBytes: Self.maxResponseBytes)
+        } catch {
+            throw error.needsSetup ? RPCClient.Failure(description: error.description) : Failure.closed
+        }
+    }
 
     private func send(_ head: HTTPRequestHead, _ body: [UInt8], timeout: Duration) async throws -> [UInt8] {
         let deadline = NIODeadline.now() + TimeAmount(timeout)

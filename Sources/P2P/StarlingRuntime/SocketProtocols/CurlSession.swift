@@ -5,12 +5,20 @@ import Synchronization
 
 /// A thread that runs HTTP transfers concurrently with libcurl's multi interface, until `stop`.
 final class CurlSession: Sendable {
-    /// A GET request. It is `@unchecked Sendable`: only the session's thread uses its variables.
+    /// The contents of a POST request. It follows no redirect, and its response has a body whatever the status is.
+    struct Post: Sendable {
+        let body: [UInt8]
+        let headers: [String: String]
+        let timeout: Duration
+    }
+
+    /// A request. It is `@unchecked Sendable`: only the session's thread uses its variables.
     final class Transfer: @unchecked Sendable {
         typealias Receiver = @Sendable (_ status: Int, _ length: UInt64?, UnsafeRawBufferPointer) throws -> Void
 
         fileprivate let url: String
         fileprivate let range: String?
+        fileprivate let post: Post?
         fileprivate let receive: Receiver
         fileprivate let completion: @Sendable ((any Error)?) -> Void
         fileprivate var handle: OpaquePointer?
@@ -18,13 +26,30 @@ final class CurlSession: Sendable {
 
         /// `receive` gets the body of a successful response. `completion` is called exactly once, and last.
         init(
-            url: String, range: String?, receive: @escaping Receiver,
+            url: String, range: String?, post: Post? = nil, receive: @escaping Receiver,
             completion: @escaping @Sendable ((any Error)?) -> Void
         ) {
             self.url = url
             self.range = range
+            self.post = post
             self.receive = receive
             self.completion = completion
+        }
+
+        fileprivate func start(in session: UnsafeMutableRawPointer, _ context: UnsafeMutableRawPointer) {
+            guard let post else {
+                return handle = starling_curl_start(session, url, range, nil, CurlSession.receiver, context)
+            }
+            // An empty array has no address.
+            handle = (post.body + [0]).withUnsafeBytes { body in
+                post.headers.map { "\($0): \($1)\0" }.joined().withCString { headers in
+                    guard let start = body.baseAddress else { return nil }
+                    var contents = starling_curl_post(
+                        body: start, length: post.body.count, headers: headers,
+                        timeout_ms: max(1, Int(post.timeout / .milliseconds(1))))
+                    return starling_curl_start(session, url, range, &contents, CurlSession.receiver, context)
+                }
+            }
         }
     }
 
@@ -75,7 +100,7 @@ final class CurlSession: Sendable {
     private func run() {
         let opened = Mailbox(handle: Self.loadProblem == nil ? starling_curl_session_new() : nil)
         guard let session = opened.handle else {
-            let failure = FetchFailure(Self.loadProblem ?? "libcurl can't create a session")
+            let failure = FetchFailure(Self.loadProblem ?? "libcurl can't create a session", needsSetup: true)
             _ = post { $0.refusal = failure }
             for transfer in takeMail().started { transfer.completion(failure) }
             return
@@ -93,7 +118,7 @@ final class CurlSession: Sendable {
             for transfer in mail.started {
                 let context = Unmanaged.passUnretained(transfer).toOpaque()
                 running[context] = transfer
-                transfer.handle = starling_curl_start(session, transfer.url, transfer.range, Self.receiver, context)
+                transfer.start(in: session, context)
                 if transfer.handle == nil { end(transfer, FetchFailure("libcurl can't start the request")) }
             }
             for transfer in mail.refusal == nil ? mail.cancelled : Array(running.values) {
@@ -103,10 +128,15 @@ final class CurlSession: Sendable {
             starling_curl_run(session)
             var status = 0
             var problem: UnsafePointer<CChar>?
-            while let transfer = starling_curl_next_finished(session, &status, &problem).flatMap({ running[$0] }) {
+            var isUntrusted = false
+            while let context = starling_curl_next_finished(session, &status, &problem, &isUntrusted),
+                let transfer = running[context]
+            {
                 // After a redirect, the problem concerns its target.
-                let isRefused = status >= (problem == nil ? 300 : 400)
-                end(transfer, isRefused ? .http(status) : problem.map { FetchFailure(String(cString: $0)) })
+                let isRefused = transfer.post == nil && status >= (problem == nil ? 300 : 400)
+                let remedy = isUntrusted ? "; set CURL_CA_BUNDLE to the server's CA certificate" : ""
+                let failure = problem.map { FetchFailure(String(cString: $0) + remedy, needsSetup: isUntrusted) }
+                end(transfer, isRefused ? .http(status) : failure)
             }
         }
     }
@@ -115,7 +145,7 @@ final class CurlSession: Sendable {
         { context, status, length, bytes, count in
             let transfer = Unmanaged<Transfer>.fromOpaque(context).takeUnretainedValue()
             do {
-                guard status < 300 else { throw FetchFailure.http(status) }
+                guard status < 300 || transfer.post != nil else { throw FetchFailure.http(status) }
                 try transfer.receive(
                     status, UInt64(exactly: length), UnsafeRawBufferPointer(start: bytes, count: count))
             } catch {

@@ -3,7 +3,7 @@ import Synchronization
 
 /// Downloads over HTTP and HTTPS. All requests run concurrently on one thread, so a slow server delays no other.
 ///
-/// It follows five redirects, and honours `SSL_CERT_FILE` and `SSL_CERT_DIR`. A request fails without a connection after
+/// It follows five redirects, and honours `CURL_CA_BUNDLE`, `SSL_CERT_FILE` and `SSL_CERT_DIR`. A request fails without a connection after
 /// 15 s, after 30 s below 1,000 bytes per second, and when its task is cancelled.
 package final class HTTPFetcher: Sendable {
     package typealias Failure = FetchFailure
@@ -34,6 +34,16 @@ package final class HTTPFetcher: Sendable {
         try await wait { fetch(FetchRequest(url: url, range: range, maxBytes: maxBytes), completion: $0) }.get()
     }
 
+    /// Sends a POST request, and returns a response body of at most `maxBytes`, whatever the status is.
+    package func post(
+        _ body: [UInt8], to url: String, headers: [String: String], timeout: Duration, maxBytes: Int
+    ) async throws(Failure) -> [UInt8] {
+        let post = CurlSession.Post(body: body, headers: headers, timeout: timeout)
+        return try await wait {
+            fetch(FetchRequest(url: url, range: nil, maxBytes: maxBytes), post: post, completion: $0)
+        }.get()
+    }
+
     /// Passes a file from `offset` on to `receive`, on the fetcher's thread. `maxBytes` limits this response's body.
     ///
     /// - Throws: a `Failure`, or the error of `receive`.
@@ -57,7 +67,10 @@ package final class HTTPFetcher: Sendable {
     }
 
     /// - Parameter completion: called once, on any thread.
-    func fetch(_ request: FetchRequest, completion: @escaping @Sendable (Result<[UInt8], Failure>) -> Void)
+    func fetch(
+        _ request: FetchRequest, post: CurlSession.Post? = nil,
+        completion: @escaping @Sendable (Result<[UInt8], Failure>) -> Void
+    )
         -> CurlSession.Transfer?
     {
         guard request.range?.isEmpty != true else {
@@ -66,7 +79,7 @@ package final class HTTPFetcher: Sendable {
         }
         let body = Mutex<[UInt8]>([])
         let range = request.range.map { "\($0.lowerBound)-\($0.upperBound - 1)" }
-        let transfer = CurlSession.Transfer(url: request.url, range: range) { status, length, bytes in
+        let transfer = CurlSession.Transfer(url: request.url, range: range, post: post) { status, length, bytes in
             let size = max(length ?? 0, UInt64(body.withLock { $0.count } + bytes.count))
             // A server may ignore the Range header. Its response is still right if the range is the whole file.
             if let range = request.range, status != Self.partialContent, range.lowerBound > 0 || size > range.upperBound
