@@ -18,7 +18,7 @@ extension ChainQuery {
             var candidates = pool.candidates(after: node.head).filter { takesBlobs || $0.transaction.type != .blob }
             slow.removePostponed(from: &candidates, now: node.now)
             node.notifyConsensus(.listed(candidates), pool)
-        case .noFinality: signing.hasFinality = false
+        case .finality(let hasFinality): signing.hasFinality = hasFinality
         case .ownSignature(let header):
             signing.inspect(header, now: node.now, unixTime: node.unixTime.unixSeconds) { true }
         }

@@ -52,7 +52,7 @@ struct ProgramLife: Sendable {
     /// Takes a response. The first one says whether the plugin's blocks become final.
     mutating func answered(with requests: [ProgramRequest], _ chain: inout ChainPort) {
         let declaresFinality = requests.contains { if case .finality = $0 { true } else { false } }
-        if !hasAnswered, !declaresFinality { chain.queries.append(.noFinality) }
+        if !hasAnswered { chain.queries.append(.finality(declaresFinality)) }
         hasAnswered = true
         self.requests = requests[...]
         state = .idle
