@@ -37,14 +37,13 @@ package struct PackedEntries: Sendable {
     package func value(at index: Int) -> ArraySlice<UInt8> { bytes[bounds[index].middle..<bounds[index].end] }
 
     /// Calls `body` with an entry, and returns its result. The bytes are valid only during the call.
-    package func withEntry(
-        at index: Int, _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
-    ) -> Bool {
+    package func withEntry<Value, Failure>(
+        at index: Int, _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) throws(Failure) -> Value
+    ) throws(Failure) -> Value {
         let (start, middle, end) = bounds[index]
-        return bytes.withUnsafeBytes {
-            body(
-                UnsafeRawBufferPointer(rebasing: $0[start..<middle]), UnsafeRawBufferPointer(rebasing: $0[middle..<end])
-            )
+        return try bytes.withUnsafeBufferPointer { (buffer) throws(Failure) in
+            let bytes = UnsafeRawBufferPointer(buffer)
+            return try body(.init(rebasing: bytes[start..<middle]), .init(rebasing: bytes[middle..<end]))
         }
     }
 }

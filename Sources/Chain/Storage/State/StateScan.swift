@@ -128,7 +128,7 @@ public struct StateScan: Sendable {
                         }
                     }
                     counts.slots += 1
-                    try inTrie { () throws(TrieError) in try builder.add(slot: Array(value), at: slot, of: account) }
+                    try inTrie { () throws(TrieError) in try builder.add(slot: value, at: slot, of: account) }
                 } catch {
                     failure = error
                 }

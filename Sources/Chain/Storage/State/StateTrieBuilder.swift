@@ -36,8 +36,16 @@ public struct StateTrieBuilder: Sendable {
     ///   - account: the hash of the account's address.
     /// - Throws: `keysOutOfOrder`, `emptyValue`.
     public mutating func add(slot value: [UInt8], at slot: Hash32, of account: Hash32) throws(TrieError) {
+        try value.withUnsafeBufferPointer { (value) throws(TrieError) in
+            try add(slot: UnsafeRawBufferPointer(value), at: slot, of: account)
+        }
+    }
+
+    mutating func add(slot value: UnsafeRawBufferPointer, at slot: Hash32, of account: Hash32) throws(TrieError) {
         var nodes: [StateNode] = []
-        try storage.append(slot.bytes, value) { Self.add($0, of: account, to: &nodes) }
+        try withUnsafeBytes(of: slot) { (slot) throws(TrieError) in
+            try storage.append(slot, value) { Self.add($0, of: account, to: &nodes) }
+        }
         finished += nodes
     }
 

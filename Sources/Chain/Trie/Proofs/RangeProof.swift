@@ -91,7 +91,7 @@ public enum RangeProof {
         var nodes: [StackTrie.Node] = []
         let collect: StackTrie.NodeReceiver? = keepsNodes ? { nodes.append($0) } : nil
         for index in 0..<entries.count {
-            try trie.append(Array(entries.key(at: index)), Array(entries.value(at: index)), collect)
+            try entries.withEntry(at: index) { (key, value) throws(TrieError) in try trie.append(key, value, collect) }
         }
         let found = trie.finish(collect)
         guard found == root else { throw .rootMismatch(expected: root, found: found) }

@@ -32,7 +32,7 @@ public struct StackTrie: Sendable {
     private struct OpenBranch {
         var depth: Int
         /// Indices in `finished`.
-        var children = [Int](repeating: 0, count: 16)
+        var children: SIMD16<Int> = .zero
     }
 
     /// A node whose content is final.
@@ -84,16 +84,31 @@ public struct StackTrie: Sendable {
         _ key: [UInt8], _ value: [UInt8], _ receive: NodeReceiver? = nil
     ) throws(TrieError) {
         guard !value.isEmpty else { throw .emptyValue }
-        if !isEmpty {
-            let common = Self.commonNibbles(self.key, key)
-            guard common < 2 * min(self.key.count, key.count), nibble(common) < Self.nibble(common, of: key) else {
-                throw .keysOutOfOrder
-            }
-            close(to: common)
-            if finished.count > Self.maxFinished { hashFinished(receive) }
-        }
+        try finishNodes(before: key, receive)
         self.key = key
         self.value = value
+    }
+
+    /// Like the other `append`, but copies the entry into reused buffers, which saves two allocations.
+    package mutating func append(
+        _ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer, _ receive: NodeReceiver? = nil
+    ) throws(TrieError) {
+        guard !value.isEmpty else { throw .emptyValue }
+        try finishNodes(before: key, receive)
+        self.key.replaceSubrange(self.key.indices, with: key.assumingMemoryBound(to: UInt8.self))
+        self.value.replaceSubrange(self.value.indices, with: value.assumingMemoryBound(to: UInt8.self))
+    }
+
+    private mutating func finishNodes<Key: RandomAccessCollection<UInt8>>(before key: Key, _ receive: NodeReceiver?)
+        throws(TrieError) where Key.Index == Int
+    {
+        guard !isEmpty else { return }
+        let common = Self.commonNibbles(self.key, key)
+        guard common < 2 * min(self.key.count, key.count), nibble(common) < Self.nibble(common, of: key) else {
+            throw .keysOutOfOrder
+        }
+        close(to: common)
+        if finished.count > Self.maxFinished { hashFinished(receive) }
     }
 
     /// Returns the root of the entries added, and empties the trie.
@@ -110,7 +125,10 @@ public struct StackTrie: Sendable {
         }
         hashFinished(receive, root: node)
         let root = finished[node].reference.hash
-        self = StackTrie(reportsLeaves: reportsLeaves)
+        // The buffers are kept, because one trie serves all contracts of a state.
+        finished.removeLast(finished.count - 1)
+        key.removeAll(keepingCapacity: true)
+        value.removeAll(keepingCapacity: true)
         return root
     }
 
@@ -122,8 +140,8 @@ public struct StackTrie: Sendable {
             list.write(value)
             for branch in open {
                 list.write(UInt64(branch.depth))
-                for child in branch.children {
-                    let reference: NodeReference = finished[child].reference
+                for nibble in 0..<16 {
+                    let reference: NodeReference = finished[branch.children[nibble]].reference
                     list.write(Array(reference.bytes.bytes.prefix(Int(reference.count))))
                 }
             }
@@ -179,7 +197,7 @@ public struct StackTrie: Sendable {
         var branch = Finished(kind: .branch)
         branch.above = start..<start + open.depth
         branch.content = children.count..<children.count + 16
-        children += open.children
+        withUnsafeBytes(of: open.children) { children += $0.assumingMemoryBound(to: Int.self) }
         children[branch.content.lowerBound + nibble(open.depth)] = last
         for child in children[branch.content] { branch.level = max(branch.level, finished[child].level) }
         branch.level += 1
@@ -219,6 +237,9 @@ public struct StackTrie: Sendable {
             }
         }
         if let receive { report(encoder, root, receive) }
+        keys.removeAll(keepingCapacity: true)
+        values.removeAll(keepingCapacity: true)
+        children.removeAll(keepingCapacity: true)
         guard root == nil else { return }
         var kept = [Finished()]
         for index in open.indices {
@@ -227,10 +248,7 @@ public struct StackTrie: Sendable {
                 open[index].children[nibble] = kept.count - 1
             }
         }
-        finished = kept
-        keys.removeAll(keepingCapacity: true)
-        values.removeAll(keepingCapacity: true)
-        children.removeAll(keepingCapacity: true)
+        finished.replaceSubrange(finished.indices, with: kept)
     }
 
     private mutating func encode(_ index: Int, with encoder: inout NodeEncoder) {
@@ -272,11 +290,13 @@ public struct StackTrie: Sendable {
     private func nibble(_ index: Int) -> Int { Self.nibble(index, of: key) }
 
     @inline(__always)
-    private static func nibble(_ index: Int, of key: [UInt8]) -> Int {
+    private static func nibble<Key: RandomAccessCollection<UInt8>>(_ index: Int, of key: Key) -> Int
+    where Key.Index == Int {
         Int(index & 1 == 0 ? key[index / 2] >> 4 : key[index / 2] & 15)
     }
 
-    private static func commonNibbles(_ left: [UInt8], _ right: [UInt8]) -> Int {
+    private static func commonNibbles<Key: RandomAccessCollection<UInt8>>(_ left: [UInt8], _ right: Key) -> Int
+    where Key.Index == Int {
         let limit = min(left.count, right.count)
         var count = 0
         while count < limit, left[count] == right[count] { count += 1 }
