@@ -16,6 +16,7 @@ from project import MANIFEST, Project
 from release_rules import FORMATS, RELEASES, SWIFT_CLAIMS, VERSION
 from size_rules import measure_types
 from source import SourceFile
+from statement_rules import BASELINE
 
 FILE = "Sources/Low/A/A.swift"
 ARTICLE = "Sources/Low/A/A.docc/A.md"
@@ -215,6 +216,16 @@ class RuleTests(unittest.TestCase):
 
     def test_shared_results(self):
         self.expect_banned("SharedResults.current.withValue(a)", except_in="Sources/L/Simulator/A.swift")
+
+    def test_plain_statements(self):
+        packed = ["(a, self.b) = (f(x), y)", "if c { (a, b) = (x, y) }", "let (a, b): (A, B) =\n    (x, y)"]
+        for statement in [*packed, "var a: A = A()", "let a: A.B<C> = try A.B(x)"]:
+            self.expect({FILE: statement}, f"{FILE}:1")
+        self.expect({FILE: 'let (a, b) = f(x, y)\n(a, b) = (x ?? y).pair\n(a, b) == (x, y)\nlet a: A = .init("var a: A = A()")\nlet b: A = AB()'})
+        old = {BASELINE: f"{FILE} packed 1\n"}
+        self.expect(old | {FILE: packed[0]})
+        self.expect(old | {FILE: "\n".join(packed[:2])}, f"{FILE}:1", f"{FILE}:2")
+        self.expect(old | {FILE: ""}, f"{BASELINE}:1")
 
     def test_file_length(self):
         for path in (FILE, "Tests/A/A.swift", "Examples/A/A.swift"):

@@ -12,11 +12,12 @@ import example_rules
 import layering_rules
 import release_rules
 import size_rules
+import statement_rules
 from project import Project, Rule
 
 RULES: dict[str, Rule] = {
     rule.__name__: rule
-    for group in (code_rules, size_rules, declaration_rules, layering_rules, example_rules, doc_rules, release_rules)
+    for group in (code_rules, statement_rules, size_rules, declaration_rules, layering_rules, example_rules, doc_rules, release_rules)
     for rule in group.RULES
 }
 
