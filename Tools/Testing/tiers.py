@@ -114,6 +114,8 @@ def integration_scripts(kills: int) -> list[Part]:
         interop("fixture checker tests", "{python} Tools/Conformance/test_fixtures.py"),
         interop("aioquic", run + "quic.py {starling}", WAITS, no_quic),
         interop("resume", run + "resume.py {starling}", WAITS),
+        interop("low disk", "unshare --mount " + run + "low_disk.py {starling}", obstacle=no_routers),
+        interop("https", run + "https_rpc.py {starling}", WAITS),
         interop("signing", run + "signing.py {starling}", WAITS),
         interop("address families", run + "address_families.py {starling}", WAITS, no_routers),
         interop("engine cases", "env PYTHONPATH=Tests/Interop/tests {python} -m engine_cases --starling {starling}", 1),

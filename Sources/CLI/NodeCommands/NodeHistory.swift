@@ -1,5 +1,6 @@
 import EthCrypto
 import EthNode
+import EthService
 import Logging
 import NodeCore
 import NodeNIO
@@ -37,7 +38,9 @@ struct NodeHistory: Sendable {
     }
 
     /// Starts the task. Cancel it, and wait for it, before the node stops.
-    func start(_ torrents: TorrentNode, beside service: NodeService, logger: Logger) throws -> Task<Void, Never>? {
+    func start(_ torrents: TorrentNode, beside service: NodeService, _ disk: DiskWatch, logger: Logger) throws -> Task<
+        Void, Never
+    >? {
         let context: HistoryContext = HistoryContext(
             directory: directory, network: TorrentNetwork(torrents), health: health,
             report: HistoryReporter(logger: logger).report)
@@ -55,6 +58,7 @@ struct NodeHistory: Sendable {
             chain, length: length,
             mode: .online { try? await service.send(ChainCommand.historyStored, to: EthNode.name) })
         var fetcher: HistoryFetcher = try HistoryFetcher(name, into: importer, context)
+        fetcher.isDiskLow = { disk.isLow }
         if let share = flags.historyShare { fetcher.hold(share, node: node) }
         return Task(executorPreference: BlockingExecutor.shared) { await fetcher.follow() }
     }

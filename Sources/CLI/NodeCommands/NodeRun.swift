@@ -43,11 +43,13 @@ struct NodeRun {
     private let sharing: HistorySharingFlags
     private let network: NetworkOptions
     private let log: NodeLog
+    private let disk: DiskWatch
     /// The ports that the node must bind to start.
     private let ports: [ChosenPort]
 
     init(_ command: NodeCommand) throws {
         setup = try NodeSetup(command)
+        disk = DiskWatch(folder: setup.chainFolder)
         sealing = command.sealing
         signerPath =
             sealing.key ?? (setup.signer?.publicKey == setup.node.node.key.publicKey ? command.peers.nodekey : nil)
@@ -118,7 +120,7 @@ struct NodeRun {
             let tasks: [Task<Void, Never>?] = try await startWatches(service, node, allowlists)
             defer { for task in tasks { task?.cancel() } }
             let sharing: Task<Void, Never>? = try content.flatMap {
-                try history?.start($0, beside: service, logger: log.logger)
+                try history?.start($0, beside: service, disk, logger: log.logger)
             }
             await signals.wait()
             log.stopping()
@@ -163,7 +165,8 @@ struct NodeRun {
         let clients: Task<Void, Never> = Task { [log] in
             await ConsensusClientWatch.run(node.clients) { log.logger.warning("\($0)") }
         }
-        return [stalls, clients, try await decide(service), Task { await allowlists.run() }]
+        let space = Task(executorPreference: BlockingExecutor.shared) { [disk] in await disk.run(beside: service) }
+        return [stalls, clients, space, try await decide(service), Task { await allowlists.run() }]
     }
 
     private func registerTorrents(in service: NodeService) async throws -> TorrentNode? {

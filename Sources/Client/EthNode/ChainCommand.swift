@@ -14,6 +14,8 @@ package indirect enum ChainCommand: Sendable {
     case development(DevelopmentCommand)
     /// An import has verified and stored bodies and receipts. Backfill then indexes them and closes the history gap.
     case historyStored
+    /// Whether the disk has only the space left that following the head needs. Backfill pauses meanwhile.
+    case diskLow(Bool)
     /// Restricts the pool to the transactions of these senders.
     case allowSenders([Address])
     /// Replies once more than this many transactions have become executable (`ReadyTransactions`), or the node stops.

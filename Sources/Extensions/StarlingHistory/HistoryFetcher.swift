@@ -19,6 +19,8 @@ package struct HistoryFetcher {
     private var stored: Set<Hash20> = []
     private var rejected: Set<Hash20> = []
     private var lastWarning: String?
+    /// Whether a running node needs the remaining disk space. No file is begun meanwhile.
+    package var isDiskLow: @Sendable () -> Bool = { false }
 
     package init(_ name: HistoryName, into importer: HistoryImporter, _ context: HistoryContext) throws {
         (self.context, self.importer, retriever) = (context, importer, FileRetriever(context))
@@ -149,6 +151,9 @@ package struct HistoryFetcher {
         let total: UInt64 = work.reduce(0) { $0 + $1.file.size }
         var (done, unavailable): (UInt64, HistoryError?) = (0, nil)
         for (number, (file, hasBlocks)) in work.enumerated() {
+            guard !isDiskLow() else {
+                throw HistoryError.local("fetching is paused, because the disk is nearly full; free some space")
+            }
             // After an unavailable file, the chain can't grow any further.
             let last: UInt64 = try importer.head()
             let first = max(file.blocks.lowerBound, importer.range.lowerBound)

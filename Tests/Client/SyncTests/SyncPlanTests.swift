@@ -174,6 +174,27 @@ struct SyncPlanTests {
         #expect([1, 59, 1].map { isSyncing(offered: 0, after: $0) } == [true, true, false])
     }
 
+    @Test(arguments: [(9_001, 900), (9_900, nil)] as [(UInt64, UInt64?)])
+    func backfillPausesOnALowDiskAndNamesAHistoryThatFits(gapEnd: UInt64, fitting: UInt64?) throws {
+        var facts = SyncFacts()
+        facts.head = 10_000
+        facts.oldestOffered = 0
+        facts.gaps.insert(1..<gapEnd)
+        #expect(SyncPlan(facts, SyncClocks()).backfill == 1..<gapEnd)
+        facts.isDiskLow = true
+        var clocks = SyncClocks()
+        for second: UInt64 in [0, 600] {
+            clocks.update(facts, now: Instant(unixSeconds: second))
+            let plan = SyncPlan(facts, clocks)
+            #expect(plan.backfill.isEmpty)
+            #expect(plan.peerNeed == .none)
+            #expect(plan.status.obstacle == .diskLow(fittingHistory: fitting))
+            #expect(!plan.status.isHeadStalled)
+        }
+        facts.historyFloor = facts.head + 1 - (fitting ?? 1)
+        #expect(SyncPlan(facts, clocks).status.warning == nil)
+    }
+
     @Test func thePlanNamesThePeersThatItNeeds() {
         var (facts, clocks) = (SyncFacts(), SyncClocks())
         (facts.linked, facts.proven, facts.oldestOffered) = (1_000, 1_000, 500)

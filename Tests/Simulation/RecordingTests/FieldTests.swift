@@ -122,6 +122,7 @@ struct FieldTests {
         try Self.check(
             [false, true].map { .chain(.submit(Submission(batch: pooled, isRestored: $0, ReplyTo { _ in }))) })
         try Self.check([.chain(.submit(Submission(pooled[0], ReplyTo { _ in }))), .chain(.historyStored)])
+        try Self.check([false, true].map { .chain(.diskLow($0)) })
         draft.transactions = pooled.map(\.transaction)
         for allowsSkipping in [false, true] {
             draft.allowsSkipping = allowsSkipping

@@ -2,10 +2,10 @@ import ArgumentParser
 import CommandSupport
 import KeyValue
 import Storage
+import Sync
 
 package struct HistoryOptions: ParsableArguments {
-    /// The minimum of `--history`. Deeper reorgs are unheard of on chains that finalize after two epochs.
-    package static let minBlocks: UInt64 = 128
+    package static let minBlocks: UInt64 = SyncPlan.minHistory
 
     @Option(
         "history", value: "blocks",

@@ -20,6 +20,8 @@ struct SyncCoordinator: Sendable {
     /// Whether a state download was given up, and execution has neither reached the head nor stalled. Until then no other one begins, or a
     /// peer could keep the node from ever finishing either.
     var hasAbandonedState: Bool = false
+    /// See `SyncFacts.isDiskLow`.
+    var isDiskLow: Bool = false
     private var history: History
     var report = SyncReport()
     private(set) var plan = SyncPlan()
@@ -107,6 +109,7 @@ struct SyncCoordinator: Sendable {
         facts.isExecuting = configuration.executor != nil
         facts.historyFloor = max(mergeBlock, history.first(at: head))
         facts.historyStart = history.start
+        facts.isDiskLow = isDiskLow
         facts.head = head
         facts.gaps = gaps
         facts.state = chain.state.planned(head: chain.head)
@@ -224,7 +227,7 @@ struct SyncCoordinator: Sendable {
     mutating func measure(_ chain: ChainQueue, _ node: inout ChainContext) {
         let now = node.now
         guard report.isSampleDue(now) else { return }
-        let older: (UInt64, UInt64)? = plan.status.history.map { ($0.current, $0.target) }
+        let older: (UInt64, UInt64)? = isDiskLow ? nil : plan.status.history.map { ($0.current, $0.target) }
         report.isBackfilling = older != nil
         for (kind, progress) in downloads.progress {
             report.record(kind, kind == .bodies ? older ?? progress : progress, now: now)

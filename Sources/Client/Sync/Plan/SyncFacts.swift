@@ -51,6 +51,8 @@ package struct SyncFacts: Sendable {
     package var downloadedEntries: UInt64 = 0
     /// The oldest block that isn't pruned.
     package var historyStart: UInt64 = 0
+    /// Whether the disk has only the space left that following the head needs.
+    package var isDiskLow: Bool = false
 
     // MARK: Trusted
 

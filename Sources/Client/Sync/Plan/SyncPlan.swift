@@ -32,6 +32,8 @@ package struct SyncPlan: Hashable, Sendable {
     static let prunedPatience: Duration = .seconds(5)
     /// With fewer blocks, executing them is faster than downloading a state.
     static let minBlocks: UInt64 = 64
+    /// The minimum of `--history`. Deeper reorgs are unheard of on chains that finalize after two epochs.
+    package static let minHistory: UInt64 = 128
     /// A node that doesn't execute downloads the state again at this lag. Applying access lists normally keeps the lag
     /// smaller.
     private static let maxLag: UInt64 = 1_024
@@ -43,7 +45,7 @@ package struct SyncPlan: Hashable, Sendable {
     /// On a chain whose seals the node checks itself: whether blocks join as headers if all peers have pruned their bodies.
     package private(set) var skipsPrunedBodies: Bool = false
     package private(set) var state: StateWork = .none
-    /// The blocks to backfill; empty while the head or the state needs the bandwidth.
+    /// The blocks to backfill; empty while the head or the state needs the bandwidth, or the disk space.
     package private(set) var backfill: Range<UInt64> = 0..<0
     package private(set) var peerNeed: PeerNeed = .none
     package private(set) var status: SyncStatus = SyncStatus()
@@ -58,16 +60,17 @@ package struct SyncPlan: Hashable, Sendable {
         state = Self.stateWork(facts, clocks)
         (status.progress, status.pivot, status.isExecuting) = (facts.progress, facts.pivot, facts.isExecuting)
         if state != .none || facts.wantsStateServers { peerNeed = .stateServers }
-        backfill = facts.pausesHistory && !clocks.isStateStarved ? 0..<0 : facts.wantedGap
+        backfill = facts.isDiskLow || facts.pausesHistory && !clocks.isStateStarved ? 0..<0 : facts.wantedGap
         status.isBackfillResumed = facts.gaps.end <= clocks.settledGapEnd
         let active = SyncStatus.Stage.allCases.filter { facts.cursor(of: $0) != nil }
         let stalled: SyncStatus.Stage? = active.first { clocks.wait(of: $0) >= Self.stallTime }
         status.stage = stalled ?? active.first
         if status.stage == .history {
-            let complete: UInt64 = facts.head - min(facts.head, UInt64(backfill.count))
+            let complete: UInt64 = facts.head - min(facts.head, UInt64(facts.wantedGap.count))
             status.history = DownloadProgress(current: complete, target: facts.head)
+            if facts.isDiskLow { status.obstacle = .diskLow(fittingHistory: Self.fittingHistory(facts)) }
         }
-        guard let stalled else { return }
+        guard let stalled, status.obstacle == nil else { return }
         status.obstacle = Self.obstacle(of: stalled, facts, isInquiring: state == .inquire)
         if status.isHeadStalled, status.obstacle?.isCausedByPeers == true { peerNeed = .others }
         switch status.obstacle {
@@ -84,6 +87,14 @@ package struct SyncPlan: Hashable, Sendable {
     /// of the chain. A node that has executed most blocks is assumed to finish the rest sooner than a download.
     package static func isFar(_ state: UInt64, from target: UInt64) -> Bool {
         target > state && target - state > max(minBlocks, state)
+    }
+
+    /// Returns a history length that fits a disk which is low now; nil if it would be below the minimum. It is a tenth
+    /// below what is stored, because new blocks tend to be larger than old ones.
+    private static func fittingHistory(_ facts: SyncFacts) -> UInt64? {
+        let stored = facts.head + 1 - min(facts.head + 1, facts.wantedGap.upperBound)
+        let length = stored - stored / 10
+        return length >= minHistory ? length : nil
     }
 
     private static func bodiesFrom(_ facts: SyncFacts, _ clocks: SyncClocks) -> UInt64 {

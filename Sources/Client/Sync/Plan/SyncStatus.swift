@@ -31,11 +31,13 @@ package struct SyncStatus: Hashable, Sendable {
         case stateUnreachable
         /// This node fails to execute or store the block.
         case failure(UInt64)
+        /// Backfill is paused, because following the head needs the remaining disk space.
+        case diskLow(fittingHistory: UInt64?)
     }
 
     /// Nil if the node has all the data that it wants and peers offer.
     package var stage: Stage?
-    /// Set once the stage has made no progress for a minute.
+    /// Set once the stage has made no progress for a minute, or is paused.
     package var obstacle: Obstacle?
     /// The progress towards the head; nil while the node follows it.
     package var progress: DownloadProgress?
@@ -69,7 +71,8 @@ package struct SyncStatus: Hashable, Sendable {
                 (obstacle == .stateUnreachable ? "" : obstacle.remedy + ", or ")
                 + "give up the archived states with --sync snap --state-history 8192 --shrink-state-history"
         }
-        return "sync has made no progress for a minute (stage: \(stage.rawValue)): \(obstacle.cause); \(remedy)"
+        let state = if case .diskLow = obstacle { "is paused" } else { "has made no progress for a minute" }
+        return "sync \(state) (stage: \(stage.rawValue)): \(obstacle.cause); \(remedy)"
     }
 }
 
@@ -78,7 +81,7 @@ extension SyncStatus.Obstacle {
     var isCausedByPeers: Bool {
         switch self {
         case .notDelivered, .pruned, .noStatePeers, .stateNotServed, .noRepairMethod: true
-        case .noPeers, .localWork, .stateUnreachable, .failure: false
+        case .noPeers, .localWork, .stateUnreachable, .failure, .diskLow: false
         }
     }
 
@@ -94,6 +97,7 @@ extension SyncStatus.Obstacle {
         case .localWork: "the downloaded state is being written and hashed"
         case .stateUnreachable: "the stored state can't reach the head, after a deep reorganization or pruning"
         case .failure(let number): "block \(number) can't be executed or stored"
+        case .diskLow: "the disk is nearly full, and new blocks need the rest"
         }
     }
 
@@ -106,6 +110,8 @@ extension SyncStatus.Obstacle {
         case .noRepairMethod: "add a peer that supports snap/1 with --staticnodes"
         case .localWork: "this can take many minutes, so wait unless the log has a disk error"
         case .failure: "see the earlier error in the log"
+        case .diskLow(let length?): "free some space, or restart with --history \(length), which fits"
+        case .diskLow(nil): "free some space"
         }
     }
 }

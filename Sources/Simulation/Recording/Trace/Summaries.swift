@@ -21,7 +21,7 @@ extension NodeInput {
                 "submit " + submission.transactions.map(\.hash.description).joined(separator: " ")
             case .call(let call): "call \(call.method)"
             case .request, .follow, .development, .historyStored, .allowSenders, .awaitReady, .resumeSigning,
-                .dropOnReorganization, nil:
+                .dropOnReorganization, .diskLow, nil:
                 "command to \(name)"
             }
         case .start, .accepted, .dialFailed, .dialPostponed, .congested, .resolved, .textsResolved, .addPeer,
