@@ -22,6 +22,9 @@ static struct { FUNCTIONS(DECLARE) } curl;
 struct starling_curl_transfer {
     CURL *handle;
     struct curl_slist *headers;
+    // The request body, and how much of it libcurl has taken.
+    char *body;
+    size_t length, sent;
     starling_curl_receiver receiver;
     void *context;
     char message[CURL_ERROR_SIZE];
@@ -82,7 +85,20 @@ static bool configure(starling_curl_transfer *transfer, const char *url, const c
         && SET(WRITEFUNCTION, write_body) && SET(WRITEDATA, transfer) && SET(PRIVATE, transfer);
 }
 
+static size_t read_body(char *bytes, size_t size, size_t count, void *context) {
+    starling_curl_transfer *transfer = context;
+    size_t left = transfer->length - transfer->sent, length = size * count < left ? size * count : left;
+    memcpy(bytes, transfer->body + transfer->sent, length);
+    transfer->sent += length;
+    return length;
+}
+
+// If a reused connection closes without a response, libcurl would send the request again, which may execute it twice.
+static int refuse_rewind(void *context, curl_off_t offset, int origin) { return CURL_SEEKFUNC_FAIL; }
+
 static bool make_post(starling_curl_transfer *transfer, const starling_curl_post *post) {
+    if (!(transfer->body = malloc(post->length + 1))) return false;
+    memcpy(transfer->body, post->body, transfer->length = post->length);
     for (size_t at = 0; post->headers[at]; at += strlen(post->headers + at) + 1) {
         struct curl_slist *headers = curl.slist_append(transfer->headers, post->headers + at);
         if (!headers) return false;
@@ -91,12 +107,14 @@ static bool make_post(starling_curl_transfer *transfer, const starling_curl_post
     // The body of an error is a response too, and a redirect must not receive the request's secrets.
     return SET(FAILONERROR, 0L) && SET(FOLLOWLOCATION, 0L) && SET(NOPROGRESS, 1L) && SET(LOW_SPEED_LIMIT, 0L)
         && SET(TIMEOUT_MS, post->timeout_ms) && SET(HTTPHEADER, transfer->headers)
-        && SET(POSTFIELDSIZE_LARGE, (curl_off_t)post->length) && SET(COPYPOSTFIELDS, post->body);
+        && SET(POST, 1L) && SET(POSTFIELDSIZE_LARGE, (curl_off_t)post->length)
+        && SET(READFUNCTION, read_body) && SET(READDATA, transfer) && SET(SEEKFUNCTION, refuse_rewind);
 }
 
 static void free_transfer(starling_curl_transfer *transfer) {
     curl.easy_cleanup(transfer->handle);
     curl.slist_free_all(transfer->headers);
+    free(transfer->body);
     free(transfer);
 }
 

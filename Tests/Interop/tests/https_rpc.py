@@ -23,14 +23,22 @@ TOKEN = "a.b.c"
 class Proxy(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
     target = ""
+    # With `drops`, the first transaction on a reused connection gets no response.
+    drops = False
+    is_reused = False
 
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers["Content-Length"]))
-        if self.headers["Authorization"] == f"Bearer {TOKEN}":
-            with urlopen(Request(self.target, body, {"Content-Type": self.headers["Content-Type"]})) as response:
-                self.respond(200, response.read())
-        else:
-            self.respond(401, b"missing token\n")
+        if self.headers["Authorization"] != f"Bearer {TOKEN}":
+            return self.respond(401, b"missing token\n")
+        with urlopen(Request(self.target, body, {"Content-Type": self.headers["Content-Type"]})) as response:
+            answer = response.read()
+        if Proxy.drops and self.is_reused and b"eth_sendRawTransaction" in body:
+            Proxy.drops = False
+            self.close_connection = True
+            return None
+        self.is_reused = True
+        return self.respond(200, answer)
 
     def respond(self, status: int, body: bytes) -> None:
         self.send_response(status)
@@ -75,7 +83,11 @@ def run(network: Network) -> None:
         assert not passes and "missing token" in output, output
         passes, output = load(*token, CURL_CA_BUNDLE=str(certificate))
         assert passes and node.height > 0, output
-    network.ok("https carries transactions, and an untrusted certificate and a missing token are named")
+        Proxy.drops = True
+        output = load(*token, CURL_CA_BUNDLE=str(certificate))[1]
+        # The command must learn of the loss. A request that libcurl repeated would be answered.
+        assert not Proxy.drops and "unanswered" in output, output
+    network.ok("https carries transactions, and an untrusted certificate, a missing token and a lost response are reported")
 
 
 if __name__ == "__main__":
