@@ -218,10 +218,11 @@ class RuleTests(unittest.TestCase):
         self.expect_banned("SharedResults.current.withValue(a)", except_in="Sources/L/Simulator/A.swift")
 
     def test_plain_statements(self):
-        packed = ["(a, self.b) = (f(x), y)", "if c { (a, b) = (x, y) }", "let (a, b): (A, B) =\n    (x, y)"]
+        packed = ["(a, self.b) = (f(g(x)), y)", "if c { (a, b) = (x, y) }", "let (a, b): (A, B) =\n    (x, y)"]
         for statement in [*packed, "var a: A = A()", "let a: A.B<C> = try A.B(x)"]:
             self.expect({FILE: statement}, f"{FILE}:1")
         self.expect({FILE: 'let (a, b) = f(x, y)\n(a, b) = (x ?? y).pair\n(a, b) == (x, y)\nlet a: A = .init("var a: A = A()")\nlet b: A = AB()'})
+        self.expect({FILE: "if case let (a?, b?) = (x, y) {}\n(a, b) = (f(x, y)).pair"})
         old = {BASELINE: f"{FILE} packed 1\n"}
         self.expect(old | {FILE: packed[0]})
         self.expect(old | {FILE: "\n".join(packed[:2])}, f"{FILE}:1", f"{FILE}:2")

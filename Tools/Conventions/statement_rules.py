@@ -14,7 +14,7 @@ BASELINE = "Tools/Conventions/old_statements.txt"
 STRING = re.compile(r'"(?:\\.|[^"\\])*"')
 PATTERNS = {
     # The formatter may move the value to the next line.
-    "packed": re.compile(r"(?:^|[{;:] |\b(?:let|var|in) )\([^=\n]*,[^=\n]*\) =\s(?:try |await )*\((?=(?:[^()]|\([^()]*\))*,)", re.MULTILINE),
+    "packed": re.compile(r"(?:^|[{;:] |\b(?<!case )(?:let|var|in) )\([^=\n]*,[^=\n]*\) =\s(?:try |await )*\(", re.MULTILINE),
     "repeated": re.compile(r"\b(?:let|var) \w+: ([A-Z][\w.]*)(?:<[^=\n]*>)? =\s(?:try |await )*\1(?:<[^=\n]*>)?\("),
 }
 MESSAGES = {
@@ -29,6 +29,16 @@ def read_baseline(project: Project) -> Counts:
     return {(path, kind): int(count) for path, kind, count in map(str.split, project.text(BASELINE).splitlines())}
 
 
+def is_tuple(code: str, start: int) -> bool:
+    """Whether the parenthesis that opens before `start` has a comma of its own."""
+    depth = 0
+    for character in code[start:]:
+        depth += (character in "([{") - (character in ")]}")
+        if depth < 0 or (depth == 0 and character == ","):
+            break
+    return depth == 0
+
+
 def occurrences(project: Project) -> dict[tuple[str, str], list[int]]:
     """Returns the line numbers of each kind of statement in each file."""
     found: dict[tuple[str, str], list[int]] = {}
@@ -36,7 +46,8 @@ def occurrences(project: Project) -> dict[tuple[str, str], list[int]]:
         code = "\n".join(STRING.sub('""', line.text).partition(" //")[0] for line in file.code)
         for kind, pattern in PATTERNS.items():
             for match in pattern.finditer(code):
-                found.setdefault((file.path, kind), []).append(file.code[code.count("\n", 0, match.start())].number)
+                if kind == "repeated" or is_tuple(code, match.end()):
+                    found.setdefault((file.path, kind), []).append(file.code[code.count("\n", 0, match.start())].number)
     return found
 
 
