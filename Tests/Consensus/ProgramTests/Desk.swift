@@ -49,6 +49,8 @@ final class Desk {
     var now = Instant(unixSeconds: Committee.start + 100)
     private(set) var published: [[UInt8]] = []
     private(set) var faults: [String] = []
+    /// What the driver has told the node about finality.
+    private(set) var finality: [Bool] = []
     private var verdict: TopicVerdict?
     private var host: any ConsensusHosting
     private var jobs: [Job] = []
@@ -99,6 +101,13 @@ final class Desk {
         link.state.withLock { $0.answer = line }
         with { $0.handle(.transactionsReady, &$1) }
         if isWorking { work() }
+    }
+
+    /// Starts another session, whose first answer is this line.
+    func restartProgram(answering line: String) {
+        link.state.withLock { $0.answer = line }
+        with { $0.take(.started, &$1) }
+        work()
     }
 
     /// The events that follow from these requests.
@@ -168,6 +177,7 @@ final class Desk {
             }
         }
         for case .send(let bytes, _) in host.takeValidatorRequests() { published.append(bytes) }
+        for case .finality(let isFinal) in host.takeQueries() { finality.append(isFinal) }
         for request in host.takeRequests() {
             guard let response = response(to: request) else { continue }
             with { $0.handle(.chainChanged, &$1) }

@@ -88,6 +88,13 @@ struct RequestTests {
         #expect(try desk.ask(["request": "judge", "block": try desk.build(after: seconds)]).names == ["failed"])
     }
 
+    @Test func eachSessionSaysWhetherBlocksBecomeFinal() throws {
+        let desk = try Desk()
+        desk.restartProgram(answering: #"[{"request":"finality"}]"#)
+        desk.restartProgram(answering: "[]")
+        #expect(desk.finality == [false, true, false])
+    }
+
     @Test func aFailedRequestEndsNothing() throws {
         let desk = try Desk()
         let events = try desk.ask(
