@@ -28,7 +28,8 @@ struct ClusterControlTests {
             let flag = Flag()
             var cluster = try LocalCluster(options)
             isOver = flag
-            running = Task {
+            running = Task { [directory] in
+                defer { withExtendedLifetime(directory) {} }
                 do throws(ClusterError) {
                     try await cluster.run { flag.value.withLock { $0 } }
                     return nil

@@ -34,5 +34,6 @@ extension ClusterControlTests {
         try await cluster.goesOn([0])
         #expect(try tx(new).wholeMatch(of: /mined in block \d+ \(0\)/) != nil)
         #expect(try tx(.zero).wholeMatch(of: /unknown: .* \(1\)/) != nil)
+        #expect(await cluster.end() == nil)
     }
 }

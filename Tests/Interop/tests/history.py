@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """History over BitTorrent, on real nodes in a network namespace.
 
-    Tests/Interop/tests/history.py STARLING [--blocks COUNT] [--file-blocks COUNT] [--holders COUNT] [--seed NUMBER] [--abrupt]
+    history.py STARLING [--blocks COUNT] [--file-blocks COUNT] [--holders COUNT] [--seed NUMBER] [--abrupt]
 
 A validator publishes its history. Holders prune their own, and keep an eighth of each file as shards. The publisher leaves, all holders
 are killed, and only 70 % of them restart. Then a new node and `history fetch` each get the whole history from the remaining shards.

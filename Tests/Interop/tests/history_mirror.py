@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """A snap-synced node restores its history from nginx, which serves a publisher's directory.
 
-    Tests/Interop/tests/history_mirror.py STARLING [--blocks COUNT] [--file-blocks COUNT]
+    history_mirror.py STARLING [--blocks COUNT] [--file-blocks COUNT]
 
 Every block has a transaction. The import refuses a damaged file, is killed during a download, and resumes. Other copies of the node then
 use a block range, an exported directory with nginx's own listing, and `history fetch`.
