@@ -165,7 +165,8 @@ struct NodeRun {
         let clients: Task<Void, Never> = Task { [log] in
             await ConsensusClientWatch.run(node.clients) { log.logger.warning("\($0)") }
         }
-        let space = Task(executorPreference: BlockingExecutor.shared) { [disk] in await disk.run(beside: service) }
+        // The shared executor is serial, and an import of history files would delay the measurements.
+        let space = Task(executorPreference: BlockingExecutor()) { [disk] in await disk.run(beside: service) }
         return [stalls, clients, space, try await decide(service), Task { await allowlists.run() }]
     }
 

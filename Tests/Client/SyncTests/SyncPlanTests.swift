@@ -195,6 +195,30 @@ struct SyncPlanTests {
         #expect(SyncPlan(facts, clocks).status.warning == nil)
     }
 
+    @Test func theHistoryThatFitsCountsTheBlocksBelowARecentGap() {
+        var facts = SyncFacts()
+        facts.head = 10_000
+        facts.historyStart = 1_001
+        facts.isDiskLow = true
+        for gap: Range<UInt64> in [1..<2_001, 8_801..<9_801] { facts.gaps.insert(gap) }
+        #expect(SyncPlan(facts, SyncClocks()).status.obstacle == .diskLow(fittingHistory: 6_300))
+    }
+
+    @Test func aStarvedStateDownloadNamesTheDiskThatPausesItsFallback() {
+        var facts = SyncFacts()
+        facts.head = 1_000
+        facts.pivot = 990
+        facts.state = .downloading(progress: 0)
+        facts.oldestOffered = 0
+        facts.gaps.insert(1..<500)
+        facts.isDiskLow = true
+        var clocks = SyncClocks()
+        clocks.update(facts, now: Instant(unixSeconds: 0))
+        #expect(SyncPlan(facts, clocks).status.obstacle == nil)
+        clocks.update(facts, now: Instant(unixSeconds: 600))
+        #expect(SyncPlan(facts, clocks).status.obstacle == .diskLow(fittingHistory: nil))
+    }
+
     @Test func thePlanNamesThePeersThatItNeeds() {
         var (facts, clocks) = (SyncFacts(), SyncClocks())
         (facts.linked, facts.proven, facts.oldestOffered) = (1_000, 1_000, 500)

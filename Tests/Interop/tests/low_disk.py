@@ -64,15 +64,20 @@ def run(network: Network, disk: Path) -> None:
     assert shutil.disk_usage(disk).free > DISK_MIB << 17, "less than an eighth of the disk is free"
     network.ok(f"backfill pauses at block {oldest}, and the node follows the head")
 
-    subprocess.run(["mount", "-o", f"remount,size={DISK_MIB * 2}m", disk], check=True)
+    subprocess.run(["mount", "-o", f"remount,size={DISK_MIB + 80}m", disk], check=True)
     wait_for(lambda: oldest_block(node) < oldest - 300, "backfill resumes")
     network.ok("backfill resumes on a larger disk")
 
-    fitting = int(PAUSED.findall(node.text())[0])
+    # A restart repeats the warning.
+    node.stop()
+    earlier = len(PAUSED.findall(node.text()))
+    node.launch(node.command)
+    fitting = int(wait_for(lambda: PAUSED.findall(node.text())[earlier:], "backfill pauses again")[0])
     node.stop()
     node.launch([*node.command, "--history", str(fitting)])
     follow(chain, node)
     wait_for(lambda: node.call("eth_syncing") is False, "the sync ends")
+    wait_for(lambda: oldest_block(node) <= node.height - fitting + 1, "the node has all blocks of its window")
     assert node.block(hex(node.height - fitting + 1))["transactions"]
     assert "disk is full" not in node.text()
     network.ok(f"the suggested --history {fitting} fits")

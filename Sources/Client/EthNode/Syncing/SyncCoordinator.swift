@@ -82,7 +82,9 @@ struct SyncCoordinator: Sendable {
         clocks.update(facts, now: node.now)
         plan = SyncPlan(facts, clocks)
         var hasChanged = backfill.setRange(plan.backfill, &downloads, now: node.now)
-        if chain.head.header.blockAccessListHash != nil, facts.isExecuting, facts.state == .atHead,
+        if isDiskLow {
+            if backfill.pauseLists(&downloads, now: node.now) { hasChanged = true }
+        } else if chain.head.header.blockAccessListHash != nil, facts.isExecuting, facts.state == .atHead,
             backfill.updateLists(head: facts.head, floor: facts.historyFloor, &downloads, now: node.now)
         {
             hasChanged = true

@@ -60,17 +60,22 @@ package struct SyncPlan: Hashable, Sendable {
         state = Self.stateWork(facts, clocks)
         (status.progress, status.pivot, status.isExecuting) = (facts.progress, facts.pivot, facts.isExecuting)
         if state != .none || facts.wantsStateServers { peerNeed = .stateServers }
-        backfill = facts.isDiskLow || facts.pausesHistory && !clocks.isStateStarved ? 0..<0 : facts.wantedGap
+        let wanted = facts.pausesHistory && !clocks.isStateStarved ? 0..<0 : facts.wantedGap
+        backfill = facts.isDiskLow ? 0..<0 : wanted
         status.isBackfillResumed = facts.gaps.end <= clocks.settledGapEnd
         let active = SyncStatus.Stage.allCases.filter { facts.cursor(of: $0) != nil }
         let stalled: SyncStatus.Stage? = active.first { clocks.wait(of: $0) >= Self.stallTime }
         status.stage = stalled ?? active.first
         if status.stage == .history {
-            let complete: UInt64 = facts.head - min(facts.head, UInt64(facts.wantedGap.count))
+            let complete: UInt64 = facts.head - min(facts.head, UInt64(wanted.count))
             status.history = DownloadProgress(current: complete, target: facts.head)
-            if facts.isDiskLow { status.obstacle = .diskLow(fittingHistory: Self.fittingHistory(facts)) }
         }
-        guard let stalled, status.obstacle == nil else { return }
+        // A starved state download waits for backfill too, and can only be replaced by executing the whole history.
+        if backfill != wanted, !wanted.isEmpty, status.stage == .history || clocks.isStateStarved {
+            status.obstacle = .diskLow(fittingHistory: clocks.isStateStarved ? nil : Self.fittingHistory(facts))
+            return
+        }
+        guard let stalled else { return }
         status.obstacle = Self.obstacle(of: stalled, facts, isInquiring: state == .inquire)
         if status.isHeadStalled, status.obstacle?.isCausedByPeers == true { peerNeed = .others }
         switch status.obstacle {
@@ -92,7 +97,8 @@ package struct SyncPlan: Hashable, Sendable {
     /// Returns a history length that fits a disk which is low now; nil if it would be below the minimum. It is a tenth
     /// below what is stored, because new blocks tend to be larger than old ones.
     private static func fittingHistory(_ facts: SyncFacts) -> UInt64? {
-        let stored = facts.head + 1 - min(facts.head + 1, facts.wantedGap.upperBound)
+        let kept = (max(1, facts.historyStart) ..< .max).clamped(to: 0..<facts.head + 1)
+        let stored = UInt64(facts.gaps.ranges.reduce(kept.count) { $0 - $1.clamped(to: kept).count })
         let length = stored - stored / 10
         return length >= minHistory ? length : nil
     }

@@ -80,6 +80,14 @@ package struct Backfill: Sendable {
         return true
     }
 
+    /// Stops the download of access lists until the next `updateLists`, and returns whether it was running.
+    package mutating func pauseLists(_ downloads: inout Downloads, now: Instant) -> Bool {
+        guard case .running = lists else { return false }
+        downloads[.oldAccessLists].wantedChanged(to: WantedBlocks(first: 1, last: 0), changed: Self.top, now: now)
+        lists = .waiting
+        return true
+    }
+
     /// Looks for missing access lists again, because a downloaded state has skipped blocks.
     package mutating func restartLists() { lists = .waiting }
 
