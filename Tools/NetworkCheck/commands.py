@@ -20,7 +20,9 @@ class Output:
 
     @property
     def last_error(self) -> str:
-        return self.errors.strip().rpartition("\n")[2] or f"exit code {self.code}"
+        # An indented line is a hint, such as the one about --help that follows a usage error.
+        lines = [line for line in self.errors.splitlines() if line[:1].strip()]
+        return lines[-1].removeprefix("Error: ") if lines else f"exit code {self.code}"
 
     def json(self) -> Any:
         """Returns None if the command printed no JSON."""

@@ -6,8 +6,8 @@ steps:
   TCP        A node accepts a connection. This and the later steps are those of `starling rlpx ping --sample`.
   handshake  The RLPx handshake, Hello and the eth Status complete.
   fork ID    The peer's fork ID is compatible now, and such peers outnumber those that have passed an unknown fork.
-  headers    64 headers lead down from the peer's head, which is at most 15 minutes old. A second peer must have
-             the block 8 below that head, the pivot.
+  headers    Up to 64 headers lead down from the peer's head, which is at most 15 minutes old. A second peer must
+             have the block 8 below that head, the pivot.
   bodies     The bodies of up to 8 blocks with transactions, from the pivot downwards, match their headers.
   receipts   So do the receipts of those blocks.
   snap       A range of accounts has a valid proof for the pivot's state root.
@@ -24,6 +24,7 @@ exit codes: 0 if every step was observed, 1 if not, 2 for a usage error, 130 aft
 
 import argparse
 import asyncio
+import ipaddress
 import signal
 import sys
 
@@ -34,12 +35,23 @@ from network import ROOT, Network
 from survey import Survey
 
 
+def name_server(text: str) -> str:
+    host, _, port = (text if ":" in text else f"{text}:53").partition(":")
+    try:
+        if 0 < int(port) < 65_536:
+            return f"{ipaddress.IPv4Address(host)}:{int(port)}"
+    except ValueError:
+        pass
+    raise argparse.ArgumentTypeError(f"'{text}' is not an IPv4 address with an optional port")
+
+
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="Tools/check-network", description=__doc__, formatter_class=argparse.RawTextHelpFormatter)
-    parser.add_argument("network", help="sepolia, hoodi, mainnet, or a directory with genesis.json and bootnodes.txt")
+    directory = "a directory with genesis.json and bootnodes.txt,\nwhich must name a bootnode and a DNS list (see `starling dns sign`)"
+    parser.add_argument("network", help=f"sepolia, hoodi, mainnet, or {directory}")
     parser.add_argument("--starling", metavar="PATH", default=str(ROOT / ".build/release/starling"), help="default: that of ./Tools/build")
     parser.add_argument("--timeout", metavar="SECONDS", type=int, default=590, help="time limit (default: %(default)s)")
-    parser.add_argument("--dns-server", metavar="IP:PORT", help="name server (default: the system's)")
+    parser.add_argument("--dns-server", metavar="IP[:PORT]", type=name_server, help="name server (default: the system's)")
     options = parser.parse_args()
     if options.timeout < 1:
         parser.error("--timeout must be at least 1")

@@ -1,7 +1,7 @@
 """Decides whether each step has passed, and otherwise names the cause and a remedy."""
 
 from collections import Counter
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from observations import MAX_HEAD_AGE, PEER_STEPS, STEPS, Observations
 
@@ -27,7 +27,7 @@ def results(seen: Observations) -> list[Result]:
     found = [dns(seen), discovery(seen)]
     blocker = None if seen.peers else "no node was found"
     for step in PEER_STEPS:
-        result = Result(step, f"not reached: {blocker}") if blocker else peer_step(seen, step)
+        result = Result(step, f"not reached: {blocker}") if blocker else with_full_peers(seen, peer_step(seen, step))
         found.append(result)
         # Bodies, receipts and the snap range don't depend on each other.
         if not (blocker or result.has_passed or step in ("bodies", "receipts")):
@@ -42,8 +42,11 @@ def has_passed(seen: Observations, found: list[Result]) -> bool:
 def dns(seen: Observations) -> Result:
     if seen.listed:
         return Result("dns", f"{counted(len(seen.listed), 'node')} with verified signatures", True)
-    cause = f"DNS failure: {seen.dns_error or 'the list was not read within the time limit'}"
-    return Result("dns", cause, remedy="Check that your resolver returns TXT records, or pass another one as --dns-server IP:53.")
+    if seen.dns_error is None:
+        remedy = "A public list has thousands of entries. Try a longer --timeout, or a faster resolver as --dns-server IP."
+        return Result("dns", "the list was not read within the time limit", remedy=remedy)
+    remedy = "Check that your resolver returns TXT records, or pass another one as --dns-server IP."
+    return Result("dns", f"DNS failure: {seen.dns_error}", remedy=remedy)
 
 
 def discovery(seen: Observations) -> Result:
@@ -58,6 +61,9 @@ def discovery(seen: Observations) -> Result:
     if not seen.is_search_over:
         cause = "no node responded over UDP within the time limit"
         return Result("discovery", cause, remedy="Try a longer --timeout, and check that your firewall allows outbound UDP.")
+    if not seen.listed:
+        remedy = "Check that this machine is online, and that your firewall allows outbound UDP."
+        return Result("discovery", "no bootnode responds, and DNS fails too", remedy=remedy)
     cause = "UDP is blocked: no bootnode or listed node responds to discv4 or discv5"
     return Result("discovery", cause, remedy="Allow outbound UDP to all ports, and the replies, in your firewall.")
 
@@ -79,6 +85,16 @@ def peer_step(seen: Observations, step: str) -> Result:
     detail = next(finding.detail for finding in failures if finding.outcome == outcome)
     cause, remedy = explanation(step, outcome)
     return Result(step, f"{cause} ({outcomes[outcome]} of {counted(len(failures), 'node')}; for example, {detail})", remedy=remedy)
+
+
+def with_full_peers(seen: Observations, result: Result) -> Result:
+    """On a public network, the peers with free slots are often those that are syncing or stuck, so their failure says little."""
+    if result.has_passed or result.step in ("connection", "handshake"):
+        return result
+    full = sum(finding.outcome == "full" for peer in seen.peers.values() if (finding := peer.finding("handshake")))
+    if full <= len(seen.passed("handshake")):
+        return result
+    return replace(result, remedy=f"Most peers were full ({full}), so first try a longer --timeout. Otherwise: {result.remedy}")
 
 
 def example(seen: Observations, step: str) -> str:
@@ -124,7 +140,7 @@ def explanation(step: str, outcome: str) -> tuple[str, str]:
         case _, "invalid":
             return "the responses fail verification", f"{UPDATE} {REPORT}"
         case _, "emptyBlocks":
-            return "the recent blocks are empty", "Send a transaction on this network, and run the check again in two minutes."
+            return "the recent blocks are empty", "Send a transaction, and run the check again when it is 8 to 63 blocks deep."
         case "snap", "absent":
             return "peers without state", "Try again later. A snap sync needs a synced peer that serves snap, such as go-ethereum."
         case "headers", "absent":
@@ -134,4 +150,4 @@ def explanation(step: str, outcome: str) -> tuple[str, str]:
         case "handshake", _:
             return "the connections end before the handshake", "Check that no proxy or firewall filters them, and try again."
         case _:
-            return "the peers disconnect or don't respond", REPORT
+            return "the peers disconnect or don't respond", f"A sample is a few MB, and must arrive within 30 s. {REPORT}"

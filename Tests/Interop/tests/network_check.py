@@ -14,6 +14,7 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from unittest.mock import Mock
 
 from eth_account import Account
 
@@ -151,14 +152,31 @@ def expect_clean_interruption(network: Network, process: subprocess.Popen) -> No
 
 
 def expect_plain_names(network: Network) -> None:
-    sys.path.insert(0, str(TOOLS / "NetworkCheck"))
     from report import client_name
 
     assert client_name("::x\x1b[2J\n##[y]\u202e" + "z" * 99) == "x?[2J?##?y]?zzz..."
     network.ok("a client's name can't control the terminal or a workflow's log")
 
 
+def expect_public_remedies(network: Network) -> None:
+    """States that are likely on a public network, and too large or too slow for a local one."""
+    from observations import Finding, Observations, Peer, Sample
+    from verdict import results
+
+    def peer(**outcomes: str) -> Peer:
+        findings = {step: Finding(outcome, "") for step, outcome in ({"connection": "passed"} | outcomes).items()}
+        return Peer("", [Sample(None, "00000000", findings, frozenset(), None, None, None)])
+
+    syncing = peer(handshake="passed", forkId="passed", headers="absent")
+    peers = {"syncing": syncing, "full-0": peer(handshake="full"), "full-1": peer(handshake="full")}
+    found = {result.step: result for result in results(Observations(Mock(forks={}), peers))}
+    assert found["headers"].remedy.startswith("Most peers were full"), found
+    assert "longer --timeout" in found["dns"].remedy, found
+    network.ok("full peers and a slow resolver are told from faults")
+
+
 def main() -> None:
+    sys.path.insert(0, str(TOOLS / "NetworkCheck"))
     with temporary_network(os.path.abspath(sys.argv[1])) as network:
         network.geth = os.environ.get("TEST_STARLING_GETH")
         network.start_seconds = 120
@@ -188,6 +206,7 @@ def main() -> None:
         for process, step, cause in failing:
             expect_failure(network, process, step, cause)
         expect_plain_names(network)
+        expect_public_remedies(network)
 
 
 if __name__ == "__main__":
