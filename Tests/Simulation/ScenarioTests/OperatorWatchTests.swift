@@ -6,6 +6,7 @@ import Primitives
 import Testing
 
 @testable import Scenarios
+@testable import Simulator
 @testable import StarlingLab
 
 @Suite("The checks of an operator")
@@ -72,7 +73,23 @@ struct OperatorWatchTests {
         #expect(try violated { if $0 == 2 { halt($0, &$1) } } == [.following])
         #expect(try violated { $1.round = $1.height % 2 } == [.rounds])
         #expect(try violated(silent: [2]) == [.following])
-        #expect(try violated { $1.padding = $0 } == [.authenticity])
+        #expect(try violated { $1.padding = ($0, 1) } == [.authenticity])
+    }
+
+    @Test func aReadingKeepsThePaddingOfAnAncestorAndTheRoundOfTheHead() {
+        var reading = Survey.Reading(height: 9, final: nil, peers: 0, pool: 0)
+        for (number, padding) in [(9, 0), (7, 3), (8, 0)] as [(UInt64, Int)] {
+            var extra = BFTExtraData(validators: [])
+            extra.round = number
+            var header = Header()
+            header.number = number
+            header.mixHash = .bftMixHash
+            header.extraData = extra.rlp
+            reading.inspect(
+                padding == 0 ? header : Tampering.padded(header, with: [UInt8](repeating: 1, count: padding)))
+        }
+        #expect(reading.round == 9)
+        #expect(reading.padding?.block == 7)
     }
 
     @Test func healthIsCheckedInBothDirections() throws {

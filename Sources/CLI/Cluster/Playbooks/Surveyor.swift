@@ -94,6 +94,7 @@ extension RPCClient {
 
     fileprivate func readDetails(_ head: JSON, _ status: ControlReply, into reading: inout Survey.Reading) async {
         var header = Header()
+        header.number = reading.height
         header.mixHash = head["mixHash"]?.string.flatMap { Hash32(hex: $0) } ?? .zero
         header.extraData = head["extraData"]?.string.flatMap { [UInt8](hex: $0) } ?? []
         reading.inspect(header)

@@ -38,6 +38,8 @@ final class SimulatedCrew {
     private let network: ScenarioNetwork
     private let simulation: Simulation
     private let transactions: Ledger
+    /// Each node's head at its last reading.
+    private var inspectedHeights: [Int: UInt64] = [:]
     private let indices: [NodeID: Int]
     private let addresses: [Address?]
     private let results: Results = .init()
@@ -150,6 +152,11 @@ final class SimulatedCrew {
         let (store, head) = (ChainStore(node.store), chain.status.head)
         reading.hash = head.hash
         reading.inspect(head.header)
+        // A node that catches up passes most blocks between two readings.
+        let inspected = inspectedHeights.updateValue(head.number, forKey: node.index) ?? 0
+        for number in (inspected + 1 ..< .max).clamped(to: 0..<head.number) where head.header.hashOmitsSeals {
+            if let header = try? store.header(number: number) { reading.inspect(header) }
+        }
         reading.validators = (try? node.chain.configuration.rules.producers(after: head, chain: store)).map {
             Survey.Validators($0.all, needed: $0.needed, among: addresses)
         }

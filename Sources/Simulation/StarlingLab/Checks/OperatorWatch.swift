@@ -148,8 +148,8 @@ struct OperatorWatch {
     private mutating func checkPadding(of node: Int, _ reading: Survey.Reading?) {
         guard let reading, let padding = reading.padding, reading.height > 0 else { return }
         note(.authenticity)
-        if padding > 0 {
-            fail(.authenticity, "\(Roster.name(node)) has \(padding) unsigned bytes in block \(reading.height)")
+        if padding.bytes > 0 {
+            fail(.authenticity, "\(Roster.name(node)) has \(padding.bytes) unsigned bytes in block \(padding.block)")
         }
     }
 

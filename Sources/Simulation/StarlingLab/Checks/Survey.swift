@@ -50,18 +50,19 @@ package struct Survey: Sendable {
         package var peerNodes: Set<Int>?
         /// The QBFT round that decided the head.
         var round: UInt64?
-        /// The bytes of the head's extra data that neither its hash nor a seal covers.
-        var padding: Int?
+        /// The most bytes of extra data that neither the hash nor a seal covers, among the inspected headers.
+        var padding: (bytes: Int, block: UInt64)?
 
         package init(height: UInt64, final: UInt64?, peers: Int, pool: Int) {
             (self.height, self.final, self.peers, self.pool) = (height, final, peers, pool)
         }
 
-        /// Reads the consensus fields of the head.
+        /// Reads the consensus fields of the head or an ancestor.
         package mutating func inspect(_ header: Header) {
             guard let extra = header.bft else { return }
-            round = extra.round
-            padding = header.extraData.count - extra.rlp.count
+            if header.number == height { round = extra.round }
+            let bytes = header.extraData.count - extra.rlp.count
+            if bytes > padding?.bytes ?? -1 { padding = (bytes, header.number) }
         }
 
         /// Whether the validator has suspended signing until it has caught up, or its operator runs `validators resume`.
