@@ -60,7 +60,8 @@ class Starling:
             raise CommandError(f"{self.path} lacks 'rlpx ping --sample'. Run ./Tools/build.")
 
     async def read_list(self, url: str, server: str | None) -> Output:
-        return await self.run("dns", "sync", url, *(["--server", server] if server else []))
+        # A public list has thousands of nodes, which take minutes to read.
+        return await self.run("dns", "sync", url, "--limit", "500", *(["--server", server] if server else []))
 
     async def crawl(self, version: str, start: list[str], seconds: int) -> Output:
         return await self.run(version, "crawl", "-", "--bootnodes", ",".join(start), "--duration", f"{seconds}s", "--no-clients")

@@ -189,6 +189,8 @@ def main() -> None:
         url = testnet.publish("synced", testnet.listed)
         # Without discovery, the list must have the second peer that confirms the head.
         pair = testnet.publish("pair", testnet.listed, testnet.unlisted[0])
+        limited = testnet.starling("dns", "sync", pair, "--server", f"127.0.0.1:{testnet.names.port}", "--limit", "1")
+        assert limited.stdout.count("enr:") == 1, limited
         stateless = testnet.publish("stateless", testnet.stateless[1])
         outdated = testnet.genesis | {"config": testnet.genesis["config"] | {"osakaTime": None}}
         gone = f"{bootnode.partition('@')[0]}@127.0.0.1:{free_port()}"

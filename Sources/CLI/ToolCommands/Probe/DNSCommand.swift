@@ -23,9 +23,16 @@ package struct DNSCommand: AsyncParsableCommand {
         @Option(help: ArgumentHelp("Name server. Default: the system's.", valueName: "ip:port"))
         var server: String?
 
+        @Option(help: ArgumentHelp("Stop once this many nodes are found. Default: read all.", valueName: "count"))
+        var limit: Int?
+
+        func validate() throws {
+            guard limit ?? 1 > 0 else { throw ValidationError("--limit must be at least 1") }
+        }
+
         func run() async throws {
             var reader = try NodeListReader(listURL(list), server: server)
-            try await reader.read()
+            try await reader.read(limit: limit ?? .max)
             for record in reader.records { print(record) }
             let lists = reader.listCount == 1 ? "1 list" : "\(reader.listCount) lists"
             let gaps = reader.gaps.map { ", a part only: \($0)" } ?? ""

@@ -62,15 +62,15 @@ struct NodeListReader {
     /// The list itself, without those that it links to; verified as a whole.
     var list: NodeList { get throws(NodeListError) { try NodeList(url, verifying: texts) } }
 
-    /// Reads everything.
+    /// Reads everything, or stops at `limit` nodes.
     ///
     /// - Throws: if the list itself can't be read. Lists that it links to may fail; that is a warning.
-    mutating func read() async throws {
+    mutating func read(limit: Int = .max) async throws {
         let progress = ProgressLine()
         defer { progress.end() }
         var random = NodeRandom(seed: 1)
         var retries = Self.retries
-        while true {
+        while newest.count < limit {
             if walk.isComplete(now: now) {
                 guard retries > 0, walk.retryMissing() else { break }
                 retries -= 1
@@ -81,6 +81,7 @@ struct NodeListReader {
                 texts[lookup.name] = found?.first { $0.hasPrefix("enr") }
                 switch walk.answered(lookup, found, now: now) {
                 case .node(let record, _):
+                    guard newest.count < limit else { continue }
                     if newest[record.id].map({ $0.seq < record.seq }) ?? true { newest[record.id] = record }
                 case .failed(let error, let list, _):
                     if lookup.name == url.domain { throw CleanExit.failure("dns sync: \(error)") }

@@ -91,7 +91,8 @@ package struct PeerSample: Sendable {
             else { return [] }
             return end(chain.check(kind, items, of: request))
         } catch {
-            return end(SampleFinding(step, .invalid, "\(error)"))
+            return end(
+                SampleFinding(step, .invalid, "message \(id) of \(Self.capabilities[capability].name): \(error)"))
         }
     }
 

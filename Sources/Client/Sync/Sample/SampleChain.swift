@@ -62,6 +62,9 @@ struct SampleChain: Sendable {
         guard let top = headers.first, let low = headers.last else {
             return SampleFinding(.headers, .absent, "the peer doesn't serve the header of its head")
         }
+        guard headers.count > PivotChoice.distance || low.number <= 1 else {
+            return SampleFinding(.headers, .absent, "the peer serves only the headers from block \(low.number) on")
+        }
         return SampleFinding(.headers, .passed, "blocks \(low.number) to \(top.number)")
     }
 
