@@ -352,10 +352,9 @@ struct RecordDownloaderTests {
         // The next search ends 256 blocks below the recorded block.
         backfill.restartLists()
         _ = backfill.updateLists(head: 400, floor: 0, &downloads, now: now)
-        let wasRunning = backfill.pauseLists(&downloads, now: now)
-        #expect(wasRunning)
-        #expect(runUntilIdle(&downloads[.oldAccessLists], records).isEmpty)
-        #expect(try records.bare.encodedAccessList(try #require(try records.bare.canonicalHash(400))) == nil)
+        backfill.isDiskLow = true
+        #expect(try stored(head: 400, floor: 0) == Array(300...350))
+        backfill.isDiskLow = false
         #expect(try stored(head: 400, floor: 0) == Array(95...400))
     }
 

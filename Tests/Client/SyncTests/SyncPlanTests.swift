@@ -102,7 +102,7 @@ struct SyncPlanTests {
                     && (!facts.mayDownloadState || !servesState || facts.head < block + 8)
             case .stateNotServed: !servesState
             case .stateUnreachable: !facts.mayDownloadState
-            case .notDelivered, .noStatePeers, .noRepairMethod, .localWork, .failure: false
+            case .notDelivered, .noStatePeers, .noRepairMethod, .localWork, .failure, .diskLow: false
             }
         }
     }

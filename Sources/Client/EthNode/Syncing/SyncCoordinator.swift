@@ -20,8 +20,6 @@ struct SyncCoordinator: Sendable {
     /// Whether a state download was given up, and execution has neither reached the head nor stalled. Until then no other one begins, or a
     /// peer could keep the node from ever finishing either.
     var hasAbandonedState: Bool = false
-    /// See `SyncFacts.isDiskLow`.
-    var isDiskLow: Bool = false
     private var history: History
     var report = SyncReport()
     private(set) var plan = SyncPlan()
@@ -82,9 +80,7 @@ struct SyncCoordinator: Sendable {
         clocks.update(facts, now: node.now)
         plan = SyncPlan(facts, clocks)
         var hasChanged = backfill.setRange(plan.backfill, &downloads, now: node.now)
-        if isDiskLow {
-            if backfill.pauseLists(&downloads, now: node.now) { hasChanged = true }
-        } else if chain.head.header.blockAccessListHash != nil, facts.isExecuting, facts.state == .atHead,
+        if chain.head.header.blockAccessListHash != nil, facts.isExecuting, facts.state == .atHead,
             backfill.updateLists(head: facts.head, floor: facts.historyFloor, &downloads, now: node.now)
         {
             hasChanged = true
@@ -111,7 +107,7 @@ struct SyncCoordinator: Sendable {
         facts.isExecuting = configuration.executor != nil
         facts.historyFloor = max(mergeBlock, history.first(at: head))
         facts.historyStart = history.start
-        facts.isDiskLow = isDiskLow
+        facts.isDiskLow = backfill.isDiskLow
         facts.head = head
         facts.gaps = gaps
         facts.state = chain.state.planned(head: chain.head)
@@ -229,7 +225,7 @@ struct SyncCoordinator: Sendable {
     mutating func measure(_ chain: ChainQueue, _ node: inout ChainContext) {
         let now = node.now
         guard report.isSampleDue(now) else { return }
-        let older: (UInt64, UInt64)? = isDiskLow ? nil : plan.status.history.map { ($0.current, $0.target) }
+        let older: (UInt64, UInt64)? = backfill.isDiskLow ? nil : plan.status.history.map { ($0.current, $0.target) }
         report.isBackfilling = older != nil
         for (kind, progress) in downloads.progress {
             report.record(kind, kind == .bodies ? older ?? progress : progress, now: now)

@@ -23,6 +23,8 @@ package struct Backfill: Sendable {
     /// The blocks to download; empty while it pauses.
     private var range: Range<UInt64> = 0..<0
     private var lists: Lists = .waiting
+    /// See `SyncFacts.isDiskLow`.
+    package var isDiskLow: Bool = false
 
     package init() {}
 
@@ -64,6 +66,7 @@ package struct Backfill: Sendable {
     /// - Parameter floor: the oldest block whose history is wanted.
     /// - Returns: whether anything has changed.
     package mutating func updateLists(head: UInt64, floor: UInt64, _ downloads: inout Downloads, now: Instant) -> Bool {
+        guard !isDiskLow else { return pauseLists(&downloads, now: now) }
         var wanted = WantedBlocks(first: max(floor, head - min(head, Self.listRetention) + 1), last: head)
         switch lists {
         case .waiting where head > 0: downloads[.oldAccessLists].wantedChanged(to: wanted, changed: Self.top, now: now)
@@ -80,8 +83,8 @@ package struct Backfill: Sendable {
         return true
     }
 
-    /// Stops the download of access lists until the next `updateLists`, and returns whether it was running.
-    package mutating func pauseLists(_ downloads: inout Downloads, now: Instant) -> Bool {
+    /// Stops the download of access lists, and returns whether it was running.
+    private mutating func pauseLists(_ downloads: inout Downloads, now: Instant) -> Bool {
         guard case .running = lists else { return false }
         downloads[.oldAccessLists].wantedChanged(to: WantedBlocks(first: 1, last: 0), changed: Self.top, now: now)
         lists = .waiting
