@@ -77,8 +77,9 @@ struct PrivateNetwork {
         let isSimulated = combination.driver == .simulator
         let slow = "delay_ms: [20, 60], \(isSimulated ? "upload" : "bandwidth"): \(Self.slowBandwidth)"
         let admission = [ChaosFeature.allowlist, .invitations].first(where: has).map { ", admission: \"\($0)\"" } ?? ""
-        // With an empty-block period, each block needs a transfer.
-        let rate = 1 / Double(has(.emptyBlockPeriod) ? period : 4)
+        // Sparse transfers let pools run empty, so that one stuck transaction halts a chain with an empty-block period.
+        // Each block of such a chain needs a transfer, which would make a run on processes too long.
+        let rate = 1 / Double(has(.emptyBlockPeriod) && !isSimulated ? period : 4)
         return [
             "about: \"The seed \(combination.seed), with the features \(combination).\"",
             "nodes: \(wiring.count), start_within: 0, addresses: \"\(combination.hasPublicAddresses ? "public" : "private")\""
