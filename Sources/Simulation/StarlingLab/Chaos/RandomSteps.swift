@@ -24,8 +24,8 @@ struct RandomSteps {
         // By that height, every node has pruned some blocks. Without one validator, every third block waits for a timeout.
         let pruned = until("height >= \(PrivateNetwork.history + 40) && lag <= 2", within: "20m")
         lines.append(network.has(.pruning) ? pruned : until("lag <= 2"))
+        lines += arrival
         lines += [
-            step("start", network.newcomers),
             until("synced(\(network.list(network.newcomers))) == \(network.newcomers.count)", within: "3m"),
             step("end_load"),
         ]
@@ -51,6 +51,14 @@ struct RandomSteps {
     /// Waits for new blocks, provided that a quorum is connected.
     private func blocks(_ count: Int = 3) -> String {
         until("blocks(\(network.gateway + 1)) >= \(count) || quorum(\(network.gateway + 1)) == 0")
+    }
+
+    /// Starts the newcomers. At first a malicious relay is their only source, because honest copies would usually beat its own.
+    private var arrival: [String] {
+        let start = [step("start", network.newcomers)]
+        guard network.keylessRelay != nil else { return start }
+        let sides = "between: [\(network.text(network.newcomers)), \(network.text(0...network.gateway))]"
+        return [step("partition", sides)] + start + sleep(30) + [step("heal")]
     }
 
     /// With `votes`, the smallest majority replaces the fourth validator with the fifth node.
