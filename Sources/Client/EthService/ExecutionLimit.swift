@@ -32,7 +32,7 @@ package final class ExecutionLimit: Sendable {
         return samples.withLock { samples in
             if samples.isExceeded || now < min(samples.next, end) { return samples.isExceeded }
             if samples.first == nil, Self.mayRetainMemory.exchange(false, ordering: .relaxed) {
-                Self.releaseFreeMemory()
+                releaseFreeMemory()
             }
             let bytes = Self.residentBytes ?? 0
             let first = samples.first ?? bytes
@@ -50,11 +50,5 @@ package final class ExecutionLimit: Sendable {
         defer { close(descriptor) }
         let text = String(unsafeUninitializedCapacity: 128) { max(0, read(descriptor, $0.baseAddress, $0.count)) }
         return text.split(separator: " ").dropFirst().first.flatMap { Int($0) }.map { $0 * Int(getpagesize()) }
-    }
-
-    /// Calls `malloc_trim`, which only glibc has.
-    private static func releaseFreeMemory() {
-        guard let trim = dlsym(nil, "malloc_trim") else { return }
-        _ = unsafeBitCast(trim, to: (@convention(c) (Int) -> Int32).self)(0)
     }
 }

@@ -1,5 +1,6 @@
 import CRocksDB
 public import KeyValue
+import StarlingLibC
 import Synchronization
 
 // Bulk loading, checkpoints, size estimates and compaction.
@@ -94,6 +95,8 @@ extension RocksStore {
         rocksdb_compactoptions_set_bottommost_level_compaction(compaction, Self.rewritesLastLevel)
         rocksdb_compact_range_cf_opt(database, handle(column), compaction, nil, 0, nil, 0)
         updateMarker()
+        // The flushed write buffers would otherwise stay in the arenas of the threads that filled them.
+        releaseFreeMemory()
     }
 
     /// RocksDB's `kForceOptimized`. By default, a file that overlaps no lower file is only moved to the last level,
