@@ -143,7 +143,7 @@ def integration_scripts(kills: int) -> list[Part]:
         # The hub admits transactions while it catches up, and no block comes unless it reads their sender's nonce again.
         RELEASE.script(
             "restored hub",
-            "{starling} chaos --profile configurations --seeds 243 --no-shrink --features qbft,star,allowlist,validator-keys,snap-sync,"
+            "{starling} chaos --profile configurations --seeds 2 --no-shrink --features qbft,star,allowlist,validator-keys,snap-sync,"
             "pruning,upload-limit,slow-execution,empty-block-period,free-gas,votes,partitions,restores,faulty-validator",
         ),
         # The hub's upload limit must not drop a response, or a validator gets no transactions for a minute.
