@@ -67,8 +67,7 @@ static bool configure(starling_curl_transfer *transfer, const char *url, const c
     (void)SET(QUICK_EXIT, 1L);
 #endif
     // The curl program reads these variables, but the library doesn't.
-    const char *bundle = getenv("CURL_CA_BUNDLE"), *directory = getenv("SSL_CERT_DIR");
-    const char *file = bundle && *bundle ? bundle : getenv("SSL_CERT_FILE");
+    const char *file = getenv("SSL_CERT_FILE"), *directory = getenv("SSL_CERT_DIR");
     if (file && *file && !SET(CAINFO, file)) return false;
     if (directory && *directory && !SET(CAPATH, directory)) return false;
     // The successors of these options need 7.85, and the library may be older than its header.
@@ -104,6 +103,9 @@ static bool make_post(starling_curl_transfer *transfer, const starling_curl_post
         if (!headers) return false;
         transfer->headers = headers;
     }
+    // Released commands honour this for JSON-RPC, while downloads honour SSL_CERT_FILE even if both are set.
+    const char *bundle = getenv("CURL_CA_BUNDLE");
+    if (bundle && *bundle && !SET(CAINFO, bundle)) return false;
     // The body of an error is a response too, and a redirect must not receive the request's secrets.
     return SET(FAILONERROR, 0L) && SET(FOLLOWLOCATION, 0L) && SET(NOPROGRESS, 1L) && SET(LOW_SPEED_LIMIT, 0L)
         && SET(TIMEOUT_MS, post->timeout_ms) && SET(HTTPHEADER, transfer->headers)

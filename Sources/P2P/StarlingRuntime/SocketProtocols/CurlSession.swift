@@ -134,7 +134,8 @@ final class CurlSession: Sendable {
             {
                 // After a redirect, the problem concerns its target.
                 let isRefused = transfer.post == nil && status >= (problem == nil ? 300 : 400)
-                let remedy = isUntrusted ? "; set CURL_CA_BUNDLE to the server's CA certificate" : ""
+                let variable = transfer.post == nil ? "SSL_CERT_FILE" : "CURL_CA_BUNDLE"
+                let remedy = isUntrusted ? "; set \(variable) to the server's CA certificate" : ""
                 let failure = problem.map { FetchFailure(String(cString: $0) + remedy, needsSetup: isUntrusted) }
                 end(transfer, isRefused ? .http(status) : failure)
             }

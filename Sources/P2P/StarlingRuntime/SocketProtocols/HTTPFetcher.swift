@@ -3,7 +3,7 @@ import Synchronization
 
 /// Downloads over HTTP and HTTPS. All requests run concurrently on one thread, so a slow server delays no other.
 ///
-/// It follows five redirects, and honours `CURL_CA_BUNDLE`, `SSL_CERT_FILE` and `SSL_CERT_DIR`. A request fails without a connection after
+/// It follows five redirects, and honours `SSL_CERT_FILE` and `SSL_CERT_DIR`. A request fails without a connection after
 /// 15 s, after 30 s below 1,000 bytes per second, and when its task is cancelled.
 package final class HTTPFetcher: Sendable {
     package typealias Failure = FetchFailure
@@ -35,6 +35,7 @@ package final class HTTPFetcher: Sendable {
     }
 
     /// Sends a POST request, and returns a response body of at most `maxBytes`, whatever the status is.
+    /// It also honours `CURL_CA_BUNDLE`.
     package func post(
         _ body: [UInt8], to url: String, headers: [String: String], timeout: Duration, maxBytes: Int
     ) async throws(Failure) -> [UInt8] {
