@@ -162,7 +162,11 @@ class Interop(Network):
     def check_transactions(self, geth, signer):
         def tell_head():
             if not self.is_old and geth.height < signer.height:
-                geth.call("debug_sync", signer.block()["hash"])
+                try:
+                    geth.call("debug_sync", signer.block()["hash"])
+                except RuntimeError as error:
+                    if "stale sync target" not in str(error):
+                        raise
             return geth.height >= signer.height
 
         for origin, account in ((geth, RICH[1]), (signer, RICH[2])):

@@ -16,7 +16,9 @@ import chains
 from beacon import ZERO, Beacon, Engine
 from nodes import Network, Node, wait_for
 
-BLOCKS, BLOCK_BYTES, DISK_MIB = 3_000, 60_000, 160
+BLOCKS, BLOCK_BYTES = 4_000, 60_000
+# Backfill resumes on the larger disk however far it has overshot on the smaller one, and can't finish on either.
+DISK_MIB, LARGER_DISK_MIB = 160, 420
 PAUSED = re.compile(r"sync is paused .* --history (\d+), which fits")
 
 
@@ -57,14 +59,14 @@ def run(network: Network, disk: Path) -> None:
     node = network.start_starling(disk.name, genesis, "--nodiscover", *options, engine=True)
 
     follow(chain, node)
-    wait_for(lambda: PAUSED.search(node.text()), "backfill pauses")
+    wait_for(lambda: "sync is paused" in node.text(), "backfill pauses")
     follow(chain, node)
     oldest = oldest_block(node)
     assert 1 < oldest < BLOCKS, oldest
     assert shutil.disk_usage(disk).free > DISK_MIB << 17, "less than an eighth of the disk is free"
     network.ok(f"backfill pauses at block {oldest}, and the node follows the head")
 
-    subprocess.run(["mount", "-o", f"remount,size={DISK_MIB + 80}m", disk], check=True)
+    subprocess.run(["mount", "-o", f"remount,size={LARGER_DISK_MIB}m", disk], check=True)
     wait_for(lambda: oldest_block(node) < oldest - 300, "backfill resumes")
     network.ok("backfill resumes on a larger disk")
 

@@ -3,6 +3,7 @@ import EthCrypto
 import EthNode
 import Faults
 import Primitives
+import RLP
 import Testing
 
 @testable import Scenarios
