@@ -38,7 +38,7 @@ extension EthNode {
         case .resumeSigning(let receiver): signing.resume(for: receiver, chain, sync.downloads.blocks, &node)
         case .dropOnReorganization(let hashes): transactions.local.unwanted = Set(hashes)
         case .historyStored: sync.historyStored(&chain, now: node.now)
-        case .diskLow(let isLow): sync.backfill.isDiskLow = isLow
+        case .diskLow(let isLow): sync.backfill.setDiskLow(isLow, &sync.downloads, now: node.now)
         }
     }
 }

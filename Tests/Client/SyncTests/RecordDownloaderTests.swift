@@ -352,9 +352,9 @@ struct RecordDownloaderTests {
         // The next search ends 256 blocks below the recorded block.
         backfill.restartLists()
         _ = backfill.updateLists(head: 400, floor: 0, &downloads, now: now)
-        backfill.isDiskLow = true
+        backfill.setDiskLow(true, &downloads, now: now)
         #expect(try stored(head: 400, floor: 0) == Array(300...350))
-        backfill.isDiskLow = false
+        backfill.setDiskLow(false, &downloads, now: now)
         #expect(try stored(head: 400, floor: 0) == Array(95...400))
     }
 

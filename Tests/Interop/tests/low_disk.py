@@ -16,7 +16,7 @@ import chains
 from beacon import ZERO, Beacon, Engine
 from nodes import Network, Node, wait_for
 
-BLOCKS, BLOCK_BYTES = 4_000, 60_000
+BLOCKS, BLOCK_BYTES = 5_000, 60_000
 # Backfill resumes on the larger disk however far it has overshot on the smaller one, and can't finish on either.
 DISK_MIB, LARGER_DISK_MIB = 160, 420
 PAUSED = re.compile(r"sync is paused .* --history (\d+), which fits")

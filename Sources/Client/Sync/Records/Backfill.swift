@@ -24,7 +24,7 @@ package struct Backfill: Sendable {
     private var range: Range<UInt64> = 0..<0
     private var lists: Lists = .waiting
     /// See `SyncFacts.isDiskLow`.
-    package var isDiskLow: Bool = false
+    package private(set) var isDiskLow: Bool = false
 
     package init() {}
 
@@ -66,7 +66,7 @@ package struct Backfill: Sendable {
     /// - Parameter floor: the oldest block whose history is wanted.
     /// - Returns: whether anything has changed.
     package mutating func updateLists(head: UInt64, floor: UInt64, _ downloads: inout Downloads, now: Instant) -> Bool {
-        guard !isDiskLow else { return pauseLists(&downloads, now: now) }
+        guard !isDiskLow else { return false }
         var wanted = WantedBlocks(first: max(floor, head - min(head, Self.listRetention) + 1), last: head)
         switch lists {
         case .waiting where head > 0: downloads[.oldAccessLists].wantedChanged(to: wanted, changed: Self.top, now: now)
@@ -83,12 +83,12 @@ package struct Backfill: Sendable {
         return true
     }
 
-    /// Stops the download of access lists, and returns whether it was running.
-    private mutating func pauseLists(_ downloads: inout Downloads, now: Instant) -> Bool {
-        guard case .running = lists else { return false }
+    /// Stops the download of access lists while the disk is low. The plan stops that of bodies and receipts.
+    package mutating func setDiskLow(_ isLow: Bool, _ downloads: inout Downloads, now: Instant) {
+        isDiskLow = isLow
+        guard isLow else { return }
         downloads[.oldAccessLists].wantedChanged(to: WantedBlocks(first: 1, last: 0), changed: Self.top, now: now)
-        lists = .waiting
-        return true
+        if case .running = lists { lists = .waiting }
     }
 
     /// Looks for missing access lists again, because a downloaded state has skipped blocks.
