@@ -144,7 +144,7 @@ def explanation(step: str, outcome: str) -> tuple[str, str]:
         case "snap", "absent":
             return "peers without state", "Try again later. A snap sync needs a synced peer that serves snap, such as go-ethereum."
         case "headers", "absent":
-            return "the peers have no blocks", "Try again once they have synced."
+            return "the peers serve too few blocks", "Try again once they have synced."
         case _, "absent":
             return "the peers don't serve recent blocks", "Try again later, when other peers have free slots."
         case "handshake", _:

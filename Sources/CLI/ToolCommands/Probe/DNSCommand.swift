@@ -35,7 +35,7 @@ package struct DNSCommand: AsyncParsableCommand {
             try await reader.read(limit: limit ?? .max)
             for record in reader.records { print(record) }
             let lists = reader.listCount == 1 ? "1 list" : "\(reader.listCount) lists"
-            let gaps = reader.gaps.map { ", a part only: \($0)" } ?? ""
+            let gaps = reader.records.count == limit ? "" : reader.gaps.map { ", a part only: \($0)" } ?? ""
             OutputDescriptor.standardError.writeLine("\(counted(reader.records.count, "node")) of \(lists)\(gaps)")
             if !gaps.isEmpty { throw ExitCode.partial }
         }
