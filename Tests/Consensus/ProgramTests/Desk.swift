@@ -49,7 +49,7 @@ final class Desk {
     var now = Instant(unixSeconds: Committee.start + 100)
     private(set) var published: [[UInt8]] = []
     private(set) var faults: [String] = []
-    /// What the driver has told the node about finality.
+    /// The finality that each session has declared to the node.
     private(set) var finality: [Bool] = []
     private var verdict: TopicVerdict?
     private var host: any ConsensusHosting
