@@ -1,7 +1,8 @@
 import StarlingLibC
 
 /// A fixed-size cache of rows. Rows are appended to a ring buffer, where they overwrite the oldest ones, and are found
-/// through a set-associative index. There is no allocation or reference count per row.
+/// through a set-associative index. There is no allocation or reference count per row. The index grows as the buffer
+/// fills, so an unused cache takes almost no memory.
 struct RowRing: ~Copyable {
     /// Identifies a row.
     struct Key {
@@ -46,22 +47,29 @@ struct RowRing: ~Copyable {
     private static let ways: Int = 8
     /// An index entry has a row's position in its upper bits, and this many bits of its hash.
     private static let tagBits: UInt64 = 10
-    /// The index takes a tenth of the memory, which suits rows of 72 bytes or more.
-    private static let bytesPerSet: Int = 640
+    /// The bytes of rows per set. The index takes a tenth of the memory, which suits rows of 72 bytes or more.
+    private static let rowBytesPerSet: Int = 576
+    private static let initialSetCount: Int = 256
 
     private let rows: UnsafeMutableRawBufferPointer
-    private let index: UnsafeMutablePointer<UInt64>
-    private let setCount: Int
+    private var index: UnsafeMutablePointer<UInt64>
+    private(set) var setCount: Int
     /// The position of the next row. Positions only grow, and are taken modulo the buffer's size. The initial value
     /// makes position 0, which empty index entries have, count as overwritten.
     private var end: Int
 
     init(bytes: Int) {
-        setCount = max(bytes, 8 * Self.maxRowBytes) / Self.bytesPerSet
-        rows = .allocate(byteCount: setCount * (Self.bytesPerSet - 8 * Self.ways), alignment: 8)
-        index = .allocate(capacity: setCount * Self.ways)
-        index.initialize(repeating: 0, count: setCount * Self.ways)
+        let maxSetCount = max(bytes, 8 * Self.maxRowBytes) / (Self.rowBytesPerSet + 8 * Self.ways)
+        rows = .allocate(byteCount: maxSetCount * Self.rowBytesPerSet, alignment: 8)
+        setCount = min(Self.initialSetCount, maxSetCount)
+        index = Self.emptyIndex(setCount: setCount)
         end = 2 * rows.count
+    }
+
+    private static func emptyIndex(setCount: Int) -> UnsafeMutablePointer<UInt64> {
+        let index = UnsafeMutablePointer<UInt64>.allocate(capacity: setCount * ways)
+        index.initialize(repeating: 0, count: setCount * ways)
+        return index
     }
 
     deinit {
@@ -83,7 +91,9 @@ struct RowRing: ~Copyable {
     /// Adds a row unless it is cached.
     mutating func insert(_ value: [UInt8]?, for key: Key, since version: UInt64) {
         guard find(key) == nil else { return }
-        append(value, for: key, since: version, as: entries(for: key).min { index[$0] < index[$1] } ?? 0)
+        let usedBytes = min(end - 2 * rows.count, rows.count)
+        if usedBytes > setCount * Self.rowBytesPerSet { growIndex() }
+        append(value, for: key, since: version, as: oldestEntry(for: key))
     }
 
     /// Replaces the value of a row if it is cached.
@@ -96,6 +106,19 @@ struct RowRing: ~Copyable {
         start(of: position).assumingMemoryBound(to: Header.self).pointee.since = version
         value.withUnsafeBytes { valueBytes(at: position).copyMemory(from: $0) }
     }
+
+    private mutating func growIndex() {
+        let old = UnsafeMutableBufferPointer(start: index, count: setCount * Self.ways)
+        defer { old.deallocate() }
+        setCount = min(2 * setCount, rows.count / Self.rowBytesPerSet)
+        index = Self.emptyIndex(setCount: setCount)
+        for entry in old {
+            let position = Int(entry >> Self.tagBits)
+            if end - position <= rows.count { index[oldestEntry(for: key(at: position))] = entry }
+        }
+    }
+
+    private func oldestEntry(for key: Key) -> Int { entries(for: key).min { index[$0] < index[$1] } ?? 0 }
 
     private func entries(for key: Key) -> Range<Int> {
         let set = Int(key.hash.multipliedFullWidth(by: UInt64(setCount)).high)
@@ -136,6 +159,13 @@ struct RowRing: ~Copyable {
     }
 
     private func header(at position: Int) -> Header { start(of: position).load(as: Header.self) }
+
+    private func key(at position: Int) -> Key {
+        let header = header(at: position)
+        let bytes = UnsafeRawBufferPointer(
+            start: start(of: position) + MemoryLayout<Header>.size, count: Int(header.keyCount))
+        return Key(Array(bytes), generation: header.generation)
+    }
 
     private func valueBytes(at position: Int) -> UnsafeMutableRawBufferPointer {
         let header = header(at: position)

@@ -32,7 +32,7 @@ struct CacheOptions: ParsableArguments {
     func options(isPublic: Bool, isClusterMember: Bool) -> RocksOptions {
         var options: RocksOptions = RocksOptions()
         let standard: Int = isPublic ? max(options.cacheBytes, min(2_048 << 20, Self.memory / 8)) : options.cacheBytes
-        // The row cache allocates its index at once, so a mistaken value would exhaust the memory during startup.
+        // The row cache reserves its address space at once, so a mistaken value would fail during startup.
         options.cacheBytes = cache.map { min($0 << 20, Self.memory) } ?? standard
         options.writeBufferBytes = max(options.writeBufferBytes, min(256 << 20, options.cacheBytes / 8))
         if !isClusterMember {
