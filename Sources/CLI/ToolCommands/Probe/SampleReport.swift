@@ -73,7 +73,7 @@ struct SampleReport: Encodable {
         pivot = sample.pivot.map { SampledBlock($0) }
         steps = [Self.connected] + sample.findings
         if result.hello.shared.isEmpty {
-            steps.append(SampleFinding(.handshake, .otherNetwork, "the peer offers no supported version of eth"))
+            steps.append(.noEth)
         } else if let step = sample.pending {
             steps.append(Self.unfinished(step, result.ended))
         }

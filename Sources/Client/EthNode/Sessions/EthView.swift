@@ -23,12 +23,9 @@ struct EthView: Sendable {
     }
 
     func status(version: EthVersion) -> EthStatus {
-        version.hasBlockRange
-            ? EthStatus(
-                version: version, networkID: networkID, genesisHash: genesisHash, forkID: forkID, range: range)
-            : EthStatus(
-                networkID: networkID, genesisHash: genesisHash, forkID: forkID,
-                totalDifficulty: head.totalDifficulty, headHash: head.hash)
+        EthStatus(
+            version: version, networkID: networkID, genesisHash: genesisHash, forkID: forkID, range: range,
+            totalDifficulty: head.totalDifficulty)
     }
 
     /// The block range to advertise. A range can't be empty, so it includes the head even if only headers are kept.

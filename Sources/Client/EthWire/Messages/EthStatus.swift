@@ -50,6 +50,15 @@ public struct EthStatus: Hashable, Sendable {
         self.forkID = forkID
         head = .range(range)
     }
+
+    /// A Status of any version. The head is the last block of `range`.
+    package init(
+        version: EthVersion, networkID: UInt64, genesisHash: Hash32, forkID: ForkID, range: BlockRange,
+        totalDifficulty: UInt256
+    ) {
+        self.init(version: version, networkID: networkID, genesisHash: genesisHash, forkID: forkID, range: range)
+        if !version.hasBlockRange { head = .totalDifficulty(totalDifficulty, hash: range.latestHash) }
+    }
 }
 
 extension EthStatus: RLPEncodable {

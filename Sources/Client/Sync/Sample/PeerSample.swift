@@ -53,15 +53,10 @@ package struct PeerSample: Sendable {
 
     /// The Status of a new node, so that the peer treats the sample as it would treat that node.
     private var ownStatus: EthStatus {
-        let forkID = forks.forkID(number: 0, time: genesis.timestamp)
-        guard version.hasBlockRange else {
-            return EthStatus(
-                networkID: networkID, genesisHash: genesis.hash, forkID: forkID, totalDifficulty: genesis.difficulty,
-                headHash: genesis.hash)
-        }
-        return EthStatus(
-            version: version, networkID: networkID, genesisHash: genesis.hash, forkID: forkID,
-            range: BlockRange(earliest: 0, latest: 0, latestHash: genesis.hash))
+        EthStatus(
+            version: version, networkID: networkID, genesisHash: genesis.hash,
+            forkID: forks.forkID(number: 0, time: genesis.timestamp),
+            range: BlockRange(earliest: 0, latest: 0, latestHash: genesis.hash), totalDifficulty: genesis.difficulty)
     }
 
     /// Starts the sample. `shared` has the indices of the negotiated capabilities.
@@ -69,7 +64,7 @@ package struct PeerSample: Sendable {
     /// The peer's Status comes first: go-ethereum often disconnects without its own if it has already refused ours.
     package mutating func opened(with peer: Peer, shared: [Int]) {
         guard let eth = shared.first(where: EthVersion.allCases.indices.contains) else {
-            _ = end(SampleFinding(.handshake, .otherNetwork, "the peer offers no supported version of eth"))
+            _ = end(.noEth)
             return
         }
         self.peer = peer

@@ -23,6 +23,8 @@ package struct SampleFinding: Hashable, Sendable, Encodable {
         case invalid
     }
 
+    package static let noEth: Self = Self(.handshake, .otherNetwork, "the peer offers no supported version of eth")
+
     package let step: Step
     package let outcome: Outcome
     /// The numbers or the reason, as a phrase.

@@ -55,13 +55,9 @@ struct ClientPeer: Capability {
     private func hash(_ number: UInt64) -> Hash32 { (try? server.chain.canonicalHash(number)) ?? .zero }
 
     mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
-        let version = EthVersion(of: peer)
-        let status =
-            version.hasBlockRange
-            ? EthStatus(version: version, networkID: networkID, genesisHash: hash(0), forkID: forkID, range: range)
-            : EthStatus(
-                networkID: networkID, genesisHash: hash(0), forkID: forkID, totalDifficulty: .zero,
-                headHash: range.latestHash)
+        let status = EthStatus(
+            version: EthVersion(of: peer), networkID: networkID, genesisHash: hash(0), forkID: forkID, range: range,
+            totalDifficulty: .zero)
         node.send(.status(status), to: peer)
         sessions[peer.connection] = Session(announcedHead: range.latest)
         node.deadline = node.now + Self.pollInterval
