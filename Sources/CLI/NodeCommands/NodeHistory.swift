@@ -38,9 +38,9 @@ struct NodeHistory: Sendable {
     }
 
     /// Starts the task. Cancel it, and wait for it, before the node stops.
-    func start(_ torrents: TorrentNode, beside service: NodeService, _ disk: DiskWatch, logger: Logger) throws -> Task<
-        Void, Never
-    >? {
+    func start(
+        _ torrents: TorrentNode, beside service: NodeService, _ disk: DiskWatch, logger: Logger
+    ) throws -> Task<Void, Never>? {
         let context: HistoryContext = HistoryContext(
             directory: directory, network: TorrentNetwork(torrents), health: health,
             report: HistoryReporter(logger: logger).report)

@@ -49,7 +49,7 @@ struct NodeRun {
 
     init(_ command: NodeCommand) throws {
         setup = try NodeSetup(command)
-        disk = DiskWatch(folder: setup.chainFolder)
+        disk = DiskWatch(directory: setup.chainFolder)
         sealing = command.sealing
         signerPath =
             sealing.key ?? (setup.signer?.publicKey == setup.node.node.key.publicKey ? command.peers.nodekey : nil)
@@ -166,7 +166,9 @@ struct NodeRun {
             await ConsensusClientWatch.run(node.clients) { log.logger.warning("\($0)") }
         }
         // The shared executor is serial, and an import of history files would delay the measurements.
-        let space = Task(executorPreference: BlockingExecutor()) { [disk] in await disk.run(beside: service) }
+        let space = Task(executorPreference: BlockingExecutor()) { [disk, log] in
+            await disk.run(beside: service) { log.logger.warning("\($0)") }
+        }
         return [stalls, clients, space, try await decide(service), Task { await allowlists.run() }]
     }
 

@@ -8,22 +8,27 @@ package final class DiskWatch: Sendable {
     /// More than any backfill writes per second. It sets how soon the disk is measured again.
     private static let maxRate: Double = 200e6
     private static let intervals: ClosedRange<Double> = 0.05...5
+    private static let warning: String =
+        "the disk is nearly full, so no older blocks or access lists are downloaded; free some space"
 
-    private let folder: String
+    private let directory: String
     private let state: Atomic<Bool> = .init(false)
 
-    /// - Parameter folder: the database's directory.
-    package init(folder: String) { self.folder = folder }
+    /// - Parameter directory: where the database is.
+    package init(directory: String) { self.directory = directory }
 
     package var isLow: Bool { state.load(ordering: .relaxed) }
 
     /// Runs until the task is cancelled. It blocks its thread while it measures the disk.
-    package func run(beside service: NodeService) async {
+    ///
+    /// - Parameter warn: called each time that the disk becomes low.
+    package func run(beside service: NodeService, warn: @Sendable (String) -> Void) async {
         while !Task.isCancelled {
             var interval = Self.intervals.upperBound
-            if let usage = DiskUsage(folder: folder) {
+            if let usage = DiskUsage(folder: directory) {
                 let spare = Self.spareBytes(used: usage.bytes, free: usage.freeBytes, isPaused: isLow)
                 if state.exchange(spare == 0, ordering: .relaxed) != isLow {
+                    if isLow { warn(Self.warning) }
                     try? await service.send(ChainCommand.diskLow(isLow), to: EthNode.name)
                 }
                 if !isLow { interval = min(interval, max(Self.intervals.lowerBound, Double(spare) / Self.maxRate)) }

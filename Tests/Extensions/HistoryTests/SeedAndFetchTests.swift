@@ -27,6 +27,19 @@ struct SeedAndFetchTests {
         #expect(node.names(in: .downloads).isEmpty)
     }
 
+    @Test func fetchingPausesWhileTheDiskIsLow() async throws {
+        let (seed, node) = try (HistoryNode(swarm, blocks: 30), HistoryNode(swarm))
+        let importer = HistoryImporter(node.chain, length: nil, mode: .offline(node.importer()))
+        var fetcher = try await HistoryFetcher(seed.seed().name, into: importer, node.context)
+        fetcher.isDiskLow = { (try? node.chain.head())?.number ?? 0 >= 7 }
+        let error = await #expect(throws: HistoryError.self) { try await fetcher.fetch(importsState: false) }
+        #expect(error.map { "\($0)" }?.contains("the disk is nearly full") == true)
+        #expect(try node.completeBlocks() == Array(1...7))
+        fetcher.isDiskLow = { false }
+        _ = try await fetcher.fetch(importsState: false)
+        #expect(try node.completeBlocks() == Array(1...30))
+    }
+
     @Test func aFinalizedBlockOverridesTheDepth() async throws {
         let seed = try HistoryNode(swarm, blocks: 30)
         var batch = WriteBatch()

@@ -60,6 +60,7 @@ def run(network: Network, disk: Path) -> None:
 
     follow(chain, node)
     wait_for(lambda: "sync is paused" in node.text(), "backfill pauses")
+    assert "no older blocks or access lists are downloaded" in node.text()
     follow(chain, node)
     oldest = oldest_block(node)
     assert 1 < oldest < BLOCKS, oldest
