@@ -116,6 +116,16 @@ struct StepTests {
     }
 
     @Test(arguments: [Driver.simulator, .processes])
+    func aVoterThatCrashesAsItVotesVotesAgain(_ driver: Driver) async throws {
+        let steps = """
+            steps: [{ do: 'wait', until: 'height >= 1 && quorum == 3' }, { do: 'crash', nodes: 2, for: 3, background: true },
+            { do: 'vote', add: 3, by: '1-2' }, { do: 'finish' }]
+            """
+        let found = try await Self.verdicts(Self.playbook(steps, seconds: 300), on: driver)
+        #expect(found.filter { $0.place != nil }.map(\.holds) == [true, true, true, true])
+    }
+
+    @Test(arguments: [Driver.simulator, .processes])
     func everyStepCanHaveItsEffect(_ driver: Driver) async throws {
         let steps = """
             transactions: { from: 0, per_second: 1, nodes: 3, mix: 'uniform' }, checks: ['quorum', 'padding', 'warnings'], steps: [

@@ -45,6 +45,8 @@ struct StepRun {
     ///
     /// - Parameter isAlone: whether no other step is running.
     mutating func advance(_ stage: inout Stage, isAlone: Bool) -> Status {
+        // A voter that has stopped votes again after its start, so its response doesn't matter.
+        if case .vote = step.kind { pending.removeAll { stage.isDown($0.node) } }
         while let (id, node) = pending.first {
             guard let result = stage.results.removeValue(forKey: id) else {
                 return .waiting(for: Roster.name(node), progress: UInt64(id))
