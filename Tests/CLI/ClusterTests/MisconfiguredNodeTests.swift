@@ -78,10 +78,11 @@ struct MisconfiguredNodeTests {
     }
 
     @Test func aVoterWithoutItsKeyCostsTheVoteAndItsRounds() throws {
-        let found = try violated("qbft,star,votes,slow-execution") {
-            if $0 == 1 { setQBFT("unused", [:], in: &$1, signs: false) }
+        func found(_ features: String) throws -> [String] {
+            try violated(features) { if $0 == 1 { setQBFT("unused", [:], in: &$1, signs: false) } }
         }
-        #expect(found.contains { $0.hasPrefix("vote") } && found.contains(.rounds))
+        #expect(try found("qbft,star,votes").contains { $0.hasPrefix("vote") })
+        #expect(try found("qbft,star,slow-execution").contains(.rounds))
     }
 
     @Test func aFollowerThatStoresPaddingIsFound() throws {

@@ -19,7 +19,10 @@ struct RandomSteps {
         random = NodeRandom(seed: network.combination.seed, stream: 0x6661_756c)
         let first = network.list(0...network.gateway)
         if let relay = network.keylessRelay { lines.append(step("misbehave", [relay], "background: true")) }
-        lines += [until("height(\(first)) >= 5")] + backlog + faults()
+        lines.append(until("height(\(first)) >= 5"))
+        // A fault shifts the proposers' turns, which can hide a stuck vote. So the first votes have an undisturbed chain.
+        if network.has(.votes) { lines += votes(replacing: 4, with: 5) + [step("finish")] }
+        lines += backlog + faults()
         if lines.contains(where: { $0.hasSuffix("background: true }") }) { lines.append(step("finish")) }
         // By that height, every node has pruned some blocks. Without one validator, every third block waits for a timeout.
         let pruned = until("height >= \(PrivateNetwork.history + 40) && lag <= 2", within: "20m")
@@ -61,15 +64,18 @@ struct RandomSteps {
         return [step("partition", sides)] + start + sleep(30) + [step("heal")]
     }
 
-    /// With `votes`, the smallest majority replaces the fourth validator with the fifth node.
     private var backlog: [String] {
-        let all: [(ChaosFeature, String)] = [
-            (.slowExecution, step("submit", "kind: \"computation\", count: [24, 3, 3, 3, 3], background: true")),
-            (.largeBlocks, step("submit", "kind: \"data\", count: 80, background: true")),
-            (.votes, step("vote", "add: \"5\", by: \"1-3\", background: true")),
-            (.votes, step("vote", "remove: \"4\", by: \"1-3\", background: true")),
+        let all: [(ChaosFeature, [String])] = [
+            (.slowExecution, [step("submit", "kind: \"computation\", count: [24, 3, 3, 3, 3], background: true")]),
+            (.largeBlocks, [step("submit", "kind: \"data\", count: 80, background: true")]),
+            (.votes, votes(replacing: 5, with: 4)),
         ]
-        return all.filter { network.has($0.0) }.map(\.1)
+        return all.filter { network.has($0.0) }.flatMap(\.1)
+    }
+
+    /// Two simultaneous votes of the smallest majority.
+    private func votes(replacing old: Int, with new: Int) -> [String] {
+        ["add: \"\(new)\"", "remove: \"\(old)\""].map { step("vote", $0, "by: \"1-3\", background: true") }
     }
 
     private mutating func faults() -> [String] {
@@ -95,8 +101,7 @@ struct RandomSteps {
             (.restores, restores()),
             (.endlessTransaction, [step("submit", "kind: \"endless\"")] + sleep(10) + [blocks()]),
         ]
-        // The faulty validator comes last, because it never recovers. It is neither the star's hub nor voted out, and
-        // the vote needs it.
+        // The faulty validator comes last, because it never recovers, and the votes need it. It isn't the star's hub.
         let faulty: Int = random.one(of: 1, 2)
         let misbehaviour =
             (network.has(.votes) ? [step("finish")] : [])
@@ -117,8 +122,11 @@ struct RandomSteps {
     /// Backs up and restores a random set of validators, and restarts them in random order. At first they may be able to
     /// reach only each other.
     private mutating func restores() -> [String] {
-        let order = (0..<network.validatorCount).shuffled(using: &random)
-        let nodes = order.prefix(random.one(of: 1, 2, 3, 3, 4, 4))
+        var order = (0..<network.validatorCount).shuffled(using: &random)
+        let count: Int = random.one(of: 1, 2, 3, 3, 4, 4)
+        // All traffic of a star passes its hub, so the hub moves up by one place and is restored more often.
+        if network.has(.star), order.firstIndex(of: 0) == count { order.swapAt(count - 1, count) }
+        let nodes = order.prefix(count)
         let isApart = random.chance(0.6)
         var lines: [String] = []
         for node in nodes { lines += [step("backup", [node])] + sleep(random.one(of: 0, 3)) }
@@ -130,6 +138,16 @@ struct RandomSteps {
         }
         if isApart { lines.append(step("partition", nodes)) }
         for node in nodes { lines += [step("start", [node])] + sleep(node == nodes.last ? 50 : random.one(of: 0, 4)) }
-        return lines + (isApart ? [step("heal")] : []) + [step("resume", nodes), blocks()]
+        let othersHaveQuorum = count == 1 && order[0] != 0
+        if isApart { lines += othersHaveQuorum ? restartWhileWaiting(order[0]) : [step("heal")] }
+        return lines + [step("resume", nodes), blocks()]
+    }
+
+    /// Restarts a restored validator that is still apart, and halts the chain by stopping another. The blocks from before
+    /// the restart must then suffice as evidence that it is current.
+    private func restartWhileWaiting(_ node: Int) -> [String] {
+        let other = node == 1 ? 2 : 1
+        return [blocks(), step("crash", [node, other]), step("heal"), step("start", [node])] + sleep(10)
+            + [blocks(1), step("start", [other])]
     }
 }
