@@ -59,7 +59,8 @@ class Build:
             suites = [f"{name}.{suite}" for suite in modules.SLOW_SUITES.get(name, [])]
             rest = self.module(name)
             skips = [word for suite in suites for word in ("--skip", id_pattern(suite))]
-            parts += [replace(rest, command=rest.command + skips), *(replace(self.module(suite), cores=1) for suite in suites)]
+            cores = max(rest.cores, MIXED)
+            parts += [replace(rest, command=rest.command + skips), *(replace(self.module(suite), cores=cores) for suite in suites)]
         return parts
 
     def module(self, name: str) -> Part:

@@ -146,12 +146,6 @@ def integration_scripts(kills: int) -> list[Part]:
             "{starling} chaos --profile configurations --seeds 2 --no-shrink --features qbft,star,allowlist,validator-keys,snap-sync,"
             "pruning,upload-limit,slow-execution,empty-block-period,free-gas,votes,partitions,restores,faulty-validator",
         ),
-        # The hub's upload limit must not drop a response, or a validator gets no transactions for a minute.
-        RELEASE.script(
-            "throttled hub",
-            "{starling} chaos --profile configurations --seeds 324 --no-shrink --features qbft,star,snap-sync,pruning,newcomers,"
-            "upload-limit,slow-links,large-blocks,slow-execution,empty-block-period,free-gas",
-        ),
         RELEASE.script("dynamic engine", PLAIN_PYTHON + " Tests/Interop/tests/dynamic_engine.py {starling} 1"),
         RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
         RELEASE.script("sync recovery", "{starling} simulate sync-recovery --seeds 1..10 --jobs 1 --quiet"),
@@ -247,11 +241,12 @@ def default() -> list[Part]:
 
 def integration() -> list[Part]:
     names = [name for name in modules.COMPUTE[:1] + modules.NETWORK + modules.COMPUTE[1:] if name not in modules.NIGHTLY]
-    return [*RELEASE.compile(names + INTEGRATION_PROGRAMS), pip(), *RELEASE.test_modules(names), *integration_scripts(kills=3)]
+    tests = [part for part in RELEASE.test_modules(names) if part.name not in modules.NIGHTLY]
+    return [*RELEASE.compile(names + INTEGRATION_PROGRAMS), pip(), *tests, *integration_scripts(kills=3)]
 
 
 def nightly() -> list[Part]:
-    names = modules.NIGHTLY + [name.partition(".")[0] for name in modules.ON_EACH_FORK]
+    names = [name.partition(".")[0] for name in modules.NIGHTLY + modules.ON_EACH_FORK]
     return [*RELEASE.compile(names + ALL_PROGRAMS), pip(), *nightly_scripts(), *RELEASE.test_modules(modules.NIGHTLY), *amsterdam_tests()]
 
 

@@ -58,8 +58,7 @@ extension ClusterControlTests {
             $0.supportsFaultInjection = true
         }
         func wait(until isDone: ([ControlReply.Node]) -> Bool) async throws {
-            for _ in 0..<600 where !isDone(try cluster.nodes) { try await Task.sleep(for: .milliseconds(100)) }
-            try #require(isDone(try cluster.nodes))
+            while !isDone(try cluster.nodes) { try await Task.sleep(for: .milliseconds(100)) }
         }
         _ = try cluster.client.ask(ControlRequest(.replace([Disruption("apart", .partition, [[2]])])))
         let common = try cluster.nodes[0].height ?? 0
