@@ -121,10 +121,12 @@ class Tiers(unittest.TestCase):
             # A module's run on another fork is in addition to its ordinary one.
             repeated = [part.name for part in parts if "TEST_STARLING_FORK" in part.environment]
             names = [name for name in names if name not in repeated]
-            needed = names + [re.match(r"\w+", name)[0] for name in repeated]
+            needed = {re.match(r"\w+", part.name)[0] for part in parts if part.runs_swift_tests}
             self.assertCountEqual(re.findall(r"\w+Tests", build.environment["STARLING_TESTS"]), needed)
             run += names
         self.assertCountEqual(run, modules.ALL)
+        suites = [f"{name}.{suite}" for name, slow in modules.SLOW_SUITES.items() for suite in slow]
+        self.assertCountEqual([part.name for part in tiers.integration() + tiers.nightly() if part.name in suites], suites)
 
     def test_the_long_tier_includes_all_others(self):
         names = [part.name for part in tiers.long()]

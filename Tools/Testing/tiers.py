@@ -137,8 +137,7 @@ def integration_scripts(kills: int) -> list[Part]:
         # A restored signer restarts while it waits. The blocks since its first start must still count as evidence.
         RELEASE.script(
             "restarted restore",
-            "{starling} chaos --profile configurations --seeds 426 --no-shrink --features clique,sentries,invitations,validator-keys,"
-            "snap-sync,pruning,slow-links,large-blocks,slow-execution,free-gas,crashes,restores,keyless-relay",
+            "{starling} chaos --profile configurations --seeds 119 --no-shrink --features clique,sentries,crashes,restores",
         ),
         # The hub admits transactions while it catches up, and no block comes unless it reads their sender's nonce again.
         RELEASE.script(

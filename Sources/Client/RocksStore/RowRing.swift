@@ -49,11 +49,13 @@ struct RowRing: ~Copyable {
     private static let tagBits: UInt64 = 10
     /// The bytes of rows per set. The index takes a tenth of the memory, which suits rows of 72 bytes or more.
     private static let rowBytesPerSet: Int = 576
-    private static let initialSetCount: Int = 256
+    private static let minSetCount: Int = 256
 
     private let rows: UnsafeMutableRawBufferPointer
     private var index: UnsafeMutablePointer<UInt64>
     private(set) var setCount: Int
+    /// How often the index may still double.
+    private var doublingsLeft: Int
     /// The position of the next row. Positions only grow, and are taken modulo the buffer's size. The initial value
     /// makes position 0, which empty index entries have, count as overwritten.
     private var end: Int
@@ -61,7 +63,8 @@ struct RowRing: ~Copyable {
     init(bytes: Int) {
         let maxSetCount = max(bytes, 8 * Self.maxRowBytes) / (Self.rowBytesPerSet + 8 * Self.ways)
         rows = .allocate(byteCount: maxSetCount * Self.rowBytesPerSet, alignment: 8)
-        setCount = min(Self.initialSetCount, maxSetCount)
+        doublingsLeft = max(0, Self.minSetCount.leadingZeroBitCount - maxSetCount.leadingZeroBitCount)
+        setCount = maxSetCount >> doublingsLeft
         index = Self.emptyIndex(setCount: setCount)
         end = 2 * rows.count
     }
@@ -91,8 +94,8 @@ struct RowRing: ~Copyable {
     /// Adds a row unless it is cached.
     mutating func insert(_ value: [UInt8]?, for key: Key, since version: UInt64) {
         guard find(key) == nil else { return }
-        let usedBytes = min(end - 2 * rows.count, rows.count)
-        if usedBytes > setCount * Self.rowBytesPerSet { growIndex() }
+        // At half of the full load, few rows have lost their entries.
+        if doublingsLeft > 0, end - 2 * rows.count > setCount * Self.rowBytesPerSet / 2 { growIndex() }
         append(value, for: key, since: version, as: oldestEntry(for: key))
     }
 
@@ -110,7 +113,8 @@ struct RowRing: ~Copyable {
     private mutating func growIndex() {
         let old = UnsafeMutableBufferPointer(start: index, count: setCount * Self.ways)
         defer { old.deallocate() }
-        setCount = min(2 * setCount, rows.count / Self.rowBytesPerSet)
+        doublingsLeft -= 1
+        setCount = (rows.count / Self.rowBytesPerSet) >> doublingsLeft
         index = Self.emptyIndex(setCount: setCount)
         for entry in old {
             let position = Int(entry >> Self.tagBits)

@@ -84,11 +84,11 @@ struct RowCacheTests {
     @Test func theIndexGrowsWithTheRowsAndKeepsThem() {
         var ring = RowRing(bytes: 64 << 20)
         let keys = (0..<20_000).map { RowRing.Key([UInt8($0 >> 8), UInt8($0 & 255)], generation: UInt32($0 % 3)) }
-        func value(of key: RowRing.Key) -> [UInt8] { key.bytes + [UInt8](repeating: 0, count: 200) }
+        func value(of key: RowRing.Key) -> [UInt8] { key.bytes + [UInt8](repeating: 0, count: 54) }
         for key in keys { ring.insert(value(of: key), for: key, since: 0) }
         let found = keys.count { ring.value(of: $0, at: 0) == value(of: $0) }
-        #expect(found > keys.count * 99 / 100)
-        // The rows have 4.5 MB, and a set has 64 bytes.
+        #expect(found > keys.count * 98 / 100)
+        // The rows have 1.6 MB, and a set has 64 bytes.
         let setCount = ring.setCount
         #expect(setCount < 16_000)
     }

@@ -28,7 +28,8 @@ struct SeedAndFetchTests {
     }
 
     @Test func fetchingPausesWhileTheDiskIsLow() async throws {
-        let (seed, node) = try (HistoryNode(swarm, blocks: 30), HistoryNode(swarm))
+        let seed = try HistoryNode(swarm, blocks: 30)
+        let node = try HistoryNode(swarm)
         let importer = HistoryImporter(node.chain, length: nil, mode: .offline(node.importer()))
         var fetcher = try await HistoryFetcher(seed.seed().name, into: importer, node.context)
         fetcher.isDiskLow = { (try? node.chain.head())?.number ?? 0 >= 7 }

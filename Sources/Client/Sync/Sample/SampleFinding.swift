@@ -23,7 +23,7 @@ package struct SampleFinding: Hashable, Sendable, Encodable {
         case invalid
     }
 
-    package static let noEth: Self = Self(.handshake, .otherNetwork, "the peer offers no supported version of eth")
+    package static let noEth: Self = .init(.handshake, .otherNetwork, "the peer offers no supported version of eth")
 
     package let step: Step
     package let outcome: Outcome

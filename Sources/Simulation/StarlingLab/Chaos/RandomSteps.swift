@@ -20,8 +20,11 @@ struct RandomSteps {
         let first = network.list(0...network.gateway)
         if let relay = network.keylessRelay { lines.append(step("misbehave", [relay], "background: true")) }
         lines.append(until("height(\(first)) >= 5"))
-        // A fault shifts the proposers' turns, which can hide a stuck vote. So the first votes have an undisturbed chain.
-        if network.has(.votes) { lines += votes(replacing: 4, with: 5) + [step("finish")] }
+        // A fault shifts the proposers' turns, which can hide a stuck vote. So the first votes run before the faults.
+        if network.has(.votes) {
+            // Without finality, a reorg can briefly undo a vote that has passed.
+            lines += votes(replacing: 4, with: 5) + [step("finish"), until("validators(5) == 1 && validators(4) == 0")]
+        }
         lines += backlog + faults()
         if lines.contains(where: { $0.hasSuffix("background: true }") }) { lines.append(step("finish")) }
         // By that height, every node has pruned some blocks. Without one validator, every third block waits for a timeout.
@@ -138,8 +141,9 @@ struct RandomSteps {
         }
         if isApart { lines.append(step("partition", nodes)) }
         for node in nodes { lines += [step("start", [node])] + sleep(node == nodes.last ? 50 : random.one(of: 0, 4)) }
-        let othersHaveQuorum = count == 1 && order[0] != 0
-        if isApart { lines += othersHaveQuorum ? restartWhileWaiting(order[0]) : [step("heal")] }
+        // Without a single validator other than the hub, the chain continues in every topology.
+        let chainContinues = count == 1 && order[0] != 0
+        if isApart { lines += chainContinues ? restartWhileWaiting(order[0]) : [step("heal")] }
         return lines + [step("resume", nodes), blocks()]
     }
 
@@ -147,7 +151,7 @@ struct RandomSteps {
     /// the restart must then suffice as evidence that it is current.
     private func restartWhileWaiting(_ node: Int) -> [String] {
         let other = node == 1 ? 2 : 1
-        return [blocks(), step("crash", [node, other]), step("heal"), step("start", [node])] + sleep(10)
-            + [blocks(1), step("start", [other])]
+        let halt = [blocks(), step("crash", [node, other]), step("heal")] + sleep(15)
+        return halt + [step("start", [node])] + sleep(10) + [blocks(1), step("start", [other])]
     }
 }

@@ -46,7 +46,8 @@ struct StepRun {
     /// - Parameter isAlone: whether no other step is running.
     mutating func advance(_ stage: inout Stage, isAlone: Bool) -> Status {
         // A voter that has stopped votes again after its start, so its response doesn't matter.
-        if case .vote = step.kind { pending.removeAll { stage.isDown($0.node) } }
+        pending.removeAll { voters.contains($0.node) && stage.isDown($0.node) }
+        voters = voters.filter { !stage.isDown($0) }
         while let (id, node) = pending.first {
             guard let result = stage.results.removeValue(forKey: id) else {
                 return .waiting(for: Roster.name(node), progress: UInt64(id))
@@ -272,7 +273,6 @@ struct StepRun {
         let all = (ballot.voters ?? validators.nodes).subtracting(stage.faulty)
         guard turns > 0 || !all.isDisjoint(with: validators.nodes) else { return .failed("no voter is a validator") }
         let present = all.intersection(stage.survey.readings.keys)
-        voters = voters.filter { !stage.isDown($0) }
         let new = present.subtracting(voters)
         if !new.isEmpty, let method = ballot.method ?? Step.Ballot.method(of: stage.scenario.consensus.title) {
             voters.formUnion(new)
