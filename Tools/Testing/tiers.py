@@ -89,6 +89,7 @@ def integration_scripts(kills: int) -> list[Part]:
     run = "{python} Tests/Interop/tests/"
     return [
         Part("nginx", ["Tests/Interop/nginx"], needs=(), cores=WAITS),
+        RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
         interop("browser", "Tests/Browser/run {starling}"),
         interop("web3", f"Tests/Interop/run {{starling}} 1000 {kills}"),
         interop("permissioning", run + "permissioning.py permissioning --starling {starling}", WAITS, no_routers),
@@ -146,7 +147,6 @@ def integration_scripts(kills: int) -> list[Part]:
             "pruning,upload-limit,slow-execution,empty-block-period,free-gas,votes,partitions,restores,faulty-validator",
         ),
         RELEASE.script("dynamic engine", PLAIN_PYTHON + " Tests/Interop/tests/dynamic_engine.py {starling} 1"),
-        RELEASE.script("docs", "Tests/Docs/run {starling}", 1),
         RELEASE.script("sync recovery", "{starling} simulate sync-recovery --seeds 1..10 --jobs 1 --quiet"),
         RELEASE.script("public network", "{starling} simulate public-network --nodes 20000 --seeds 1..3 --jobs 1"),
         interop("execution fixtures sample", "Tools/conformance fixtures --sample", 1),

@@ -12,6 +12,7 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 from clusters import Cluster, http, temporary_network
+from figures import ROOT
 from nodes import wait_for
 
 NEVER_HEALED = """{
@@ -69,6 +70,13 @@ def playbook(network):
     network.ok("simulator and processes name the same broken line")
 
 
+def with_geth(network, geth):
+    """go-ethereum waits 60 s for a header that it has requested from the paused node, so it gets that much longer to catch up."""
+    text = (ROOT / "Testnet/playbooks/split-validators.json5").read_text()
+    patient = network.write("patient.json5", text.replace("seconds: 78", "seconds: 138").replace("within 30s", "within 90s"))
+    subprocess.run([network.starling, "cluster", "run", patient, "--with", f"geth={geth}"], check=True)
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("what", choices=["faults", "laboratory"])
@@ -81,7 +89,8 @@ def main():
         faults(network, cluster)
         disruptoor(network, cluster)
     if options.geth:
-        subprocess.run([options.starling, "cluster", "run", "split-validators", "--with", f"geth={options.geth}"], check=True)
+        with temporary_network(options.starling) as network:
+            with_geth(network, options.geth)
 
 
 if __name__ == "__main__":
