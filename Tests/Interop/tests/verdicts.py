@@ -23,6 +23,7 @@ LOAD = """{ nodes: 1, seconds: 8, start_within: 1, blocks: { signers: 1, period:
 NO_EVENTS = "{ nodes: 1, seconds: 1, start_within: 1, blocks: { signers: 1, period: 1 } }"
 IDLE_PLUGIN = "from starling_consensus import *; serve(Consensus)"
 ROOT = Path(__file__).resolve().parents[3]
+PLAYBOOKS_WITH_STEPS = {path.stem for path in (ROOT / "Testnet/playbooks").glob("*.json5") if "steps:" in path.read_text()}
 # No load offers this tip.
 REFUSE_ALL = ["--", "--txpool.pricelimit", str(10**18)]
 
@@ -34,6 +35,9 @@ def expect(words, text, *statuses, directory=None):
 
 
 def playbook(name, options=REFUSE_ALL, text="the nodes accepted no transaction"):
+    # A step that needs a block or a transaction fails before the load is judged.
+    if name in PLAYBOOKS_WITH_STEPS:
+        text = "a step has failed"
     with temporary_network(sys.argv[1]) as network:
         command = ["cluster", "run", name, "--datadir", network.folder + "/kept"]
         expect(command + options, text, 1, 4)
