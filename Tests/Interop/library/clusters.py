@@ -15,9 +15,9 @@ from nodes import Network, wait_for
 RELEASES = {
     "good": ":",
     "crashing": "exit 3",
-    # It follows the chain and signs, but with a key that isn't a validator's. Under proof of stake, it refuses its consensus client.
+    # It follows the chain and signs, but with a new key that isn't a validator's. Under proof of stake, it refuses its consensus client.
     "idle": '''case "$*" in *--jwt-secret*) set -- "$@" --jwt-secret "$0.key";;
-                             *--miner.key*) set -- "$@" --miner.key "$0.key";; esac''',
+                             *--miner.key*) printf %064x $$ >"$0.$$.key"; set -- "$@" --miner.key "$0.$$.key";; esac''',
 }
 
 
