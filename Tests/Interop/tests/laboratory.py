@@ -73,7 +73,11 @@ def playbook(network):
 def with_geth(network, geth):
     """go-ethereum waits 60 s for a header that it has requested from the paused node, so it gets that much longer to catch up."""
     text = (ROOT / "Testnet/playbooks/split-validators.json5").read_text()
-    patient = network.write("patient.json5", text.replace("seconds: 78", "seconds: 138").replace("within 30s", "within 90s"))
+    recovery = "agree && lag <= 2 && blocks >= 3 within 30s"
+    assert recovery in text
+    ours = "agree(1-7) && lag(1-7) <= 2 && blocks(1-7) >= 3 within 30s"
+    both = f'{ours}" }}, {{ at: 40, that: "{recovery.replace("30s", "90s")}'
+    patient = network.write("patient.json5", text.replace("seconds: 78", "seconds: 138").replace(recovery, both))
     subprocess.run([network.starling, "cluster", "run", patient, "--with", f"geth={geth}"], check=True)
 
 
