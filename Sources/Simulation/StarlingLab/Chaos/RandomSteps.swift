@@ -141,7 +141,7 @@ struct RandomSteps {
         }
         if isApart { lines.append(step("partition", nodes)) }
         for node in nodes { lines += [step("start", [node])] + sleep(node == nodes.last ? 50 : random.one(of: 0, 4)) }
-        // Without a single validator other than the hub, the chain continues in every topology.
+        // If only one validator is restored, and it isn't the hub, the others continue the chain in every topology.
         let chainContinues = count == 1 && order[0] != 0
         if isApart { lines += chainContinues ? restartWhileWaiting(order[0]) : [step("heal")] }
         return lines + [step("resume", nodes), blocks()]
