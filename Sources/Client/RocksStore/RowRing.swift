@@ -50,6 +50,8 @@ struct RowRing: ~Copyable {
     /// The bytes of rows per set. The index takes a tenth of the memory, which suits rows of 72 bytes or more.
     private static let rowBytesPerSet: Int = 576
     private static let minSetCount: Int = 256
+    /// Readers wait while the index grows. Beyond this many sets it takes its full size at once, which bounds that wait.
+    private static let maxPartialSetCount: Int = 1 << 16
 
     private let rows: UnsafeMutableRawBufferPointer
     private var index: UnsafeMutablePointer<UInt64>
@@ -113,7 +115,7 @@ struct RowRing: ~Copyable {
     private mutating func growIndex() {
         let old = UnsafeMutableBufferPointer(start: index, count: setCount * Self.ways)
         defer { old.deallocate() }
-        doublingsLeft -= 1
+        doublingsLeft = 2 * setCount > Self.maxPartialSetCount ? 0 : doublingsLeft - 1
         setCount = (rows.count / Self.rowBytesPerSet) >> doublingsLeft
         index = Self.emptyIndex(setCount: setCount)
         for entry in old {

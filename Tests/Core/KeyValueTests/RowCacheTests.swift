@@ -93,6 +93,17 @@ struct RowCacheTests {
         #expect(setCount < 16_000)
     }
 
+    @Test func aLargeIndexTakesItsFullSizeAtOnce() {
+        var ring = RowRing(bytes: 160 << 20)
+        var sizes: Set<Int> = []
+        for number in 0..<24_000 {
+            let key = RowRing.Key([UInt8(number >> 8), UInt8(number & 255)], generation: 0)
+            ring.insert([UInt8](repeating: 0, count: 1_000), for: key, since: 0)
+            sizes.insert(ring.setCount)
+        }
+        #expect(sizes.sorted().suffix(2) == [65_536, 262_144])
+    }
+
     @Test(
         "a store with a tiny cache and its snapshots read what a store in memory does",
         arguments: 1...3 as ClosedRange<UInt64>)
