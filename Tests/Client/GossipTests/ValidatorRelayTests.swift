@@ -17,6 +17,7 @@ private struct Relay {
     var context = HostContext<any Sendable>(now: .start, random: NodeRandom(seed: 1))
     var pool = TransactionPool.standard()
     var sent: [(peer: UInt64, message: BFTMessage)] = []
+    var responseIDs: [UInt8] = []
     var delivered: [[UInt8]] = []
     var published: [[UInt8]] = []
     var verdicts: [TopicVerdict] = []
@@ -82,6 +83,7 @@ private struct Relay {
                     break
                 }
                 sent.append((connection.rawValue, message))
+                if outbound.isResponse { responseIDs.append(outbound.id) }
             case .run(let job):
                 job.work()
                 call(.jobCompleted(ticket: job.ticket))
@@ -113,6 +115,15 @@ private struct Relay {
     init() throws {
         id = TopicsCapability.messageID(bytes, topic)
         proposal = try #require(OutlinedMessage(bytes, carrying: Self.block))
+    }
+
+    /// An upload limit has a reserve for responses.
+    @Test mutating func outlinesAndTransactionsAreSentAsResponses() {
+        relay.run { [bytes] in $0.send(bytes, carrying: Self.block, &$1) }
+        for request in [.getOutline, .getTransactions(TransactionIndices([0]))] as [BFTMessage.Body] {
+            relay.receive(request, about: id, from: 1)
+        }
+        #expect(relay.announcedTo == [1, 2, 3] && relay.responseIDs == [2, 4])
     }
 
     @Test mutating func onlyMissingTransactionsAreFetchedAndOnlyValidMessagesAnnounced() {

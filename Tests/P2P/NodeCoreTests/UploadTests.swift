@@ -304,15 +304,23 @@ struct UploadTests {
         #expect(UploadLimit(bytesPerDay: .max) == nil)
     }
 
-    @Test func aFullBacklogStillTakesOneResponseForEachPeer() {
-        var backlog = RelayBacklog(maxBytes: 1_600)
-        let gossip = message(1_600, .relay)
-        var response = gossip
-        response.isResponse = true
-        #expect(
-            [gossip, gossip, response, response].map { backlog.append($0, to: peer) } == [true, false, true, false])
-        while backlog.popFirst() != nil {}
-        #expect([gossip, response].map { backlog.append($0, to: peer) } == [true, true])
+    @Test(arguments: [
+        ([64, 1 << 20, 1_600, 1 << 20, 1_600], [true, true, true, false, false]),
+        (Array(repeating: 64, count: 17), Array(repeating: true, count: 16) + [false]),
+    ])
+    func aFullBacklogTakesOneLargeResponseAndSomeSmallOnes(sizes: [Int], accepted: [Bool]) {
+        var backlog = RelayBacklog(maxBytes: 16_000)
+        let gossip = message(16_000, .relay)
+        let responses = sizes.map { size in
+            var response = message(size, .relay)
+            response.isResponse = true
+            return response
+        }
+        // The reserve is free again once its messages are sent, or its peer has left.
+        for hasLeft in [false, true, false] {
+            #expect(([gossip, gossip] + responses).map { backlog.append($0, to: peer) } == [true, false] + accepted)
+            if hasLeft { backlog.remove(peer) } else { while backlog.popFirst() != nil {} }
+        }
     }
 }
 

@@ -207,10 +207,11 @@ package struct ValidatorRelay: Capability {
     package mutating func received(_ message: BFTMessage, from peer: Peer, _ node: inout Context) {
         let id = message.subject
         switch message.body {
-        case .getOutline: return node.send(BFTMessage(offered.serve(nil, of: id, to: peer), about: id), to: peer)
+        case .getOutline:
+            return node.respond(with: BFTMessage(offered.serve(nil, of: id, to: peer), about: id), to: peer)
         case .getTransactions(let indices):
             let response = offered.serve(indices, of: id, to: peer, capacity: node.availableUploadBytes)
-            return node.send(BFTMessage(response, about: id), to: peer)
+            return node.respond(with: BFTMessage(response, about: id), to: peer)
         case .have:
             judged.expire(node.now)
             unjudged.addAnnouncer(peer, of: id, among: node.peers)

@@ -79,15 +79,23 @@ public struct CapabilityContext<C: Capability>: ~Copyable {
         broadcast(message, to: receivers ?? peers, gossipKeys: [])
     }
 
+    /// Sends a message as a response, so that it may use the peer's reserve in the upload queue.
+    package mutating func respond(with message: C.Message, to peer: Peer) {
+        broadcast(message, to: [peer], gossipKeys: [], isResponse: true)
+    }
+
     /// Sends a message, and records `gossipKeys` in the `DuplicateFilter` of each receiver's connection.
     @inlinable
-    package mutating func broadcast(_ message: C.Message, to receivers: [Peer], gossipKeys: [UInt64]) {
+    package mutating func broadcast(
+        _ message: C.Message, to receivers: [Peer], gossipKeys: [UInt64], isResponse: Bool = false
+    ) {
         for (offset, version) in slots.versions.enumerated() {
             var encoded: OutboundMessage?
             for peer in receivers where slots.version(of: peer.connection) == version {
                 var outbound: OutboundMessage =
                     encoded ?? OutboundMessage(message, version: version, capability: slots.first + offset)
                 outbound.gossipKeys = gossipKeys
+                if isResponse { outbound.isResponse = true }
                 encoded = outbound
                 node.effects.append(.send(peer.connection, outbound))
             }

@@ -12,9 +12,9 @@ public struct OutboundMessage: Sendable {
     public let payload: [UInt8]
     /// How the upload budget treats the message.
     public let uploadClass: UploadClass
-    /// Whether the message is a response. This is inferred from its id: in devp2p protocols, a response's id is its
-    /// request's plus one.
-    package var isResponse: Bool = false
+    /// Whether the message is a response. Unless its sender says so, this is inferred from its id: in devp2p protocols,
+    /// a response's id is its request's plus one.
+    @usableFromInline package var isResponse: Bool = false
     /// The stream that the message belongs to, within the capability (`VersionedMessage.stream`).
     public var stream: UInt64?
     /// The streams that end with this message.

@@ -14,10 +14,12 @@ struct RelayBacklog: Sendable {
     /// The maximum share of one peer, so that large messages to one don't displace those to others.
     static let maxBytesPerPeer = 1 << 20
 
+    private static let maxReservedCount: Int = 16
+
     private var entries = Deque<Entry>()
     private var bytesByPeer: [ConnectionID: Int] = [:]
-    /// The peers with a response beyond the limits.
-    private var reserves: Set<ConnectionID> = []
+    /// The sizes of each peer's responses beyond the limits.
+    private var reserves: [ConnectionID: [Int]] = [:]
     private(set) var bytes = 0
     private let maxBytes: Int
 
@@ -28,8 +30,8 @@ struct RelayBacklog: Sendable {
     /// The size of the first message on the wire.
     var nextBytes: Int? { entries.first?.message.frameBytes }
 
-    /// Each peer may have one response beyond the limits. Unlike gossip, nobody else can replace it, and the
-    /// peer requests nothing else until it arrives.
+    /// Each peer has a reserve for responses beyond the limits. Unlike gossip, nobody else can replace them, and the
+    /// peer waits for them until a timeout.
     mutating func append(_ message: OutboundMessage, to connection: ConnectionID, hasFlowControl: Bool = false) -> Bool
     {
         let size = message.frameBytes
@@ -38,10 +40,19 @@ struct RelayBacklog: Sendable {
         let fitsQueue = count < Self.maxCount && (isEmpty || size <= maxBytes - bytes)
         let fitsShare = peerBytes == 0 || size <= Self.maxBytesPerPeer - peerBytes
         let fits = hasFlowControl || fitsQueue && fitsShare
-        guard fits || message.isResponse && reserves.insert(connection).inserted else { return false }
+        guard fits || message.isResponse && reserve(size, for: connection) else { return false }
         entries.append(Entry(connection: connection, message: message, isReserved: !fits))
         bytesByPeer[connection] = peerBytes + size
         bytes += size
+        return true
+    }
+
+    /// The reserve holds one response of any size, and others up to an eighth of the queue, so that they can't fill it.
+    private mutating func reserve(_ size: Int, for connection: ConnectionID) -> Bool {
+        let sizes = reserves[connection, default: []] + [size]
+        let others = sizes.sorted().dropLast().reduce(0, +)
+        guard sizes.count <= Self.maxReservedCount, others <= maxBytes / 8 else { return false }
+        reserves[connection] = sizes
         return true
     }
 
@@ -56,7 +67,7 @@ struct RelayBacklog: Sendable {
         guard let removed = bytesByPeer.removeValue(forKey: connection) else { return }
         entries.removeAll { $0.connection == connection }
         bytes -= removed
-        reserves.remove(connection)
+        reserves[connection] = nil
     }
 
     /// Removes the messages of some streams of a capability to a connection.
@@ -83,7 +94,10 @@ struct RelayBacklog: Sendable {
     private mutating func subtractSize(of entry: Entry) {
         let size = entry.message.frameBytes
         bytes -= size
-        if entry.isReserved { reserves.remove(entry.connection) }
+        if entry.isReserved, var sizes = reserves[entry.connection], let index = sizes.firstIndex(of: size) {
+            sizes.remove(at: index)
+            reserves[entry.connection] = sizes.isEmpty ? nil : sizes
+        }
         let rest = (bytesByPeer[entry.connection] ?? 0) - size
         bytesByPeer[entry.connection] = rest > 0 ? rest : nil
     }
