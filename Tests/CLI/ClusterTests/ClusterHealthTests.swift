@@ -21,13 +21,14 @@ struct ClusterHealthTests {
     private func assess(
         _ consensus: ConsensusName = .qbft, after seconds: Double, heights: [UInt64?] = [8, 8, 8, 8],
         peers: [Int] = [3, 3, 3, 3], links: Connectivity = Connectivity(), quorum: ValidatorQuorum? = nil,
-        absence: StatusTable.Row.Level = .away
+        absence: StatusTable.Row.Level = .away, waiting: Set<Int> = []
     ) -> ClusterHealth.Assessment {
         var health = ClusterHealth(consensus: consensus, blockTime: 2, addresses: Self.addresses)
         health.progress.observe([head(8, timestamp: 16)], at: Self.start)
         let rows = heights.indices.map { index in
             var row = StatusTable.Row(name: Roster.name(index), level: .up, state: .up, port: 1)
             (row.height, row.peers) = (heights[index], peers[index])
+            row.isWaitingToSign = waiting.contains(index)
             if row.height == nil { (row.level, row.state) = (absence, absence == .away ? .stopped : .starting) }
             return row
         }
@@ -59,6 +60,12 @@ struct ClusterHealthTests {
                 == "Clique needs 3 of 4 signers, but only 2 are running (node3-4 stopped)")
         let none = assess(after: 10, heights: [nil, nil, nil, nil]).stall
         #expect(none?.height == 8 && none?.cause.contains("none is running (node1-4 stopped)") == true)
+    }
+
+    @Test func validatorsThatMayNotSignAreNamed() {
+        #expect(
+            assess(after: 10, waiting: [0, 1]).stall?.cause
+                == "4 of 4 validators are running and connected (node1-2 waiting to sign, see /health)")
     }
 
     @Test func theQuorumFollowsVotes() {

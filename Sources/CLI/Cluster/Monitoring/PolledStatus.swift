@@ -1,3 +1,4 @@
+import EthNode
 import NodeRPC
 
 /// The status of a node according to its JSON-RPC.
@@ -14,6 +15,8 @@ struct PolledStatus: Sendable {
     var timestamp: UInt64 = 0
     /// Whether the chain has an empty-block period, so that no block is due without transactions.
     var skipsEmptyBlocks: Bool = false
+    /// Whether the node is a validator that may not sign.
+    var isWaitingToSign: Bool = false
 
     var finalized: Checkpoint?
 
@@ -63,7 +66,10 @@ struct PolledStatus: Sendable {
             queued: Int(quantity(status["queued"]?.string) ?? 0),
             isSyncing: status["syncing"] == .bool(true), arrivals: arrivals,
             timestamp: quantity(status["timestamp"]?.string) ?? 0,
-            skipsEmptyBlocks: quantity(status["emptyBlockPeriod"]?.string) != nil, finalized: finalized
+            skipsEmptyBlocks: quantity(status["emptyBlockPeriod"]?.string) != nil,
+            isWaitingToSign: status["problems"]?.array?.compactMap(\.string).contains(where: SigningStatus.isWait)
+                == true,
+            finalized: finalized
         )
     }
 }

@@ -23,6 +23,7 @@ extension StatusTable.Row {
             if status.isSyncing { state = .syncing }
             (height, hash, peers) = (status.number, status.hash, status.peers)
             (pending, queued) = (status.pending, status.queued)
+            isWaitingToSign = status.isWaitingToSign
         }
     }
 }

@@ -27,6 +27,7 @@ struct StatusTable {
         var peers = 0
         var pending = 0
         var queued = 0
+        var isWaitingToSign: Bool = false
         /// The propagation time of the last block to this node and the median, in milliseconds.
         var arrival: (last: Double, median: Double)?
         /// Why the node doesn't follow the chain although it responds.

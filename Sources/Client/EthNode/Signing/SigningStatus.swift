@@ -38,6 +38,9 @@ package struct SigningStatus: Hashable, Sendable {
         "another running node uses this validator key, and has locked its signed height, so this one doesn't sign; "
         + "stop this node, or stop the other one and restart this one"
 
+    /// Whether a problem of `/health` says that the validator may not sign.
+    package static func isWait(_ problem: String) -> Bool { problem.contains(command) || problem.contains(lockWarning) }
+
     package let outcome: Outcome
     /// The record before the request; nil for `noRecord`.
     package let signed: SignedHeight?

@@ -66,7 +66,7 @@ package struct Survey: Sendable {
         }
 
         /// Whether the validator has suspended signing until it has caught up, or its operator runs `validators resume`.
-        var isSuspended: Bool? { healthProblems?.contains { $0.contains(SigningStatus.command) } }
+        var isSuspended: Bool? { healthProblems?.contains(where: SigningStatus.isWait) }
     }
 
     /// The validators of the next block.

@@ -40,7 +40,7 @@ struct StallCause {
         return "\(reachable) of \(total) are running and connected" + round + (details.isEmpty ? hint : suffix)
     }
 
-    /// The validators that don't respond or have no peers, by state, then the other active faults.
+    /// The validators that don't respond, have no peers or may not sign, by state, then the other active faults.
     private var details: [String] {
         var absent: [String: Set<Int>] = [:]
         for index in validators {
@@ -49,6 +49,8 @@ struct StallCause {
                 absent[state == .noAnswer ? "not responding" : state.rawValue, default: []].insert(index)
             } else if rows[index].peers == 0, rows.count > 1, faults.isEmpty {
                 absent["without peers", default: []].insert(index)
+            } else if rows[index].isWaitingToSign {
+                absent["waiting to sign, see /health", default: []].insert(index)
             }
         }
         let others: [Disruption] = faults.filter { $0.effect.life == .running }
