@@ -24,7 +24,7 @@ struct Database: Hashable {
 
 /// A validator's machine. The rule, the gate and the files are the real ones, and are driven as `EthNode` drives them.
 final class Machine {
-    static let keys: [PublicKey] = (0..<4).map { DevAccounts.signerKey($0).publicKey }
+    static let keys: [PublicKey] = (0..<16).map { DevAccounts.signerKey($0).publicKey }
     private static let addresses: [Address] = keys.map(\.address)
     private static let node: NodeConfiguration = .init(
         key: DevAccounts.nodeKey(0), clientID: "", udpPort: 0, tcpPort: 0)
@@ -68,15 +68,17 @@ final class Machine {
 
     func markRolledBack() { close(creat(marker, 0o644)) }
 
-    func start(at time: UInt64, resumeAfter: UInt64? = nil) throws {
+    /// - Parameter otherKey: a key to use in place of the machine's own.
+    func start(at time: UInt64, resumeAfter: UInt64? = nil, otherKey: Int? = nil) throws {
         stop()
-        var rule = SigningRule(key: Self.addresses[key], isFinalAtOnce: isFinalAtOnce, head: head)
+        var rule = SigningRule(key: Self.addresses[otherKey ?? key], isFinalAtOnce: isFinalAtOnce, head: head)
         rule.resumeAfter = resumeAfter
         let places: [SignedHeightFiles.Place] =
             [.dataDirectory(dataDirectory), .besideKey(keyDirectory + "/key")]
             + (heightDirectory.map { [.directory($0)] } ?? [])
         files = try SignedHeightFiles(
-            rule, id: "test", store: store, database: dataDirectory, at: places, unixTime: time)
+            rule, id: otherKey.map { "other\($0)" } ?? "test", store: store, database: dataDirectory, at: places,
+            unixTime: time)
         gate = SigningGate(
             try SigningRecord.read(from: store), Self.node, isFinalAtOnce: isFinalAtOnce, hasFinality: isFinalAtOnce,
             head: head.number,

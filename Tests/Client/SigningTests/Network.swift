@@ -14,6 +14,8 @@ final class Network {
         case backUp
         /// Starts them, and beside each a second node with the same key file, on a new backup.
         case startSecondNode
+        /// Runs them for a moment with a key that isn't a validator's, after they have signed a block that isn't final yet.
+        case useWrongKey
         case restoreOwnBackup, restorePeersBackup, restoreFollowersBackup, rewind, wipe, useNewDirectory
         case moveKeyWithRecord, moveKeyWithoutRecord, makeKeyReadOnly
     }
@@ -105,7 +107,7 @@ final class Network {
     }
 
     private func perform(_ operation: Operation, on machine: Machine) throws {
-        if operation == .kill, machine.gate?.isOpen == true { try sign(machine) }
+        if operation == .kill || operation == .useWrongKey, machine.gate?.isOpen == true { try sign(machine) }
         if operation != .backUp, operation != .startSecondNode { machine.stop() }
         switch operation {
         case .kill, .backUp: break
@@ -116,6 +118,10 @@ final class Network {
             try second.install(machine.database)
             try second.start(at: time)
             secondNodes.append(second)
+        case .useWrongKey:
+            try machine.start(at: time, otherKey: 4 + machine.key)
+            try machine.observe(peers: [machine.blocks.count], at: time)
+            machine.stop()
         case .restoreOwnBackup: try replaceDirectory(of: machine, with: backups[machine.key])
         // A chain's only validator has no other peer than the follower, whose backup is the last.
         case .restorePeersBackup:

@@ -92,6 +92,46 @@ struct RuleTests {
         #expect(isOpen)
     }
 
+    @Test(arguments: [1, 8, 9]) func aDatabaseKeepsTheRecordsOfEightFormerKeys(otherKeys: Int) throws {
+        try signBlocks()
+        try restart()
+        try machine.sign(at: 210)
+        for key in 1...otherKeys { try machine.start(at: 220, otherKey: key) }
+        try restart(at: 300)
+        #expect(isOpen == (otherKeys <= 8))
+    }
+
+    @Test(arguments: [true, false], [true, false])
+    func anotherKeyDoesNotHideARestore(keepsFiles: Bool, otherKeyHasFiles: Bool) throws {
+        if otherKeyHasFiles { try machine.start(at: 90, otherKey: 1) }
+        try signBlocks()
+        try restart()
+        try machine.sign(at: 210)
+        try machine.install(machine.database)
+        for path in machine.recordPaths where !keepsFiles { unlink(path) }
+        try machine.start(at: 220, otherKey: 1)
+        try restart(at: 300)
+        #expect(!isOpen)
+    }
+
+    @Test func aFormerRecordOfZeroSaysNothingAfterARestore() throws {
+        try signBlocks(peers: [])
+        try machine.start(at: 110, otherKey: 1)
+        try machine.install(machine.database)
+        try restart()
+        #expect(!isOpen)
+    }
+
+    @Test func aNewKeyIgnoresARestoreOnceTheChainHasANewBlock() throws {
+        try signBlocks()
+        try machine.install(machine.database)
+        try restart()
+        try machine.sign(at: 220)
+        try add(at: 220, signers: [0])
+        try machine.start(at: 230, otherKey: 1)
+        #expect(machine.gate?.isSuspended == false)
+    }
+
     @Test func theOverrideIsRefusedWhileAPeerIsAheadAndCountsOnce() throws {
         try signBlocks()
         rewind(to: 2)

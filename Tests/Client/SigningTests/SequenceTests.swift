@@ -52,7 +52,7 @@ struct SequenceTests {
         if network.hasMissedWrite { return "missed write" }
         if network.hasHalted { return "halt" }
         let keepsData = sequence.allSatisfy {
-            [.kill, .backUp, .moveKeyWithRecord, .moveKeyWithoutRecord].contains($0)
+            [.kill, .backUp, .useWrongKey, .moveKeyWithRecord, .moveKeyWithoutRecord].contains($0)
         }
         let leavesQuorum = shape.validators == 4 && shape.chosen == 1
         return network.hasNeededOperator && (keepsData || leavesQuorum) ? "needless override" : nil

@@ -137,7 +137,7 @@ package struct SigningGate: Sendable {
 
     private mutating func reopen(at view: View) {
         let height = max(view.head.number, highest)
-        record = record.map { SigningRecord(owner: $0.owner, height: height) }
+        record = record.map { SigningRecord(owner: $0.owner, height: height, past: $0.past) }
         foreignBlock = nil
         // Votes for the next block that were made before now may still be under way.
         ownBlocks = ownBlocks.map { _ in OwnBlocks(above: max(view.head.number &+ 1, height), since: view.now) }

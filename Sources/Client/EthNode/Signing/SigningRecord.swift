@@ -17,6 +17,17 @@ package struct SigningRecord: Hashable, Sendable {
         case newBlock
     }
 
+    /// The records of former keys, and the time of the last restore.
+    struct Past: Hashable, Sendable {
+        /// A key whose record was dropped waits as after a restore.
+        static let maxRecords: Int = 8
+
+        /// The Unix time of the first start after the last restore or rewind; 0 if there was none.
+        var restoredAt: UInt64 = 0
+        /// The records of the keys that have run since then, the most recent first.
+        var records: [SigningRecord] = []
+    }
+
     private static let key: [UInt8] = Array("signing".utf8)
 
     /// The address of the key; nil in a record of release 0.3.0.
@@ -29,9 +40,20 @@ package struct SigningRecord: Hashable, Sendable {
     package var isLocked: Bool = false
     /// The operator's assurance, at this start, that no node has a block after this one.
     var resumeAfter: UInt64?
+    var past: Past = .init()
 
     package var signed: SignedHeight {
         SignedHeight(height: height, incompleteUntil: awaited == .newBlock ? since : nil)
+    }
+
+    /// The records of all keys that have run on the database, the most recent first.
+    ///
+    /// A key's record stays true while another key runs, because an engine continues the votes that it has saved, whichever
+    /// key made them. Like the last key's record, it lacks any votes that were made on a plain copy of the database.
+    var ofAllKeys: [SigningRecord] {
+        var last = self
+        last.past = Past()
+        return [last] + past.records
     }
 
     /// Returns nil if no validator has recorded its height in the store.
@@ -39,23 +61,39 @@ package struct SigningRecord: Hashable, Sendable {
         guard let bytes = try store.get(key, in: .metadata) else { return nil }
         do throws(RLPError) {
             var reader = RLPReader(bytes)
-            var list = try reader.readList()
-            var record = SigningRecord(
-                height: try list.read(), awaited: Evidence(rawValue: try list.read()) ?? .newBlock,
-                since: try list.read())
-            guard !list.isAtEnd else { return record }
-            record.owner = try list.read() as Address
-            record.isLocked = try list.read() as UInt8 != 0
-            if !list.isAtEnd { record.resumeAfter = try list.read() as UInt64 }
+            var record = try readOne(from: &reader)
+            if !reader.isAtEnd { record.past.restoredAt = try reader.read() }
+            while !reader.isAtEnd { record.past.records.append(try readOne(from: &reader)) }
             return record
         } catch {
             throw .malformedRecord(.metadata, key: key, error)
         }
     }
 
-    /// Release 0.3.0 reads the first three fields, and ignores the others.
+    /// Release 0.3.0 reads the first three fields of the first list, and ignores the rest.
     package func write(to store: any KeyValueStore, and external: (any SignedHeightStore)?) throws(StorageError) {
         var writer = RLPWriter()
+        writeOne(to: &writer)
+        if past != Past() { writer.write(past.restoredAt) }
+        for record in past.records { record.writeOne(to: &writer) }
+        var batch = WriteBatch()
+        batch.put(.metadata, Self.key, writer.bytes)
+        try store.write(batch, durable: true)
+        try external?.write(signed)
+    }
+
+    private static func readOne(from reader: inout RLPReader) throws(RLPError) -> SigningRecord {
+        var list = try reader.readList()
+        var record = SigningRecord(
+            height: try list.read(), awaited: Evidence(rawValue: try list.read()) ?? .newBlock, since: try list.read())
+        guard !list.isAtEnd else { return record }
+        record.owner = try list.read() as Address
+        record.isLocked = try list.read() as UInt8 != 0
+        if !list.isAtEnd { record.resumeAfter = try list.read() as UInt64 }
+        return record
+    }
+
+    private func writeOne(to writer: inout RLPWriter) {
         writer.list { list in
             list.write(height)
             list.write(awaited.rawValue)
@@ -65,9 +103,5 @@ package struct SigningRecord: Hashable, Sendable {
             list.write(UInt8(isLocked ? 1 : 0))
             if let resumeAfter { list.write(resumeAfter) }
         }
-        var batch = WriteBatch()
-        batch.put(.metadata, Self.key, writer.bytes)
-        try store.write(batch, durable: true)
-        try external?.write(signed)
     }
 }

@@ -35,9 +35,13 @@ package struct SigningRule: Sendable {
     ///   - found: the records that exist outside it.
     package func record(from stored: SigningRecord?, _ found: [SignedHeight.Copy], unixTime: UInt64) -> SigningRecord {
         // A record belongs to a key. One that doesn't name its key could be anybody's once it has been restored.
-        let own = stored.flatMap { $0.owner == key || $0.owner == nil && !isRestored ? $0 : nil }
+        let own = stored?.ofAllKeys.first { $0.owner == key || $0.owner == nil && !isRestored }
         var record = own ?? SigningRecord()
         record.owner = key
+        record.past = past(after: stored, unixTime: unixTime)
+        // The first start after a restore may have had another key.
+        let isStale =
+            isRestored || own == nil && record.past.restoredAt > 0 && !head.isNewer(than: record.past.restoredAt)
         record.resumeAfter = resumeAfter
         // Release 0.3.0 didn't store when a wait for the signed height began.
         if record.awaited == .signedHeight, record.since == 0 { record.since = unixTime }
@@ -47,12 +51,12 @@ package struct SigningRule: Sendable {
 
         let copies = found.filter { $0.access != .locked }
         guard let outside = copies.map(\.signed.height).max() else {
-            if isRestored || record.height > 0 { return waiting(record, for: .newBlock, since: unixTime) }
+            if isStale || record.height > 0 { return waiting(record, for: .newBlock, since: unixTime) }
             // A first start. If the database has blocks, nothing shows that no peer has them too.
             if own == nil { record.height = head.number }
             return record
         }
-        let isRolledBack = isRestored || outside > record.height
+        let isRolledBack = isStale || outside > record.height
         record.height = max(record.height, outside)
         // A record that can't be written, or that another one exceeds, has missed signatures.
         let current = copies.filter { $0.access == .writable && $0.signed.height == record.height }
@@ -65,6 +69,14 @@ package struct SigningRule: Sendable {
             return waiting(record, for: .newBlock, since: until)
         }
         return isRolledBack ? waiting(record, for: .signedHeight, since: unixTime) : record
+    }
+
+    /// A restore outdates the records of the other keys.
+    private func past(after stored: SigningRecord?, unixTime: UInt64) -> SigningRecord.Past {
+        if isRestored { return SigningRecord.Past(restoredAt: max(unixTime, head.timestamp)) }
+        guard let stored else { return SigningRecord.Past() }
+        let others = stored.ofAllKeys.filter { $0.owner ?? key != key }.prefix(SigningRecord.Past.maxRecords)
+        return SigningRecord.Past(restoredAt: stored.past.restoredAt, records: Array(others))
     }
 
     private func waiting(_ record: SigningRecord, for evidence: SigningRecord.Evidence, since: UInt64) -> SigningRecord
