@@ -1,3 +1,4 @@
+import EthService
 import Foundation
 import Networks
 import NodeRPC
@@ -12,8 +13,9 @@ struct SingleNodeTests {
     /// Runs `starling node` with these options until its log has a line with `text`.
     ///
     /// - Returns: the log until then.
-    static func log(_ options: [String], until text: String) async throws -> String {
-        let folder = TemporaryDirectory()
+    static func log(_ options: [String], in folder: TemporaryDirectory = .init(), until text: String) async throws
+        -> String
+    {
         let ports = try FreePorts.find(2)
         let process = try NodeProcess(
             executable: LocalClusterTests.executable,
@@ -24,10 +26,25 @@ struct SingleNodeTests {
         defer { process.kill() }
         while true {
             let log = (try? String(contentsOfFile: folder.path + "/log", encoding: .utf8)) ?? ""
-            if log.contains(text) { return log }
+            if log.contains(text) {
+                // The database stays locked until the process has ended.
+                process.kill()
+                while process.termination == nil { await Task.yield() }
+                return log
+            }
             try #require(process.termination == nil, "\(log)")
             await Task.yield()
         }
+    }
+
+    /// Waits until the node responds to JSON-RPC.
+    private func connect(to process: NodeProcess, port: UInt16, log: String) async throws -> RPCClient {
+        let client = RPCClient(url: try #require(URL(string: "http://127.0.0.1:\(port)")))
+        while (try? await client.call("eth_blockNumber")) == nil {
+            try #require(process.termination == nil, "\((try? String(contentsOfFile: log, encoding: .utf8)) ?? "")")
+            try await Task.sleep(for: .milliseconds(20))
+        }
+        return client
     }
 
     static let warning = "the validator keys of this network are public"
@@ -60,13 +77,29 @@ struct SingleNodeTests {
                 "--http.port", "\(port)", "--cluster-member", "0/\(count)", "--until-stdin-closes",
             ], log: directory + "/log")
         defer { process.kill() }
-        let client = RPCClient(url: try #require(URL(string: "http://127.0.0.1:\(port)")))
-        while (try? await client.call("eth_blockNumber")) == nil {
-            try #require(process.termination == nil)
-            try await Task.sleep(for: .milliseconds(20))
-        }
+        let client = try await connect(to: process, port: port, log: directory + "/log")
         let problems = try #require(try await client.call("starling_status").json["problems"]?.array)
         #expect(problems.contains("0 peers, at least 1 required") == (count > 1))
+    }
+
+    @Test(arguments: [false, true])
+    func theStatusShowsThatARestoredValidatorWaits(isRestored: Bool) async throws {
+        let directory = TemporaryDirectory()
+        _ = try await Self.log([], in: directory, until: "sealed 1 ")
+        if isRestored {
+            for path in DataDirectory.signedHeights(in: directory.path) { unlink(path) }
+            close(creat(directory.path("chain") + SignedHeightFiles.rollbackMarker, 0o644))
+        }
+        let log = directory.path("log")
+        let port = try FreePorts.find(1)[0]
+        let process = try NodeProcess(
+            executable: LocalClusterTests.executable,
+            arguments: [
+                "node", "--datadir", directory.path, "--port", "0", "--http.port", "\(port)", "--until-stdin-closes",
+            ], log: log)
+        defer { process.kill() }
+        let client = try await connect(to: process, port: port, log: log)
+        #expect(await PolledStatus.take(client)?.isWaitingToSign == isRestored)
     }
 
     @Test func theDevNodeAppliesTheEVMTimeoutAndRequestSize() async throws {
@@ -80,11 +113,7 @@ struct SingleNodeTests {
                 "--until-stdin-closes",
             ], log: log)
         defer { process.kill() }
-        let client = RPCClient(url: try #require(URL(string: "http://127.0.0.1:\(port)")))
-        while (try? await client.call("eth_blockNumber")) == nil {
-            try #require(process.termination == nil, "\((try? String(contentsOfFile: log, encoding: .utf8)) ?? "")")
-            try await Task.sleep(for: .milliseconds(20))
-        }
+        let client = try await connect(to: process, port: port, log: log)
         // JUMPDEST, PUSH0, JUMP: an endless loop.
         let error = await #expect(throws: RPCClient.Failure.self) {
             try await client.call("eth_call", json: [["data": "0x5b5f56"]])
