@@ -47,7 +47,7 @@ struct RelayBacklog: Sendable {
         return true
     }
 
-    /// The reserve holds one response of any size, and others up to an eighth of the queue, so that they can't fill it.
+    /// The reserve holds one response of any size, and others up to an eighth of the queue.
     private mutating func reserve(_ size: Int, for connection: ConnectionID) -> Bool {
         let sizes = reserves[connection, default: []] + [size]
         let others = sizes.sorted().dropLast().reduce(0, +)
