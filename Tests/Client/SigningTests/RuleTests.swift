@@ -203,6 +203,18 @@ struct RuleTests {
         #expect(isOpen == !isFinalAtOnce)
     }
 
+    @Test func aLockedStartLeavesTheWaitOfARewindToTheNext() throws {
+        try signBlocks()
+        try restart()
+        let second = Machine(key: 0, dataDirectory: scratch.newDirectory(), keyDirectory: machine.keyDirectory)
+        try second.install(Database(blocks: Array(machine.blocks.prefix(2)), record: machine.database.record))
+        try second.start(at: 300)
+        #expect(second.warning == SigningStatus.lockWarning)
+        machine.stop()
+        try second.start(at: 400)
+        #expect(second.warning?.contains("peers supply block 5") == true)
+    }
+
     @Test(arguments: ["", "=00000000000000000007\n"]) func filesOfEarlierReleasesCount(thirdLine: String) throws {
         let content = "00000000000000000007\n/some/other/chain\n" + thirdLine
         try content.write(toFile: machine.recordPaths[1], atomically: true, encoding: .utf8)

@@ -19,12 +19,12 @@ package struct SigningRecord: Hashable, Sendable {
 
     /// The records of former keys, and the time of the last restore.
     struct Past: Hashable, Sendable {
-        /// A key whose record was dropped waits as after a restore.
+        /// A key whose record was dropped has only its files, as on a new database.
         static let maxRecords: Int = 8
 
         /// The Unix time of the first start after the last restore or rewind; 0 if there was none.
         var restoredAt: UInt64 = 0
-        /// The records of the keys that have run since then, the most recent first.
+        /// The earlier records since then, the most recent first.
         var records: [SigningRecord] = []
     }
 
@@ -54,6 +54,22 @@ package struct SigningRecord: Hashable, Sendable {
         var last = self
         last.past = Past()
         return [last] + past.records
+    }
+
+    /// The record as it was before `locked(over:)`; nil if there was none.
+    var withoutLock: SigningRecord? {
+        guard isLocked else { return self }
+        var former = past.records.first
+        former?.past = Past(restoredAt: past.restoredAt, records: Array(past.records.dropFirst()))
+        return former
+    }
+
+    /// Returns a locked copy that keeps the stored record whole for the next start.
+    func locked(over stored: SigningRecord?) -> SigningRecord {
+        var record = self
+        record.isLocked = true
+        record.past = Past(restoredAt: stored?.past.restoredAt ?? 0, records: stored?.ofAllKeys ?? [])
+        return record
     }
 
     /// Returns nil if no validator has recorded its height in the store.

@@ -34,10 +34,15 @@ package struct SigningRule: Sendable {
     ///   - stored: the record in the database.
     ///   - found: the records that exist outside it.
     package func record(from stored: SigningRecord?, _ found: [SignedHeight.Copy], unixTime: UInt64) -> SigningRecord {
+        let stored = stored?.withoutLock
         // A record belongs to a key. One that doesn't name its key could be anybody's once it has been restored.
         let own = stored?.ofAllKeys.first { $0.owner == key || $0.owner == nil && !isRestored }
         var record = own ?? SigningRecord()
         record.owner = key
+        // The other process keeps raising its records, so the decision is left to a start without it.
+        if isFinalAtOnce, found.contains(where: { $0.access == .locked }) { return record.locked(over: stored) }
+
+        record.isLocked = false
         record.past = past(after: stored, unixTime: unixTime)
         // The first start after a restore may have had another key.
         let isStale =
@@ -45,9 +50,6 @@ package struct SigningRule: Sendable {
         record.resumeAfter = resumeAfter
         // Release 0.3.0 didn't store when a wait for the signed height began.
         if record.awaited == .signedHeight, record.since == 0 { record.since = unixTime }
-        // The other process keeps raising its records, so the decision is left to a start without it.
-        record.isLocked = isFinalAtOnce && found.contains { $0.access == .locked }
-        if record.isLocked { return record }
 
         let copies = found.filter { $0.access != .locked }
         guard let outside = copies.map(\.signed.height).max() else {
