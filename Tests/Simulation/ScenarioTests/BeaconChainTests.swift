@@ -9,7 +9,7 @@ import Testing
 @testable import Scenarios
 @testable import StarlingLab
 
-/// A `BeaconChain` with one-second slots, whose execution clients respond at once. It checks each call.
+/// A `BeaconChain` with one-second slots, whose execution clients respond at once by default. It checks each call.
 private struct BeaconBench {
     struct Client {
         var known: Set<Hash32> = [.zero]
@@ -24,6 +24,9 @@ private struct BeaconBench {
 
     var clients: [Client]
     var events: [BeaconEvent] = []
+    /// Selects the calls that reach their node only in `release`.
+    var isDelayed: (BeaconRequest<Hash32>) -> Bool = { _ in false }
+    private(set) var delayed: [BeaconChain<Hash32>.Call] = []
     private var now: Instant = .init(unixSeconds: 0)
     private var chain: BeaconChain<Hash32> = .init(schedule, now: Instant(unixSeconds: 0))
     /// Each block's chain, from the genesis block.
@@ -40,6 +43,13 @@ private struct BeaconBench {
 
     mutating func restart() { chain = BeaconChain(Self.schedule, now: now) }
 
+    mutating func orphan(_ hash: Hash32) throws { try chain.orphan(id(hash), now: now) }
+
+    mutating func release() {
+        for call in exchange(&delayed, with: []) { perform(call) }
+        run(0)
+    }
+
     mutating func run(_ slots: Int, _ faults: Disruption...) {
         let nodes = clients.indices.map {
             BeaconNetwork.Node(
@@ -51,14 +61,19 @@ private struct BeaconBench {
         while true {
             let calls = chain.takeCalls(now: now)
             for call in calls {
-                let response = respond(to: call.request, at: Int(call.node) ?? 0)
-                chain.complete(call, with: response, now: now)
+                #expect(!delayed.contains { $0.node == call.node }, "a node gets one call at a time")
+                if isDelayed(call.request) { delayed.append(call) } else { perform(call) }
             }
             events += chain.takeEvents()
             guard calls.isEmpty else { continue }
             guard now < end else { return }
             now = min(end, chain.deadline)
         }
+    }
+
+    private mutating func perform(_ call: BeaconChain<Hash32>.Call) {
+        let response = respond(to: call.request, at: Int(call.node) ?? 0)
+        chain.complete(call, with: response, now: now)
     }
 
     private mutating func respond(to request: BeaconRequest<Hash32>, at node: Int) -> BeaconResponse<Hash32> {
@@ -137,6 +152,24 @@ private struct BeaconBench {
         bench.restart()
         bench.run(16)
         #expect(bench.heads.count == 1 && bench.isAncestor(head, of: bench.clients[0].state.finalized))
+    }
+
+    @Test(arguments: ["forkchoiceUpdated", "getPayload", "newPayload"])
+    func aSlowCallDoesNotBringAnOrphanBack(_ method: String) throws {
+        var bench = BeaconBench(nodes: 4)
+        bench.run(10)
+        let orphan = bench.clients[0].state.head
+        bench.isDelayed = { "\($0)".hasPrefix(method) }
+        bench.run(1)
+        try #require(!bench.delayed.isEmpty)
+        bench.isDelayed = { _ in false }
+        try bench.orphan(orphan)
+        bench.run(0)
+        bench.release()
+        #expect(bench.heads.count == 1 && !bench.heads.contains { bench.isAncestor(orphan, of: $0) })
+        bench.run(16)
+        #expect(bench.finalized.allSatisfy { $0 > bench.id(orphan).number })
+        #expect(!bench.heads.contains { bench.isAncestor(orphan, of: $0) })
     }
 
     @Test func aRejectionIsReported() {

@@ -112,7 +112,8 @@ package struct BeaconChain<Body: Sendable>: Sendable {
                 id: BlockID(number: parent.id.number + 1, hash: hash), timestamp: prepared.attributes.timestamp,
                 checkpoints: parent.checkpoints, payload: (parent.id.hash, body, bytes), weight: parent.weight)
             clients[index].session?.queue = [.verify(block, body)]
-        case (.verify(let block, _), .valid): publish(block, by: index)
+        // Without its session, the block was built on a head that has been orphaned since.
+        case (.verify(let block, _), .valid): if clients[index].session != nil { publish(block, by: index) }
         case (.verify, _): miss(index, "which couldn't import its block")
         case (.deliver, _): break
         case (.readHead, _), (.fetch, _): reset(index, .failed(node: call.node, "\(operation): unexpected response"))
@@ -135,8 +136,9 @@ package struct BeaconChain<Body: Sendable>: Sendable {
         tree.add(parent)
         for index in clients.indices {
             clients[index].adopt(parent)
-            // A block that is being built on the old head is abandoned too.
-            (clients[index].session, clients[index].call) = (nil, nil)
+            // This abandons a block that is being built on the old head. A call in progress must still finish before the
+            // next one, because it may select the old head.
+            clients[index].session = nil
         }
     }
 
