@@ -6,6 +6,7 @@ controls.py PROGRAM [PART]
 
 import functools
 import json
+import re
 import sys
 import time
 
@@ -53,20 +54,24 @@ def is_locked(eth, contract):
 
 
 def indexed(socket):
-    """Returns the logs that an indexer has after the pending notifications, and the number that it has removed."""
-    logs, removals = set(), 0
+    """Returns the logs that an indexer has after the pending notifications, and the last block in which it saw each transaction."""
+    logs, heights = set(), {}
     try:
         while True:
             log = json.loads(socket.recv(1))["params"]["result"]
             key = (log["blockHash"], log["transactionHash"])
-            removals += log["removed"]
+            assert (key in logs) == log["removed"], (log, logs)
+            heights[log["transactionHash"]] = int(log["blockNumber"], 16)
             (logs.remove if log["removed"] else logs.add)(key)
     except TimeoutError:
-        return logs, removals
+        return logs, heights
 
 
 def reorganization(cluster, nodes, *options):
-    """An indexer follows the logs through a reorganization of three blocks."""
+    """An indexer follows the logs through a reorganization of three blocks.
+
+    It may remove a log more than once, because a Clique block that is sealed meanwhile brings the old branch back.
+    """
     eth = nodes[0]
     emitter = deploy(eth, "5f5fa0")
     cluster.soon("blocks >= 3")
@@ -74,15 +79,18 @@ def reorganization(cluster, nodes, *options):
         socket.send(json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_subscribe", "params": ["logs", {"address": emitter}]}))
         socket.recv(30)
         receipts = [mine(eth, {"to": emitter}) for _ in range(2)]
-        cluster.run("reorg", "3", *options)
+        first = int(re.search(r"replaced blocks (\d+)", cluster.run("reorg", "3", *options))[1])
         cluster.soon("blocks >= 3 && pool == 0 && agree")
-        logs, removals = indexed(socket)
+        logs, heights = indexed(socket)
     for node in nodes:
         found = node.get_logs({"address": emitter, "fromBlock": 0})
         assert {(log["blockHash"].to_0x_hex(), log["transactionHash"].to_0x_hex()) for log in found} == logs, (found, logs)
         assert node.get_block(receipts[-1]["blockNumber"])["hash"] != receipts[-1]["blockHash"]
-    assert removals >= 1 and len(logs) == (2 - removals if options else 2), (removals, logs)
-    return receipts[-1]["transactionHash"].to_0x_hex()
+    sent = [receipt["transactionHash"].to_0x_hex() for receipt in receipts]
+    assert list(heights) == sent and heights[sent[-1]] >= first, (heights, sent, first)
+    kept = [transaction for transaction in sent if not options or heights[transaction] < first]
+    assert sorted(transaction for _, transaction in logs) == sorted(kept), (logs, heights, first)
+    return sent[-1]
 
 
 def controls(network, consensus):
