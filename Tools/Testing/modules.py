@@ -16,7 +16,7 @@ UNIT: list[str] = named("""
     NodeRecord Primitives Sidecar StarlingCrypto
 """)
 # The integration tier: simulations and long chains, which keep a core busy.
-COMPUTE: list[str] = named("Scenario Swarm EthNode Trials DHT Torrent Sync ChainImport Voting Snapshot Signing")
+COMPUTE: list[str] = named("Signing Scenario Swarm Sync Trials EthNode DHT Torrent ChainImport Voting Snapshot")
 # The integration tier: sockets and processes, which mostly wait.
 NETWORK: list[str] = named("Cluster NodeRPC Program NodeNIO Content P2P History Names OwnChain Recording QUIC Techniques Examples Release")
 ALL: list[str] = NETWORK + COMPUTE + UNIT
