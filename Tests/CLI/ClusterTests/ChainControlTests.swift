@@ -1,3 +1,6 @@
+import Chain
+import Consensus
+import EthCrypto
 import Faults
 import Primitives
 import Testing
@@ -41,6 +44,36 @@ struct ChainControlTests {
     func aControlWithoutAnEffectFails(_ consensus: String, _ steps: String, _ reason: String) async throws {
         let found = try await verdicts(consensus, steps, on: .simulator).filter { $0.place != nil }
         #expect(found.last?.outcome == .fails && found.last?.found.contains(reason) == true, "\(found.map(\.text))")
+    }
+
+    @Test func aReorganizationIsRepeatedIfALateBlockRestoresTheOldBranch() {
+        let transaction = Keccak256.hash([0])
+        let old = Survey.Answer.block(Keccak256.hash([1]), transactions: [transaction])
+        let twin = Survey.Answer.block(Keccak256.hash([2]), transactions: [])
+        let next = Survey.Answer.block(Keccak256.hash([3]), transactions: [])
+        var run = ControlRun(
+            .reorganize(depth: 1, drops: true),
+            .init(
+                consensus: Clique.title, genesis: .devnet(), faucet: DevAccounts.key(0), makesBlocks: true, ownCount: 1)
+        )
+        var requests = 0
+        var result: String?
+        let surveys = [
+            (0, [old]), (1, [twin]), (2, [old, next]), (6, [old, next]), (7, [twin, next]), (8, [twin, next, next]),
+            (9, [twin, next, next]),
+        ]
+        for (second, chain) in surveys {
+            var reading = Survey.Reading(height: UInt64(chain.count), final: nil, peers: 0, pool: 0)
+            for (number, block) in zip(UInt64(1)..., chain) { reading.answers[.block(number)] = block }
+            var survey = Survey()
+            survey.readings[0] = reading
+            switch run.advance(survey, at: Double(second)) {
+            case .orders(let orders): for case (_, .signTwins) in orders { requests += 1 }
+            case .done(let text), .failed(let text): result = text
+            case .waiting: break
+            }
+        }
+        #expect(requests == 2 && result == "replaced block 1, and dropped 1 transaction")
     }
 
     @Test func durationsAndAmountsAreExact() throws {

@@ -42,7 +42,7 @@ package struct ControlRun: Sendable {
         case spreading(UInt64)
         case paying(Hash32)
         /// The dropped transactions must stay out of the chain up to this block, which is built after the reorganization.
-        case confirming(dropped: [Hash32], until: UInt64, result: String)
+        case confirming(BlockID, dropped: [Hash32], until: UInt64, result: String)
         case ending(Progress)
     }
 
@@ -75,8 +75,11 @@ package struct ControlRun: Sendable {
     /// - Parameter now: the time of the survey in seconds, on any steady clock.
     package mutating func advance(_ survey: Survey, at now: Double) -> Progress {
         if case .ending(let result) = phase { return result }
-        if case .confirming(let dropped, let last, let result) = phase {
-            return confirm(dropped, until: last, survey, result: result)
+        if case .confirming(let old, let dropped, let last, let result) = phase {
+            // A Clique block that was sealed during the reorganization can restore the old branch.
+            let isUndone = survey.readings.values.contains { $0.answers[.block(old.number)]?.hash == old.hash }
+            guard isUndone else { return confirm(dropped, until: last, survey, result: result) }
+            phase = .reorganizing(old, dropped: dropped, since: now)
         }
         guard let best = survey.readings.max(by: { ($0.value.height, $1.key) < ($1.value.height, $0.key) })?.key else {
             return .waiting(for: "a node to respond")
@@ -120,7 +123,7 @@ package struct ControlRun: Sendable {
         guard !dropped.isEmpty else { return .done(result) }
         let last = survey.highest + (network.makesBlocks ? 1 : 0)
         questions = Set((old.number...last).map(Survey.Question.block))
-        phase = .confirming(dropped: dropped, until: last, result: result)
+        phase = .confirming(old, dropped: dropped, until: last, result: result)
         return .waiting(for: "block \(last)")
     }
 
