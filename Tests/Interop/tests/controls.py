@@ -54,8 +54,8 @@ def is_locked(eth, contract):
 
 
 def indexed(socket):
-    """Returns the logs that an indexer has after the pending notifications, and the last block in which it saw each transaction."""
-    logs, heights = set(), {}
+    """Returns the logs that an indexer has after the pending notifications, each transaction's last block, and those that were removed."""
+    logs, heights, removed = set(), {}, set()
     try:
         while True:
             log = json.loads(socket.recv(1))["params"]["result"]
@@ -63,11 +63,13 @@ def indexed(socket):
             assert (key in logs) == log["removed"], (log, logs)
             heights[log["transactionHash"]] = int(log["blockNumber"], 16)
             (logs.remove if log["removed"] else logs.add)(key)
+            if log["removed"]:
+                removed.add(log["transactionHash"])
     except TimeoutError:
-        return logs, heights
+        return logs, heights, removed
 
 
-def reorganization(cluster, nodes, *options):
+def reorganization(cluster, nodes, *options, attempts=3):
     """An indexer follows the logs through a reorganization of three blocks.
 
     It may remove a log more than once, because a Clique block that is sealed meanwhile brings the old branch back.
@@ -79,15 +81,21 @@ def reorganization(cluster, nodes, *options):
         socket.send(json.dumps({"jsonrpc": "2.0", "id": 1, "method": "eth_subscribe", "params": ["logs", {"address": emitter}]}))
         socket.recv(30)
         receipts = [mine(eth, {"to": emitter}) for _ in range(2)]
-        first = int(re.search(r"replaced blocks (\d+)", cluster.run("reorg", "3", *options))[1])
+        result = cluster.run("reorg", "3", *options)
         cluster.soon("blocks >= 3 && pool == 0 && agree")
-        logs, heights = indexed(socket)
+        logs, heights, removed = indexed(socket)
     for node in nodes:
         found = node.get_logs({"address": emitter, "fromBlock": 0})
         assert {(log["blockHash"].to_0x_hex(), log["transactionHash"].to_0x_hex()) for log in found} == logs, (found, logs)
-        assert node.get_block(receipts[-1]["blockNumber"])["hash"] != receipts[-1]["blockHash"]
+    first = int(re.search(r"replaced blocks (\d+)", result)[1])
+    count = sum(receipt["blockNumber"] >= first for receipt in receipts)
+    # On a busy machine, the chain can leave the transactions behind, or reorganize by itself, before the command starts.
+    if count == 0 or (options and f"dropped {count} " not in result):
+        assert attempts > 1, (result, receipts)
+        return reorganization(cluster, nodes, *options, attempts=attempts - 1)
+    assert all(node.get_block(receipts[-1]["blockNumber"])["hash"] != receipts[-1]["blockHash"] for node in nodes)
     sent = [receipt["transactionHash"].to_0x_hex() for receipt in receipts]
-    assert list(heights) == sent and heights[sent[-1]] >= first, (heights, sent, first)
+    assert list(heights) == sent and sent[-1] in removed, (heights, removed, sent)
     kept = [transaction for transaction in sent if not options or heights[transaction] < first]
     assert sorted(transaction for _, transaction in logs) == sorted(kept), (logs, heights, first)
     return sent[-1]
