@@ -56,24 +56,30 @@ struct ChainControlTests {
             .init(
                 consensus: Clique.title, genesis: .devnet(), faucet: DevAccounts.key(0), makesBlocks: true, ownCount: 1)
         )
-        var requests = 0
+        var requests: [String] = []
         var result: String?
-        let surveys = [
-            (0, [old]), (1, [twin]), (2, [old, next]), (6, [old, next]), (7, [twin, next]), (8, [twin, next, next]),
-            (9, [twin, next, next]),
+        // Neither a silent node nor an unanswered question confirms anything.
+        let surveys: [(second: Double, chain: [Survey.Answer?])] = [
+            (0, [old]), (1, [twin]), (2, []), (3, [nil, next]), (4, [old, next]), (8, [old, next]), (9, [twin, next]),
+            (10, [twin, next, next]), (11, [twin, next, next]),
         ]
         for (second, chain) in surveys {
             var reading = Survey.Reading(height: UInt64(chain.count), final: nil, peers: 0, pool: 0)
             for (number, block) in zip(UInt64(1)..., chain) { reading.answers[.block(number)] = block }
             var survey = Survey()
-            survey.readings[0] = reading
-            switch run.advance(survey, at: Double(second)) {
-            case .orders(let orders): for case (_, .signTwins) in orders { requests += 1 }
+            if !chain.isEmpty { survey.readings[0] = reading }
+            switch run.advance(survey, at: second) {
+            case .orders(let orders):
+                for (_, order) in orders {
+                    if case .signTwins = order { requests.append("sign") }
+                    if case .dropOnReorganization(let hashes) = order { requests.append("drop \(hashes.count)") }
+                }
             case .done(let text), .failed(let text): result = text
             case .waiting: break
             }
         }
-        #expect(requests == 2 && result == "replaced block 1, and dropped 1 transaction")
+        #expect(requests == ["drop 1", "sign", "drop 1", "sign", "drop 0"])
+        #expect(result == "replaced block 1, and dropped 1 transaction")
     }
 
     @Test func durationsAndAmountsAreExact() throws {

@@ -54,7 +54,7 @@ def is_locked(eth, contract):
 
 
 def indexed(socket):
-    """Returns the logs that an indexer has after the pending notifications, each transaction's last block, and those that were removed."""
+    """Reads the pending notifications. Returns an indexer's logs, each transaction's last block, and the transactions with removed logs."""
     logs, heights, removed = set(), {}, set()
     try:
         while True:
@@ -88,10 +88,9 @@ def reorganization(cluster, nodes, *options, attempts=3):
         found = node.get_logs({"address": emitter, "fromBlock": 0})
         assert {(log["blockHash"].to_0x_hex(), log["transactionHash"].to_0x_hex()) for log in found} == logs, (found, logs)
     first = int(re.search(r"replaced blocks (\d+)", result)[1])
-    count = sum(receipt["blockNumber"] >= first for receipt in receipts)
-    # On a busy machine, the chain can leave the transactions behind, or reorganize by itself, before the command starts.
-    if count == 0 or (options and f"dropped {count} " not in result):
-        assert attempts > 1, (result, receipts)
+    if receipts[-1]["blockNumber"] < first:
+        print(f"the chain had grown by three blocks before the command started: {result}", end="")
+        assert attempts > 1
         return reorganization(cluster, nodes, *options, attempts=attempts - 1)
     assert all(node.get_block(receipts[-1]["blockNumber"])["hash"] != receipts[-1]["blockHash"] for node in nodes)
     sent = [receipt["transactionHash"].to_0x_hex() for receipt in receipts]

@@ -41,7 +41,8 @@ package struct ControlRun: Sendable {
         /// A block has this timestamp, and the other nodes must follow.
         case spreading(UInt64)
         case paying(Hash32)
-        /// The dropped transactions must stay out of the chain up to this block, which is built after the reorganization.
+        /// The first replaced block and the dropped transactions must stay out of the chain until a block that is built
+        /// after the reorganization.
         case confirming(BlockID, dropped: [Hash32], until: UInt64, result: String)
         case ending(Progress)
     }
@@ -75,14 +76,14 @@ package struct ControlRun: Sendable {
     /// - Parameter now: the time of the survey in seconds, on any steady clock.
     package mutating func advance(_ survey: Survey, at now: Double) -> Progress {
         if case .ending(let result) = phase { return result }
+        guard let best = survey.readings.max(by: { ($0.value.height, $1.key) < ($1.value.height, $0.key) })?.key else {
+            return .waiting(for: "a node to respond")
+        }
         if case .confirming(let old, let dropped, let last, let result) = phase {
             // A Clique block that was sealed during the reorganization can restore the old branch.
             let isUndone = survey.readings.values.contains { $0.answers[.block(old.number)]?.hash == old.hash }
             guard isUndone else { return confirm(dropped, until: last, survey, result: result) }
             phase = .reorganizing(old, dropped: dropped, since: now)
-        }
-        guard let best = survey.readings.max(by: { ($0.value.height, $1.key) < ($1.value.height, $0.key) })?.key else {
-            return .waiting(for: "a node to respond")
         }
         switch control {
         case .reorganize(let depth, let drops): return reorganize(depth, drops: drops, survey, best: best, at: now)
@@ -105,14 +106,12 @@ package struct ControlRun: Sendable {
     private mutating func reorganize(_ depth: UInt64, drops: Bool, _ survey: Survey, best: Int, at now: Double)
         -> Progress
     {
-        let nodes = ownNodes(in: survey)
         guard case .reorganizing(let old, let dropped, let since) = phase else {
             return beginReorganization(depth, drops: drops, survey, best: best, at: now)
         }
         let hashes = survey.readings.values.map { $0.answers[.block(old.number)]?.hash }
         if network.consensus == Clique.title, now >= since + Self.retrySeconds, hashes.allSatisfy({ $0 == old.hash }) {
-            phase = .reorganizing(old, dropped: dropped, since: now)
-            return .orders(nodes.map { ($0, .signTwins(of: old)) })
+            return replace(old, dropping: dropped, survey, best: best, at: now)
         }
         guard let new = hashes[0], new != old.hash, hashes.allSatisfy({ $0 == new }) else {
             return .waiting(for: "all nodes to replace block \(old.number)")
@@ -129,7 +128,7 @@ package struct ControlRun: Sendable {
 
     private mutating func confirm(_ dropped: [Hash32], until last: UInt64, _ survey: Survey, result: String) -> Progress
     {
-        if let status = straggler(in: survey, to: "have block \(last)", { $0.answers[.block(last)] != nil }) {
+        if let status = straggler(in: survey, to: "have block \(last)", { questions.isSubset(of: $0.answers.keys) }) {
             return status
         }
         let mined = Set(survey.readings.values.flatMap { $0.answers.values.flatMap(\.transactions) })
@@ -165,7 +164,16 @@ package struct ControlRun: Sendable {
         }
         let old = BlockID(number: first, hash: hash)
         let dropped = drops ? blocks.flatMap { $0?.transactions ?? [] } : []
+        return replace(old, dropping: dropped, survey, best: best, at: now)
+    }
+
+    private mutating func replace(
+        _ old: BlockID, dropping dropped: [Hash32], _ survey: Survey, best: Int, at now: Double
+    )
+        -> Progress
+    {
         phase = .reorganizing(old, dropped: dropped, since: now)
+        let nodes = ownNodes(in: survey)
         // An empty list replaces the one that an interrupted run has left.
         return .orders(
             nodes.map { ($0, .dropOnReorganization(dropped)) }
