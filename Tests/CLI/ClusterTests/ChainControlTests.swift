@@ -58,7 +58,7 @@ struct ChainControlTests {
         )
         var requests: [String] = []
         var result: String?
-        // Neither a silent node nor an unanswered question confirms anything.
+        // Neither an empty survey nor an unanswered question confirms the drop.
         let surveys: [(second: Double, chain: [Survey.Answer?])] = [
             (0, [old]), (1, [twin]), (2, []), (3, [nil, next]), (4, [old, next]), (8, [old, next]), (9, [twin, next]),
             (10, [twin, next, next]), (11, [twin, next, next]),

@@ -169,9 +169,7 @@ package struct ControlRun: Sendable {
 
     private mutating func replace(
         _ old: BlockID, dropping dropped: [Hash32], _ survey: Survey, best: Int, at now: Double
-    )
-        -> Progress
-    {
+    ) -> Progress {
         phase = .reorganizing(old, dropped: dropped, since: now)
         let nodes = ownNodes(in: survey)
         // An empty list replaces the one that an interrupted run has left.
