@@ -55,22 +55,26 @@ jobs:
         # Below the job's limit, so that the logs of a hung run are uploaded.
         timeout-minutes: 110
         run: .ci/run
-      - name: Fetch the conformance tests
+      - name: Fetch the conformance tests and go-ethereum's networks
         if: env.NIGHTLY == 'true'
         run: |
           checkout() {
               git clone --quiet --filter=blob:none --no-checkout "https://github.com/ethereum/$1" "$RUNNER_TEMP/$1"
               git -C "$RUNNER_TEMP/$1" sparse-checkout set --no-cone --stdin
               git -C "$RUNNER_TEMP/$1" checkout --quiet "$2"
+              git -C "$RUNNER_TEMP/$1" log -1 --format="$1: %H %cs"
           }
           checkout tests 4c87ebbf024a3e9ec842bcce90564f629a3bcd82 <Tools/Conformance/evm-selection
-          checkout execution-apis 033ca6e69da000445840d2060ff47e5e56172a86 <<</tests/
+          # These two aren't pinned, so that the tier fails when the specification or a public network changes.
+          checkout execution-apis origin/HEAD <<</tests/
+          checkout go-ethereum origin/HEAD <<</params/
       - name: Run the nightly tier
         if: env.NIGHTLY == 'true'
         timeout-minutes: 100
         run: |
           ./Tools/setup --quic
           export TEST_STARLING_ETHEREUM_TESTS=$RUNNER_TEMP/tests TEST_STARLING_RPC_TESTS=$RUNNER_TEMP/execution-apis/tests
+          export TEST_STARLING_GETH_SOURCE=$RUNNER_TEMP/go-ethereum
           ./Tools/test --nightly
       - uses: actions/upload-artifact@v6
         if: ${{ !cancelled() }}

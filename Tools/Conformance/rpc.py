@@ -3,20 +3,19 @@
 
     ./Tools/conformance rpc --tests FOLDER [--only METHOD] [--verbose]
 
-FOLDER is the folder `tests` of that repository: requests with the answers of go-ethereum, and the chain that they are about. The chain is
-imported into a new node, which then answers all requests. It prints how many answers are equal for each method, and ends with an error if
-one differs. As in ethereum/hive, the words of an error aren't compared, and where a test says `speconly`, only the kinds of the values are.
+FOLDER is the directory `tests` of that repository: requests with go-ethereum's responses, and the chain that they are about. The chain is
+imported into a new node, which then gets all requests. It prints how many responses are equal for each method, and fails if one differs.
+
+As in ethereum/hive, the text of an error isn't compared. Hive checks a `speconly` test against a schema, and runs its validation script.
+Here such a test compares the types of the values. If its script reads the expected response, as those of most traces do, the values are
+compared instead, except for the error texts that the specification leaves to the client.
 """
 
 import argparse
-import base64
-import hashlib
-import hmac
 import json
 import subprocess
 import sys
 import tempfile
-import time
 import urllib.request
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -24,12 +23,16 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests/Interop/library"))
+from beacon import Engine
 from nodes import Network, Node
 
-# Answers that differ, by the beginning of the test's path, each with a reason that holds for every user.
-KNOWN: dict[str, str] = {
-    "eth_capabilities/": "the answer is about the node, which keeps other data than go-ethereum",
-}
+# Methods that a client need not have. Their tests are skipped if the node doesn't know them.
+OPTIONAL_METHODS: set[str] = {"testing_commitBlockV1"}
+METHOD_NOT_FOUND: int = -32601
+# Fields that depend on a node's settings, and may be absent where only types are compared.
+OPTIONAL_FIELDS: set[str] = {"deleteStrategy"}
+# The expected results of eth_simulateV1 depend on it.
+GAS_CAP: int = 50_000_000
 
 
 @dataclass
@@ -37,15 +40,17 @@ class Case:
     """A file of requests, each with the answer that it must get."""
 
     path: Path
-    is_about_kinds: bool = False
+    is_speconly: bool = False
+    script: str = ""
     exchanges: list[tuple[str, Any]] = field(default_factory=list)
 
     @classmethod
     def read(cls, path: Path) -> "Case":
-        case, request = cls(path), ""
-        for line in path.read_text().splitlines():
+        text, _, script = path.read_text().partition("\n--\n")
+        case, request = cls(path, script=script), ""
+        for line in text.splitlines():
             if line.startswith("//"):
-                case.is_about_kinds |= line[2:].strip().startswith("speconly:")
+                case.is_speconly |= line[2:].strip().startswith("speconly:")
             elif line.startswith(">> "):
                 request = line[3:]
             elif line.startswith("<< "):
@@ -60,6 +65,24 @@ class Case:
     def name(self) -> str:
         return f"{self.method}/{self.path.stem}"
 
+    def compare(self, found: Any, wanted: Any) -> Iterator[str]:
+        if self.is_speconly and ".expected" in self.script:
+            return differences(without_client_texts(found), without_client_texts(wanted), False)
+        return differences(found, wanted, self.is_speconly)
+
+
+def without_client_texts(value: Any) -> Any:
+    """Blanks the texts that a client may choose in a trace: the error of a step or a halted call, and the reason of a Solidity panic."""
+    if isinstance(value, list):
+        return [without_client_texts(item) for item in value]
+    if not isinstance(value, dict):
+        return value
+    free = {
+        "error": "op" in value or value.get("error") != "execution reverted",
+        "revertReason": str(value.get("output")).startswith("0x4e487b71"),
+    }
+    return {name: "*" if free.get(name) and item and isinstance(item, str) else without_client_texts(item) for name, item in value.items()}
+
 
 def differences(found: Any, wanted: Any, only_kinds: bool, path: str = "") -> Iterator[str]:
     """Where an answer differs, with both values."""
@@ -68,6 +91,8 @@ def differences(found: Any, wanted: Any, only_kinds: bool, path: str = "") -> It
             # Addresses and numbers, each with a value of the same kind.
             found, wanted = {"*": next(iter(found.values()), None)}, {"*": next(iter(wanted.values()))}
         for name in sorted(found.keys() | wanted.keys()):
+            if only_kinds and name in OPTIONAL_FIELDS and (name in found) != (name in wanted):
+                continue
             if name not in wanted:
                 yield f"{path}.{name} isn't wanted"
             elif name not in found:
@@ -85,22 +110,10 @@ def differences(found: Any, wanted: Any, only_kinds: bool, path: str = "") -> It
         yield f"{path} is {json.dumps(found)[:120]}, not {json.dumps(wanted)[:120]}"
 
 
-def post(port: int, body: str, token: str | None = None) -> Any:
-    headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {token}"} if token else {})
-    request = urllib.request.Request(f"http://127.0.0.1:{port}", body.encode(), headers)
+def post(port: int, body: str) -> Any:
+    request = urllib.request.Request(f"http://127.0.0.1:{port}", body.encode(), {"Content-Type": "application/json"})
     with urllib.request.urlopen(request, timeout=60) as response:
         return json.load(response)
-
-
-def engine_token(secret: Path) -> str:
-    """What a consensus client proves itself with: a JSON Web Token of this moment."""
-
-    def text(content: bytes) -> str:
-        return base64.urlsafe_b64encode(content).rstrip(b"=").decode()
-
-    head = text(b'{"alg":"HS256","typ":"JWT"}') + "." + text(json.dumps({"iat": int(time.time())}).encode())
-    key = bytes.fromhex(secret.read_text().strip().removeprefix("0x"))
-    return head + "." + text(hmac.digest(key, head.encode(), hashlib.sha256))
 
 
 def start(network: Network, program: str, tests: Path) -> Node:
@@ -111,10 +124,11 @@ def start(network: Network, program: str, tests: Path) -> Node:
     command = [program, "node", *chain, "--addr", "127.0.0.1", "--port", str(node.port), "--nodiscover", "--maxpeers", "0"]
     command += ["--http.port", str(node.http), "--http.api", "web3,net,eth,txpool,debug,testing"]
     # A debug build takes longer than the default for some simulations.
-    command += ["--rpc.evmtimeout", "60s"]
+    command += ["--rpc.evmtimeout", "60s", "--rpc.gascap", str(GAS_CAP)]
     node.launch([*command, "--engine-port", str(node.engine), "--jwt-secret", node.secret])
-    answer = post(node.engine, (tests / "headfcu.json").read_text(), engine_token(Path(node.secret)))
-    assert answer["result"]["payloadStatus"]["status"] == "VALID", answer
+    choice = json.loads((tests / "headfcu.json").read_text())
+    answer = Engine(node.engine, node.secret).call(choice["method"], *choice["params"])
+    assert answer["payloadStatus"]["status"] == "VALID", answer
     return node
 
 
@@ -131,29 +145,27 @@ def main() -> None:
     if empty := [case.name for case in cases if not case.exchanges]:
         sys.exit(f"conformance: these tests have no request with a response: {', '.join(empty)}")
     results: dict[str, list[bool]] = {}
-    has_unknown = False
     with tempfile.TemporaryDirectory() as folder, Network(folder) as network:
         node = start(network, options.program, options.tests)
         for case in cases:
-            found = [
-                difference
-                for request, wanted in case.exchanges
-                for difference in differences(post(node.http, request), wanted, case.is_about_kinds)
-            ]
-            results.setdefault(case.method, []).append(not found)
-            if not found:
+            responses = [(post(node.http, request), wanted) for request, wanted in case.exchanges]
+            if case.method in OPTIONAL_METHODS and any(one.get("error", {}).get("code") == METHOD_NOT_FOUND for one, _ in responses):
+                print(f"optional {case.name}: the node lacks the method")
                 continue
-            reason = next((why for name, why in KNOWN.items() if case.name.startswith(name)), None)
-            has_unknown |= reason is None
-            print(f"{'known' if reason else 'differs'}  {case.name}" + (f": {reason}" if reason else ""))
+            found = [difference for pair in responses for difference in case.compare(*pair)]
+            results.setdefault(case.method, []).append(not found)
+            if found:
+                print(f"differs  {case.name}")
             for difference in found[:8] if options.verbose else []:
                 print(f"         {difference}")
+    if not results:
+        sys.exit("conformance: no test has run")
     width = max(map(len, results))
     for method, outcomes in results.items():
         print(f"{method:{width}}  {sum(outcomes)}/{len(outcomes)}")
     total = [outcome for outcomes in results.values() for outcome in outcomes]
     print(f"{'all':{width}}  {sum(total)}/{len(total)}")
-    sys.exit(1 if has_unknown else 0)
+    sys.exit(0 if all(total) else 1)
 
 
 if __name__ == "__main__":

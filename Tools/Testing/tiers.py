@@ -164,7 +164,9 @@ def nightly_scripts() -> list[Part]:
     run = "{python} Tests/Interop/tests/"
     low_priority = shlex.join(LOW_PRIORITY)
     evm = conformance("evm", "--tests", "TEST_STARLING_ETHEREUM_TESTS", "--program {products}/conformance --quick --threads 1", 1)
+    networks = conformance("networks", "--go-ethereum", "TEST_STARLING_GETH_SOURCE", cores=WAITS)
     return [
+        replace(networks, needs=(), uses_network=False),
         RELEASE.script("dependent packages", "Tests/Library/run releases first generated", MIXED),
         replace(RELEASE.script("fuzzers build", f"{low_priority} Tools/fuzz --quick --list", MIXED), needs=()),
         RELEASE.package("conformance build", "Tools/Conformance", "conformance"),
@@ -218,9 +220,12 @@ def long_scripts() -> list[Part]:
     }
     parts = [replace(RELEASE.script(name, line, ALONE), needs=("build", "pip")) for name, line in lines.items()]
     parts = [replace(part, obstacle=no_quic) if part.name in ("crowd", "public transports") else part for part in parts]
-    mixed = interop("proof of stake with geth", "{python} Tests/Interop/tests/proof_of_stake.py {starling} --only mixed", ALONE, no_geth)
+    mixed = [
+        interop(f"{case} with geth", f"{{python}} Tests/Interop/tests/proof_of_stake.py {{starling}} --only {case}", ALONE, no_geth)
+        for case in ("mixed", "crossing", "past-fork")
+    ]
     tracers = interop("tracers", "{python} Tests/Interop/tests/traces.py tracers --starling {starling}", ALONE, no_geth)
-    return [*parts, mixed, tracers, mistakes("all mistakes", "--seconds 300 --misses 2", ALONE)]
+    return [*parts, *mixed, tracers, mistakes("all mistakes", "--seconds 300 --misses 2", ALONE)]
 
 
 def amsterdam_tests() -> list[Part]:
