@@ -56,20 +56,54 @@ struct GenesisField {
 
     // MARK: Containers
 
+    // A setting must not be repeated, because clients disagree on which value to use. JSON has no comments, so published
+    // files put them under keys that no client reads, and those may be repeated.
+
     /// The value of a key of this object. The case of keys is ignored, as by Go's decoder: some files have `mixhash`.
     func member(_ name: String) throws(GenesisFileError) -> GenesisField {
         guard case .object = try present() else { throw invalid("an object") }
         let lowercased: String = name.lowercased()
+        var count: Int = 0
         let member: LocatedJSON? = json?.member { $0.lowercased() == lowercased }
+        let repetition: LocatedJSON? = json?.member { key in
+            if key.lowercased() == lowercased { count += 1 }
+            return count == 2
+        }
+        if let member, let repetition { throw keyed(name, repetition).duplicate(of: keyed(name, member)) }
         return GenesisField(source: source, key: path(name), json: member, offset: member?.offset ?? offset)
     }
 
-    /// All members in the order of the file, with the keys as written; their positions are those of the keys.
+    /// As `allMembers`, for an object that is read whole. Only a key such as `comment`, `_note` or `//` may be repeated.
     func members() throws(GenesisFileError) -> [(name: String, field: GenesisField)] {
+        let members = try allMembers()
+        var indices: [String: Int] = [:]
+        for (index, (name, field)) in members.enumerated() {
+            let key = name.lowercased()
+            guard key != "comment", let initial = key.first, initial.isLetter || initial.isNumber else { continue }
+            if let first = indices.updateValue(index, forKey: key) { throw field.duplicate(of: members[first].field) }
+        }
+        return members
+    }
+
+    /// The members in the order of the file, with the keys as written; their positions are those of the keys.
+    func allMembers() throws(GenesisFileError) -> [(name: String, field: GenesisField)] {
         guard case .object = try present() else { throw invalid("an object") }
-        return json?.mapMembers { name, value in
-            (name, GenesisField(source: source, key: path(name), json: value, offset: value.keyOffset))
-        } ?? []
+        return json?.mapMembers { ($0, keyed($0, $1)) } ?? []
+    }
+
+    private func keyed(_ name: String, _ value: LocatedJSON) -> GenesisField {
+        GenesisField(source: source, key: path(name), json: value, offset: value.keyOffset)
+    }
+
+    /// The value as text, for a consensus engine that reads it itself.
+    func settingText() throws(GenesisFileError) -> String {
+        try checkRepetitions()
+        return json?.value.settingText ?? "null"
+    }
+
+    private func checkRepetitions() throws(GenesisFileError) {
+        let children = isObject ? try members().map(\.field) : json?.elements == nil ? [] : try elements()
+        for child in children { try child.checkRepetitions() }
     }
 
     /// The elements of this array.

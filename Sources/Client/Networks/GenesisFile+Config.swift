@@ -21,11 +21,12 @@ extension GenesisFile {
         // As in Besu, `eip158Block` also enables EIP-155 (see `isBesu`).
         config.eip155Block = config.eip155Block ?? config.eip158Block
         try parsePetersburg(field, into: &config)
+        try checkCodeSizeFork(field, config)
         try parseOthers(field, into: &config)
         try parseBlobSchedule(try field.member("blobSchedule"), into: &config)
         try checkSettings(field, notes: &notes)
         config.sections = try sections(field)
-        notes += GenesisTransitions.notes(on: config)
+        notes += GenesisTransitions.notes(on: config) + unsupportedForkNotes(config)
         return config
     }
 
@@ -40,6 +41,23 @@ extension GenesisFile {
             throw other.invalid("the same as config.petersburgBlock, which is the same fork")
         }
         config.petersburgBlock = at
+    }
+
+    /// Checks `eip170Block`, go-ethereum's own key for the code size limit, which is a part of Spurious Dragon.
+    private static func checkCodeSizeFork(_ field: GenesisField, _ config: ChainConfig) throws(GenesisFileError) {
+        let limit = try field.member("eip170Block")
+        guard limit.isPresent, try limit.uint64() != config.eip158Block else { return }
+        throw limit.invalid("the same as config.eip158Block, or absent; Starling activates both together")
+    }
+
+    /// Returns a warning for each scheduled fork that counts for the fork ID, but whose rules are missing.
+    static func unsupportedForkNotes(_ config: ChainConfig) -> [String] {
+        [("bogotaTime", config.bogotaTime), ("ubtTime", config.ubtTime)].compactMap { key, time in
+            time.map {
+                "\(key) is \($0), but this version lacks that fork's rules, and only changes its fork ID then: upgrade "
+                    + "Starling before that time, or the node may reject the network's blocks"
+            }
+        }
     }
 
     private static func parseOthers(_ field: GenesisField, into config: inout ChainConfig) throws(GenesisFileError) {

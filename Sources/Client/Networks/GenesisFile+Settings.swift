@@ -9,7 +9,7 @@ extension GenesisFile {
         "chainid", "constantinoplefixblock", "daoforksupport", "terminaltotaldifficulty", "depositcontractaddress",
         "withdrawalrequestcontractaddress", "consolidationrequestcontractaddress", "zerobasefee", "fixedbasefee",
         "contractsizelimit", "ethash", "fixeddifficulty", "clique", "blobschedule", "transitions",
-        "amsterdamdraftuntil",
+        "amsterdamdraftuntil", "eip170block",
     ]
 
     /// Members that don't affect the rules, or are redundant.
@@ -25,6 +25,7 @@ extension GenesisFile {
     private static let unsupported: [String: String] = [
         "eccurve": "secp256k1 or absent; Starling supports no other curve",
         "evmstacksize": "1024 or absent; Starling supports no other stack size",
+        "eip170time": "absent; Starling activates the code size limit with config.eip158Block",
         "futureeipstime": "absent; Starling doesn't support Besu's experimental EIPs",
         "experimentaleipstime": "absent; Starling doesn't support Besu's experimental EIPs",
         "enableubtatgenesis": "false or absent; Starling doesn't support the binary state trie",
@@ -44,7 +45,7 @@ extension GenesisFile {
         let isQuorum = try config.member("isQuorum")
         if !isQuorum.isOff { throw isQuorum.invalid("false or " + quorum) }
         let forks = Set((ChainConfig.blockForks + ChainConfig.timeForks).map { $0.key.lowercased() })
-        for (name, value) in try config.members() where value.isPresent && !value.isObject {
+        for (name, value) in try config.allMembers() where value.isPresent && !value.isObject {
             let key = name.lowercased()
             if let expected = unsupported[key] {
                 let isDefault =
@@ -67,13 +68,13 @@ extension GenesisFile {
     /// engines.
     static func sections(_ config: GenesisField) throws(GenesisFileError) -> [String: ConfigSection] {
         var sections = try GenesisTransitions.sections(in: config)
-        for (name, section) in try config.members() where section.isObject {
+        for (name, section) in try config.allMembers() where section.isObject {
             switch name.lowercased() {
             case "clique", "ethash", "fixeddifficulty", "blobschedule", "discovery", "checkpoint", "ethstats": break
             case "transitions": break
             case _ where ConsensusTransition(sectionName: name, settings: [:]) != nil:
                 throw section.invalid("an entry of config.transitions instead")
-            default: sections[name] = try self.section(section)
+            default: sections[name] = try self.section(try config.member(name))
             }
         }
         return sections
@@ -86,7 +87,7 @@ extension GenesisFile {
                 settings.numbers[key] = number
             } else if try value.string().map({ !$0.allSatisfy(\.isWhitespace) }) ?? true {
                 // As in Besu, a blank string counts as absent.
-                settings.others[key] = value.json?.value.settingText
+                settings.others[key] = try value.settingText()
             }
         }
         return settings

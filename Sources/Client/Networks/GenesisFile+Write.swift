@@ -1,15 +1,24 @@
 public import Chain
+import EthCrypto
 import Primitives
 
 extension GenesisFile {
     /// The genesis in the format that go-ethereum and `parse` read, with one account per line.
     ///
     /// The same genesis gives the same text. Zero values in storage are omitted, as in the state.
-    public static func json(_ genesis: Genesis) -> String {
+    public static func json(_ genesis: Genesis) -> String { json(genesis, withDerivedKeys: true) }
+
+    /// Sixteen hexadecimal digits that identify a genesis. Clusters store it, so it doesn't cover the keys that are
+    /// written only for other clients.
+    package static func checksum(_ genesis: Genesis) -> String {
+        String(Keccak256.hash(json(genesis, withDerivedKeys: false).utf8).hex.suffix(16))
+    }
+
+    private static func json(_ genesis: Genesis, withDerivedKeys: Bool) -> String {
         // In Besu, a genesis block lacks the base fee only if the file omits `londonBlock`.
         var config = genesis.config
         if genesis.lacksBaseFee { config.londonBlock = nil }
-        var lines = ["  \"config\": " + json(config)]
+        var lines = ["  \"config\": " + json(config, withDerivedKeys: withDerivedKeys)]
         func add(_ key: String, _ value: String?) {
             if let value { lines.append("  \"\(key)\": \"\(value)\"") }
         }
@@ -46,11 +55,14 @@ extension GenesisFile {
         return "{" + fields.joined(separator: ", ") + "}"
     }
 
-    private static func json(_ config: ChainConfig) -> String {
+    private static func json(_ config: ChainConfig, withDerivedKeys: Bool) -> String {
         var fields = ["\"chainId\": \(config.chainID)"]
         for fork in ChainConfig.blockForks + ChainConfig.timeForks {
             if let at = config[keyPath: fork.path] { fields.append("\"\(fork.key)\": \(at)") }
             if fork.key == "daoForkBlock", config.daoForkSupport { fields.append("\"daoForkSupport\": true") }
+            if fork.key == "eip158Block", withDerivedKeys, let at = config.eip158Block {
+                fields.append("\"eip170Block\": \(at)")
+            }
         }
         if let time = config.amsterdamDraftUntil { fields.append("\"amsterdamDraftUntil\": \(time)") }
         if let total = config.terminalTotalDifficulty { fields.append("\"terminalTotalDifficulty\": \(total)") }

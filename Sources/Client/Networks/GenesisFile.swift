@@ -65,7 +65,8 @@ public enum GenesisFile {
         try checkQBFT(genesis, document)
         let start = try document.member("alloc").offset + 1
         let brace = UInt8(ascii: "}")
-        let next = try document.members().map(\.field.offset).first { $0 > start } ?? json.lastIndex(of: brace) ?? start
+        let next =
+            try document.allMembers().map(\.field.offset).first { $0 > start } ?? json.lastIndex(of: brace) ?? start
         return (genesis, notes, start..<(json[start..<next].lastIndex(of: brace) ?? start))
     }
 

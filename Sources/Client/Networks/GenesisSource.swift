@@ -2,8 +2,8 @@ import JSONText
 
 /// The text of a genesis file or state dump, which can convert byte offsets to lines and columns.
 struct GenesisSource {
-    /// Duplicate keys are errors, because clients disagree on which value to use. Case is ignored, as in Go's decoder.
-    static let options: JSONReader.Options = JSONReader.Options(maxValues: .max, duplicateKeys: .rejectedIgnoringCase)
+    /// `GenesisField` checks for repeated keys, because only its callers know which keys are settings.
+    static let options: JSONReader.Options = JSONReader.Options(maxValues: .max)
 
     let file: String
     let text: [UInt8]
@@ -23,8 +23,7 @@ struct GenesisSource {
         case .expected(let token): .notJSON(at: at, expected: token)
         case .trailingText: .notJSON(at: at, expected: "the end of the file")
         case .tooDeep: .notJSON(at: at, expected: "at most \(Self.options.maxDepth) levels of nesting")
-        case .malformed, .tooManyValues, .cancelled: .notJSON(at: at, expected: "valid JSON")
-        case .duplicateKey(let key, let first): .duplicate(at: at, key: key, firstLine: position(of: first).line)
+        case .malformed, .tooManyValues, .cancelled, .duplicateKey: .notJSON(at: at, expected: "valid JSON")
         }
     }
 }

@@ -33,7 +33,7 @@ enum GenesisTransitions {
                 throw list.invalid("absent; the keys of config.transitions name a consensus, such as qbft")
             }
             if changeable[consensus] == nil {
-                result["transitions", default: [:]].others[name] = list.json?.value.settingText
+                result["transitions", default: [:]].others[name] = try list.settingText()
             } else {
                 result.merge(try sections(of: list, consensus: consensus)) { first, _ in first }
             }

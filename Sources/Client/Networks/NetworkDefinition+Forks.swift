@@ -60,8 +60,9 @@ extension NetworkDefinition {
             return
                 "a fork that isn't active at genesis must be scheduled after the genesis timestamp, \(genesis.timestamp)"
         }
+        let outdated = GenesisFile.unsupportedForkNotes(genesis.config)
+        notes = notes.filter { !outdated.contains($0) } + changes + GenesisFile.unsupportedForkNotes(moved.config)
         genesis = moved
-        notes += changes
         expected = expected.map { ExpectedGenesis(genesis: genesis, stateRoot: $0.stateRoot) }
         return nil
     }

@@ -35,7 +35,6 @@ package struct JSONReader {
     package enum DuplicateKeys: Sendable {
         case allowed
         case rejected
-        case rejectedIgnoringCase
     }
 
     /// JavaScript's `Number.MAX_SAFE_INTEGER`. Above it, a `Double` can't distinguish consecutive integers.
@@ -128,11 +127,8 @@ package struct JSONReader {
         var keyOffsets: [String: Int] = [:]
         while try scanner.advance(until: UInt8(ascii: "}"), openedAt: start, isFirst: members.isEmpty) {
             let (key, offset): (String, Int) = try scanner.key()
-            if options.duplicateKeys != .allowed {
-                let normalized: String = options.duplicateKeys == .rejectedIgnoringCase ? key.lowercased() : key
-                if let first = keyOffsets.updateValue(offset, forKey: normalized) {
-                    throw JSONError(.duplicateKey(key, first: first), at: offset)
-                }
+            if options.duplicateKeys == .rejected, let first = keyOffsets.updateValue(offset, forKey: key) {
+                throw JSONError(.duplicateKey(key, first: first), at: offset)
             }
             members.append(JSON.Member(key, try value(depth: depth + 1, keyOffset: offset)))
         }

@@ -90,4 +90,14 @@ struct ForkMoveTests {
                 == nil)
         #expect(network.genesis.config.amsterdamTime == nil)
     }
+
+    @Test(arguments: ["bogotaTime", "ubtTime"]) func aForkWithoutRulesHasOneWarning(_ key: String) throws {
+        var network = try GenesisFolder.network("hoodi")
+        for time: UInt64 in [1_900_000_000, 1_900_000_012] {
+            #expect(network.moveForks([(key, time)]) == nil)
+            let warnings = network.notes.filter { $0.contains("lacks that fork's rules") }
+            #expect(warnings.count == 1 && warnings.allSatisfy { $0.hasPrefix("\(key) is \(time)") })
+            #expect(try GenesisFile.parse(Array(network.genesisJSON.utf8), file: "g.json").notes == warnings)
+        }
+    }
 }

@@ -250,11 +250,48 @@ import Testing
         }
     }
 
+    @Test(arguments: ["@NOTE", "_comment", "//", "comment", "description"])
+    func commentsMayBeRepeated(_ key: String) throws {
+        func genesis(_ comments: String) throws -> Genesis {
+            let section = key == "description" ? "" : comments
+            return try parse(
+                Self.document(
+                    config: comments + #""chainId": 5, "own": {\#(section)"period": 1}"#,
+                    fields: comments + #""gasLimit": 5000, "difficulty": 2"#,
+                    alloc: #""\#(Self.address)": {\#(comments)"balance": 1}"#)
+            ).genesis
+        }
+        #expect(try genesis(#""\#(key)": "one", "\#(key)": "two", "#) == genesis(#""\#(key)": "two", "#))
+    }
+
+    @Test func theCodeSizeLimitComesWithSpuriousDragon() throws {
+        let forks = #""chainId": 5, "homesteadBlock": 0, "eip150Block": 0, "eip155Block": 7, "eip158Block": 7"#
+        let (genesis, notes) = try parse(Self.document(config: forks + #", "eip170Block": 7"#))
+        #expect(try notes.isEmpty && genesis == parse(Self.document(config: forks)).genesis)
+        #expect(GenesisFile.json(genesis).contains(#""eip170Block": 7"#))
+        refuses(Self.document(config: forks + #", "eip170Block": 8"#), with: "Starling activates both together.")
+        refuses(Self.document(config: forks + #", "eip170Time": 0"#), with: "with config.eip158Block.")
+    }
+
+    /// Kept clusters have stored it. The value is that of release e0afc1c4.
+    @Test func theChecksumIsStable() {
+        #expect(GenesisFile.checksum(NetworkDefinition.devnet().genesis) == "55b5a20de2b88a25")
+    }
+
     @Test func keysAndSlotsStandOnce() {
         for config in ["\"chainId\": 5, \"chainId\": 5", "\"chainId\": 5, \"CHAINID\": 6"] {
             refuses(Self.document(config: config), with: "is given twice, first in line 1; remove one of them.")
         }
-        refuses("{\"other\": {\"a\": 1, \"a\": 1}}", with: "a is given twice, first in line 1; remove one of them.")
+        for setting in [
+            #""own": {"a": 1, "A": 1}"#, #""own": {"list": [{"a": 1, "a": 1}]}"#, #""own": {}, "own": {}"#,
+            #""londonBlock": 0, "londonBlock": 0"#, #""clique": {"period": 1, "period": 1}"#,
+            #""blobSchedule": {"cancun": null, "cancun": null}"#,
+        ] {
+            refuses(Self.document(config: #""chainId": 5, "# + setting), with: "first in line 1; remove one of them.")
+        }
+        refuses(
+            Self.document(alloc: #""\#(Self.address)": {"balance": 1, "Balance": 2}"#),
+            with: "balance is given twice, first in line 1; remove one of them.")
         let account = "{\"balance\": 1, \"storage\": {\"0x1\": \"1\", \"0x01\": \"2\"}}"
         refuses(
             Self.document(alloc: "\"\(Self.address)\": \(account)"),

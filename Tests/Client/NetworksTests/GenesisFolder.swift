@@ -12,8 +12,10 @@ let noVectors: Comment = "no vectors"
 /// The repository's folder `Genesis`.
 enum GenesisFolder {
     static let names = ["mainnet", "sepolia", "holesky", "hoodi"]
-    /// Later than the vectors: go-ethereum#35734 and ethereum/pm#2305.
-    static let amsterdamTimes: [String: UInt64] = ["sepolia": 1_791_294_816, "hoodi": 1_797_361_944]
+    /// Later than the vectors: go-ethereum's `params/chainspecs`.
+    static let amsterdamTimes: [String: UInt64] = [
+        "mainnet": 1_800_974_423, "sepolia": 1_791_294_816, "hoodi": 1_797_361_944,
+    ]
 
     static var url: URL {
         TestVectors.repository.appendingPathComponent("Genesis")

@@ -82,6 +82,12 @@ import Testing
         }
     }
 
+    @Test func mainnetForksToAmsterdam() throws {
+        let last = try #require(try GenesisFolder.network("mainnet").expected?.forkIDs.suffix(2))
+        #expect(
+            last.map(\.forkID) == [ForkID(hash: 0x07c9_462e, next: 1_800_974_423), ForkID(hash: 0xb580_19c7, next: 0)])
+    }
+
     @Test func devnetIsBuiltIn() throws {
         let network = try NetworkDefinition.named("devnet")
         #expect(network.genesis == (try GenesisFolder.network("devnet")).genesis)

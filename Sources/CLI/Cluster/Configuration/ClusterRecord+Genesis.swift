@@ -14,9 +14,7 @@ extension ClusterRecord {
         func list(_ items: [String]) -> String? { items.isEmpty ? nil : items.sorted().joined(separator: ",") }
         let first = recipe.mnemonic == nil ? nil : try mnemonicAccounts(of: recipe, storedFirst: storedFirst).first
         let texts: [String: String?] = [
-            "--genesis": recipe.template.map {
-                "(checksum \(Keccak256.hash(GenesisFile.json($0).utf8).hex.suffix(16)))"
-            },
+            "--genesis": recipe.template.map { "(checksum \(GenesisFile.checksum($0)))" },
             "--chain-id": recipe.chainID?.description, "--accounts": recipe.accountCount?.description,
             "--mnemonic": first.map { "(first account \($0))" },
             "--fund": list(
