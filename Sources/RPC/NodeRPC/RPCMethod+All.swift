@@ -171,12 +171,12 @@ private let referenceHead: String = """
       descendants up to 65,536 blocks above the invalid block.
     - A client that catches up may send up to 1,000 payloads before one `forkchoiceUpdated`. Their state is written as they arrive, so that
       call stays short. A JSON-RPC batch on this port may have 2,000 calls.
+    - `newPayload` and `forkchoiceUpdated` calls run in the order of their arrival, even on different connections.
     - A `forkchoiceUpdated` call that fails with error -38002 has no effect.
     - Payload building starts with an empty payload, which is available immediately. The node keeps improving the payload for 12 seconds, or
       until the consensus client fetches it.
-    - Each block that the node builds moves the gas limit towards a target. The target is `targetGasLimit` in the payload attributes or, if
-      that field is absent, `--miner.gaslimit`. If neither is set, the target is the network's current gas limit or 30 million, whichever is
-      higher.
+    - Each block that the node builds moves the gas limit towards a target. It is `targetGasLimit` in the payload attributes, which V4
+      requires, or else `--miner.gaslimit`, or else the higher of the current gas limit and 30 million.
     - The node caches the state of one side branch (a non-canonical branch) in memory, up to 500,000 trie nodes and values. For a larger state
       or a second side branch, the node must first reapply the branch's state changes. The time to execute a payload is then proportional to
       the length of the branch.

@@ -18,9 +18,14 @@ extension RPCMethod {
             RPCMethod("engine_getClientVersionV1", ["client"], "The name, version and commit of the node.") {
                 (context, _) async throws(RPCError) in [.clientVersion(context.node.profile.clientID)]
             },
-        ] + (1...4).map(forkchoiceUpdated) + (1...5).map(newPayload) + (1...6).map(getPayload)
+        ] + chainChanges + (1...6).map(getPayload)
         + [payloadBodiesByHash(1), payloadBodiesByHash(2), payloadBodiesByRange(1), payloadBodiesByRange(2)]
         + (1...3).map(getBlobs) + [getCells]
+
+    /// A consensus client may send these on several connections without waiting for the responses. A call that overtook
+    /// the import of its block, or of its parent, would get SYNCING.
+    private static let chainChanges: [RPCMethod] =
+        ((1...4).map(forkchoiceUpdated) + (1...5).map(newPayload)).map(\.asOrdered)
 
     /// Creates a method whose errors and INVALID responses are logged, because the consensus client then abandons the block.
     private static func loggingRefusals(

@@ -77,7 +77,10 @@ enum EngineVersions {
         default:
             try attribute(withdrawals != nil, "missing withdrawals")
             try attribute(root != nil, "missing beacon root")
-            if version >= 4 { try attribute(attributes.slotNumber != nil, "missing slot number") }
+            if version >= 4 {
+                try attribute(attributes.slotNumber != nil, "missing slot number")
+                try attribute(attributes.targetGasLimit != nil, "missing target gas limit")
+            }
             let forks = forks(ofForkchoice: version)
             guard forks.contains(fork) else { throw .unsupportedFork("forkchoiceUpdatedV\(version) isn't for \(fork)") }
         }

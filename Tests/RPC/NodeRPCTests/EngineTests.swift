@@ -88,11 +88,11 @@ struct EngineTests {
 
     private static let zero = Hash32.zero.description
 
-    private static func state(_ head: Hash32, safe: Hash32 = .zero, finalized: Hash32 = .zero) -> String {
+    static func state(_ head: Hash32, safe: Hash32 = .zero, finalized: Hash32 = .zero) -> String {
         #"{"headBlockHash":"\#(head)","safeBlockHash":"\#(safe)","finalizedBlockHash":"\#(finalized)"}"#
     }
 
-    private static func payload(_ block: Block) -> String {
+    static func payload(_ block: Block) -> String {
         String(decoding: JSON.payload(block).encoded, as: UTF8.self)
     }
 
@@ -146,14 +146,14 @@ struct EngineTests {
     }
     private static let contractAddress = Address(filledWith: 0xcc)
 
-    private static func attributes(_ timestamp: UInt64) -> String {
+    static func attributes(_ timestamp: UInt64) -> String {
         #"{"timestamp":"0x\#(String(timestamp, radix: 16))","prevRandao":"\#(Hash32(filledWith: 7))","#
             + #""suggestedFeeRecipient":"\#(Address(filledWith: 8))","withdrawals":"#
             + #"[{"index":"0x0","validatorIndex":"0x1","address":"\#(Address(filledWith: 9))","amount":"0x5"}]}"#
     }
 
     /// Has a block built on another one, and adds it.
-    private func grow(_ client: Client, on parent: Hash32, _ timestamp: UInt64) async throws -> Block {
+    func grow(_ client: Client, on parent: Hash32, _ timestamp: UInt64) async throws -> Block {
         let chosen = try await client.call(
             "engine_forkchoiceUpdatedV2", "\(Self.state(parent)),\(Self.attributes(timestamp))")
         let id = try #require(chosen["result"]?["payloadId"]?.string, "\(chosen)")

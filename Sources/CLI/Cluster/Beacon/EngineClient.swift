@@ -125,6 +125,7 @@ struct EngineClient: Sendable {
         }
         if let root = attributes.parentBeaconBlockRoot { members.append("parentBeaconBlockRoot", .data(root)) }
         if let slot = attributes.slotNumber { members.append("slotNumber", .quantity(slot)) }
+        if let target = attributes.targetGasLimit { members.append("targetGasLimit", .quantity(target)) }
         return .object(members)
     }
 }

@@ -17,11 +17,14 @@ package final class Dispatcher: Sendable {
     /// The enabled methods by name.
     private let methods: [String: RPCMethod]
     private let unavailable: [String: RPCError]
+    /// Nil unless a method `isOrdered`.
+    private let order: RequestOrder?
 
     /// - Parameter unavailable: the errors for methods that exist but aren't enabled, by name.
     package init(context: RPCContext, unavailable: [String: RPCError]) {
         (self.context, self.unavailable) = (context, unavailable)
         methods = Dictionary(context.methods.map { ($0.name, $0) }) { first, _ in first }
+        order = context.methods.contains(where: \.isOrdered) ? RequestOrder() : nil
     }
 
     /// A dispatcher that lacks the control methods.
@@ -37,15 +40,20 @@ package final class Dispatcher: Sendable {
     /// - Parameter stream: records new subscriptions on a persistent connection; nil for HTTP.
     package func answer(to body: [UInt8], for client: IPAddress, stream: StreamCall? = nil) async -> RPCResponse? {
         let context: RPCContext = context.for(Caller(client: client, bytes: body.count), on: stream)
+        // Before parsing, during which a small request could overtake a large one.
+        let ticket: RequestOrder.Ticket? = order?.enter()
+        defer { if let ticket { order?.leave(ticket) } }
         do throws(RPCError) {
-            guard body.count > Self.maxBytesOnLoop else { return try await answer(try Self.parse(body), context) }
+            guard body.count > Self.maxBytesOnLoop else {
+                return try await answer(try Self.parse(body), ticket: ticket, context)
+            }
             return try await ServerLoop.leave { () async throws(RPCError) in
                 // Engine API payloads are parsed on the lookup threads, so that they don't queue behind scans.
                 let request: JSON = try await context.readCancellably(context.isEnginePort ? .lookup : .scan) {
                     (_, isOver) throws(RPCError) in
                     try Self.parse(body, isCancelled: isOver)
                 }
-                return try await answer(request, context)
+                return try await answer(request, ticket: ticket, context)
             }
         } catch {
             return RPCResponse(error)
@@ -58,7 +66,20 @@ package final class Dispatcher: Sendable {
         do throws(JSONError) { return try JSONReader.read(body, options: options) } catch { throw .parseError }
     }
 
-    private func answer(_ request: JSON, _ context: RPCContext) async throws(RPCError) -> RPCResponse? {
+    /// Waits for the earlier requests if this one calls an ordered method. Otherwise no later request waits for it.
+    private func takeTurn(_ ticket: RequestOrder.Ticket, of request: JSON) async {
+        let names = (request.array ?? [request]).lazy.compactMap { $0["method"]?.string }
+        if names.contains(where: { methods[$0]?.isOrdered == true }) {
+            await order?.waitForTurn(ticket)
+        } else {
+            order?.leave(ticket)
+        }
+    }
+
+    private func answer(
+        _ request: JSON, ticket: RequestOrder.Ticket?, _ context: RPCContext
+    ) async throws(RPCError) -> RPCResponse? {
+        if let ticket { await takeTurn(ticket, of: request) }
         var response: RPCResponse = RPCResponse(isBatch: request.array != nil)
         guard let calls = request.array else {
             await answer(call: request, context, into: &response)

@@ -22,6 +22,8 @@ public struct RPCMethod: Sendable {
     /// Whether this is a control method: one that changes the node or signs with its keys. Read-only clients can't call
     /// it.
     package private(set) var isControl: Bool
+    /// Whether requests with such methods run one at a time, in the order of their arrival on any connection.
+    private(set) var isOrdered: Bool = false
     package let body: Body
 
     /// How a method computes its result.
@@ -106,6 +108,13 @@ public struct RPCMethod: Sendable {
     package var asControl: RPCMethod {
         var method = self
         method.isControl = true
+        return method
+    }
+
+    /// A copy that `isOrdered`.
+    package var asOrdered: RPCMethod {
+        var method = self
+        method.isOrdered = true
         return method
     }
 

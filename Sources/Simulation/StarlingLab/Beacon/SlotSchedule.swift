@@ -15,6 +15,7 @@ package struct SlotSchedule: Sendable {
 
     private let config: ChainConfig
     private let genesisTime: UInt64
+    private let gasLimit: UInt64
     private let seconds: UInt64
     private let seed: UInt64
 
@@ -22,6 +23,7 @@ package struct SlotSchedule: Sendable {
     package init(_ genesis: Genesis, seconds: UInt64, seed: UInt64) {
         config = genesis.config
         genesisTime = genesis.timestamp
+        gasLimit = genesis.header(stateRoot: .zero).gasLimit
         self.seconds = seconds
         self.seed = seed
     }
@@ -57,7 +59,10 @@ package struct SlotSchedule: Sendable {
             ]
         }
         if fork >= .cancun { attributes.parentBeaconBlockRoot = root }
-        if fork >= .amsterdam { attributes.slotNumber = slot }
+        if fork >= .amsterdam {
+            attributes.slotNumber = slot
+            attributes.targetGasLimit = gasLimit
+        }
         return attributes
     }
 }
