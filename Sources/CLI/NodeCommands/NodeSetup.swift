@@ -106,7 +106,7 @@ package struct NodeSetup {
         warnings =
             [
                 keyWarning, merge, Self.bootnodeWarning(peers, configuration.node),
-                command.programs.warning(for: choice.consensus),
+                command.programs.warning(for: choice.consensus), command.history.warning(on: command.network),
                 command.usesTorrents && admission?.summary != nil && admission?.rules.networks == nil
                     ? Self.openTorrentPortWarning : nil,
             ]

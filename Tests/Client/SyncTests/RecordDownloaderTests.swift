@@ -347,15 +347,45 @@ struct RecordDownloaderTests {
         #expect(try stored(head: 360, floor: 300) == [])
         downloads[.oldAccessLists].peerJoined(peer(1), now: now)
         #expect(try stored(head: 360, floor: 300) == Array(300...350))
-        #expect(try records.bare.firstMissing(in: .accessLists) == 351)
+        #expect(try ChainHistory(records.bare).backfilledAccessLists() == 300..<351)
         #expect(try stored(head: 400, floor: 0) == Array(300...350))
-        // The next search ends 256 blocks below the recorded block.
+        // The next search has a wider window.
         backfill.restartLists()
         _ = backfill.updateLists(head: 400, floor: 0, &downloads, now: now)
         backfill.setDiskLow(true, &downloads, now: now)
         #expect(try stored(head: 400, floor: 0) == Array(300...350))
         backfill.setDiskLow(false, &downloads, now: now)
-        #expect(try stored(head: 400, floor: 0) == Array(95...400))
+        #expect(try stored(head: 400, floor: 0) == Array(1...400))
+    }
+
+    /// Earlier releases recorded only the end of the range, after they had backfilled a shorter window.
+    @Test(arguments: [nil, 1, 40, 390] as [UInt64?]) func aSearchSkipsOnlyTheRecordedRange(start: UInt64?) throws {
+        let records = try Records((1...400).map { _ in [] })
+        var batch = WriteBatch()
+        batch.put(firstMissing: 391, in: .accessLists)
+        try records.bare.store.write(batch, durable: false)
+        if let start { try ChainHistory(records.bare).setBackfilledAccessLists(start..<391) }
+        var backfill = Backfill()
+        var downloads = Downloads.idle
+        downloads[.oldAccessLists].peerJoined(peer(1), now: now)
+        _ = backfill.updateLists(head: 400, floor: 0, &downloads, now: now)
+        #expect(runUntilIdle(&downloads[.oldAccessLists], records).isEmpty)
+        // The last 256 blocks of the range are searched again.
+        for number in UInt64(1)...400 {
+            let list = try records.bare.canonicalHash(number).flatMap { try records.bare.encodedAccessList($0) }
+            #expect((list == nil) == (number >= start ?? .max && number < 135), "block \(number)")
+        }
+    }
+
+    @Test func theWindowCoversWhatConsensusClientsMustServe() throws {
+        var backfill = Backfill()
+        var downloads = Downloads.idle
+        let head: UInt64 = 1_000_000
+        _ = backfill.updateLists(head: head, floor: 0, &downloads, now: now)
+        let ranges = downloads[.oldAccessLists].takeActions().compactMap { action -> ClosedRange<UInt64>? in
+            if case .run(let task) = action, case .lookDown(let numbers) = task.work { numbers } else { nil }
+        }
+        #expect(ranges == [(head - 14_300 * 32 + 1)...head])
     }
 
     @Test func accessListsComeFromPeersThatHaveThem() throws {

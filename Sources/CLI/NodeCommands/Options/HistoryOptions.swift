@@ -11,7 +11,7 @@ package struct HistoryOptions: ParsableArguments {
         "history", value: "blocks",
         help:
             "Number of recent blocks whose bodies and receipts are kept, at least \(minBlocks); older ones are pruned permanently. "
-            + "Headers are always kept. By default nothing is pruned, but the pre-merge history of mainnet and "
+            + "A consensus client of a public network needs \(Backfill.requiredBlocks). Headers are always kept. By default nothing is pruned, but the pre-merge history of mainnet and "
             + "Sepolia isn't downloaded; 'all' downloads it too.")
     var history: String?
 
@@ -19,6 +19,13 @@ package struct HistoryOptions: ParsableArguments {
 
     /// The value for `EthConfiguration.history`: `.max` for all blocks, nil without the option.
     var length: UInt64? { history.flatMap(StateHistoryOptions.blocks) }
+
+    /// A warning if a public network's consensus client would lack blocks.
+    func warning(on network: NetworkOptions) -> String? {
+        guard network.isPublic, let length, length < Backfill.requiredBlocks else { return nil }
+        return "--history \(length) keeps fewer blocks than a consensus client must serve to its peers (EIP-4444): "
+            + "use at least \(Backfill.requiredBlocks)"
+    }
 
     func validate() throws {
         guard history == nil || length ?? 0 >= Self.minBlocks else {

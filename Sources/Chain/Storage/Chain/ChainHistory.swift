@@ -21,6 +21,21 @@ package struct ChainHistory: Sendable {
     /// Returns the first block from which all canonical blocks have their history.
     package func firstCompleteBlock() throws(StorageError) -> UInt64 { try chain.store.firstCompleteBlock() }
 
+    /// The canonical blocks that backfill has found complete: each has its access list, or needs none.
+    package func backfilledAccessLists() throws(StorageError) -> Range<UInt64> {
+        let key = Schema.accessListsStartKey
+        guard let bytes = try chain.store.get(key, in: .metadata) else { return 0..<0 }
+        guard let start = Schema.number(bytes) else { throw .malformedRecord(.metadata, key: key, .invalidValue) }
+        return start..<max(start, try chain.firstMissing(in: .accessLists))
+    }
+
+    package func setBackfilledAccessLists(_ blocks: Range<UInt64>) throws(StorageError) {
+        var batch = WriteBatch()
+        batch.put(.metadata, Schema.accessListsStartKey, Schema.numberKey(blocks.lowerBound))
+        batch.put(firstMissing: blocks.upperBound, in: .accessLists)
+        try chain.store.write(batch, durable: false)
+    }
+
     /// Returns nil if the block is unknown, or if its body is pruned, not downloaded yet, or on a side branch and absent.
     package func block(_ id: BlockID) throws(StorageError) -> Block? {
         guard let bytes = try chain.store.history(in: .bodies, of: id),

@@ -13,6 +13,7 @@ import Primitives
 /// | | `state`, `state_progress` | see `Schema+State.swift` |
 /// | | `trusted_headers` | the segments of the `TrustedChain` |
 /// | | `history` | the first block whose history isn't pruned; absent or 0 if nothing is pruned |
+/// | | `access_lists_start` | the first block of the backfilled access lists, which end at `access_lists`; may be absent |
 /// | | `history_gaps` | RLP `[start, end, …]`: canonical blocks that may lack history (`HistoryGaps`) |
 /// | | `state_history` | the number of blocks whose states are kept, if it isn't the default |
 /// | | `bodies`, `receipts`, `access_lists` | a number: all canonical blocks below it, except in gaps, have a record in the table,
@@ -49,6 +50,7 @@ enum Schema {
     static let trustedKey = Array("trusted_headers".utf8)
     static let historyKey = Array("history".utf8)
     static let gapsKey: [UInt8] = Array("history_gaps".utf8)
+    static let accessListsStartKey: [UInt8] = Array("access_lists_start".utf8)
     static let stateHistoryKey: [UInt8] = Array("state_history".utf8)
     /// Earlier releases kept an index of bloom filters under this prefix.
     static let bloomIndexPrefix: [UInt8] = Array("~logs".utf8)

@@ -15,8 +15,9 @@ package struct Backfill: Sendable {
         case complete
     }
 
-    /// The number of blocks for which EIP-7928 requires nodes to keep the lists: 3,533 epochs.
-    private static let listRetention: UInt64 = 3_533 * 32
+    /// The most blocks whose bodies and access lists a consensus client must be able to read from this node, to serve its
+    /// own peers: the current epoch and `HISTORY_PRUNE_EPOCHS` before it (EIP-4444, EIP-7928).
+    package static let requiredBlocks: UInt64 = (14_299 + 1) * 32
     /// Above every block, so that a newest-first scan restarts from the top of its range.
     private static let top: UInt64 = .max - 1
 
@@ -67,12 +68,12 @@ package struct Backfill: Sendable {
     /// - Returns: whether anything has changed.
     package mutating func updateLists(head: UInt64, floor: UInt64, _ downloads: inout Downloads, now: Instant) -> Bool {
         guard !isDiskLow else { return false }
-        var wanted = WantedBlocks(first: max(floor, head - min(head, Self.listRetention) + 1), last: head)
+        var wanted = WantedBlocks(first: max(floor, head - min(head, Self.requiredBlocks) + 1), last: head)
         switch lists {
         case .waiting where head > 0: downloads[.oldAccessLists].wantedChanged(to: wanted, changed: Self.top, now: now)
         case .running(let earlier) where downloads[.oldAccessLists].firstMissing ?? .max < earlier.first:
             lists = .complete
-            downloads.outbox.append(.run(Self.recordingLists(upTo: earlier.last)))
+            downloads.outbox.append(.run(Self.recordingLists(of: earlier)))
             return true
         case .running(let earlier) where wanted.first > earlier.first:
             wanted.last = earlier.last
@@ -94,13 +95,11 @@ package struct Backfill: Sendable {
     /// Looks for missing access lists again, because a downloaded state has skipped blocks.
     package mutating func restartLists() { lists = .waiting }
 
-    /// Returns a job that records that no list is missing, so that later searches skip these blocks.
-    private static func recordingLists(upTo last: UInt64) -> DownloadJob {
+    /// Returns a job that records that these blocks have their lists, so that later searches skip them.
+    private static func recordingLists(of blocks: WantedBlocks) -> DownloadJob {
         DownloadJob(name: "backfill history", isBackground: true) { chain in
-            var batch = WriteBatch()
-            batch.put(firstMissing: last + 1, in: .accessLists)
             // If this fails, the next start searches again.
-            try? chain.store.write(batch, durable: false)
+            try? ChainHistory(chain).setBackfilledAccessLists(blocks.first..<blocks.first + blocks.count)
             return .accessListsBackfilled
         }
     }

@@ -96,10 +96,10 @@ public struct RecordTask: Sendable {
     private func lookDown(_ numbers: ClosedRange<UInt64>, _ chain: ChainStore) throws(StorageError) -> Result.Outcome {
         var (found, batch): ([BlockID], WriteBatch) = ([], WriteBatch())
         var next: UInt64 = numbers.upperBound
-        let complete = kind == .accessLists ? try chain.firstMissing(in: .accessLists) : 0
+        let complete: Range<UInt64> = kind == .accessLists ? try ChainHistory(chain).backfilledAccessLists() : 0..<0
         for number in numbers.reversed().prefix(Self.maxLookUps) where found.count < Self.maxFound {
-            guard number + Self.overlap >= complete else {
-                next = numbers.lowerBound - 1
+            if complete.contains(number), complete.contains(number + Self.overlap) {
+                next = max(complete.lowerBound, numbers.lowerBound) - 1
                 break
             }
             if let hash = try chain.canonicalHash(number), try isMissing(number, hash, chain, &batch) {
