@@ -54,9 +54,7 @@ public struct EthNode: CapabilityHosting {
             sync = try SyncCoordinator(
                 configuration, store, genesis: genesis.hash, head: head, timeoutScale: timeoutScale, random: &random)
             signing = try SigningGate(configuration, peering, store, head: head, now: now)
-            var hosts = try ChainHosts(
-                configuration, store, genesis: genesis, head: head, unixTime: now.unixSeconds,
-                timeoutScale: timeoutScale)
+            var hosts = try ChainHosts(configuration, store, genesis: genesis, head: head, timeoutScale: timeoutScale)
             chain = try ChainQueue(
                 store, head: head,
                 finality: Finalities(safe: hosts.consensus.chain.safe, finalized: hosts.consensus.chain.finalized))
@@ -251,7 +249,8 @@ public struct EthNode: CapabilityHosting {
             isSyncing: isSyncing, isHeldUp: relay.isStale(now: node.now) && sync.downloads.blocks.isInDoubt)
         progress.expectsDeliveries = configuration.trust == nil
         progress.unhelpfulPeers = sync.unhelpfulPeers(node)
-        progress.withheld = sync.downloads.withheldCapability(now: node.now)
+        progress.withheld =
+            node.awaitsAccessLists ? SnapSessions.name : sync.downloads.withheldCapability(now: node.now)
         if progress != sync.report.reported { node.emit(.progress(progress)) }
         sync.report.reported = progress
     }

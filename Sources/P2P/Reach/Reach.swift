@@ -35,7 +35,8 @@ package struct Reach: Sendable {
     }
 
     private let key: PrivateKey
-    private let hello: LocalHello
+    /// The Hello of new relayed sessions.
+    package var hello: LocalHello
     private let tunnelLimits: ConnectionLimits
     /// The address families whose external address the operator configured.
     let given: AddressFamilies

@@ -97,6 +97,17 @@ extension GossipRounds {
         #expect(rounds.actions().announced[1] == [wallet.transfer(0).hash])
     }
 
+    @Test func theIdleTimeFollowsTheBlockPeriod() {
+        var rounds = rounds([wallet.transfer(0)])
+        var usage = BlockUsage(Header(), transactions: [], config: ChainConfig(chainID: Wallet.chainID))
+        usage.nextPeriod = 10
+        rounds.gossip.headChanged(to: .block(1), block: usage, pool: rounds.pool, now: rounds.now)
+        rounds.wait(.seconds(25))
+        #expect(rounds.actions().messages == 0)
+        rounds.wait(.seconds(10))
+        #expect(rounds.actions().announced[1] == [wallet.transfer(0).hash])
+    }
+
     @Test func aWithheldTransactionIsNotRevealed() throws {
         var rounds = GossipRounds()
         rounds.gossip.follow(.block(0), period: 1, now: rounds.now)

@@ -11,8 +11,8 @@ struct LoadChain: Sendable {
     var id: UInt64
     /// Nil before London.
     var baseFee: UInt256?
-    /// The blob sidecar version, which is 1 from Osaka on (EIP-7594).
-    var sidecarVersion: UInt8 = 1
+    /// When blobs begin to need cell proofs (Osaka, EIP-7594).
+    var cellProofsFrom: Date = .distantPast
     /// Whether new state and calldata have, or may get during the test, Amsterdam's higher prices (EIP-8037, EIP-7976).
     var hasStateGas: Bool = false
     /// Whether the transactions run code, so that they can fail in a block.
@@ -21,6 +21,10 @@ struct LoadChain: Sendable {
     var floor: UInt64 = 0
     /// The next nonce of each sender.
     var nonces: [Address: UInt64] = [:]
+
+    /// The version for a blob that is signed now. It changes a slot early: a pool keeps cell proofs until the fork, but
+    /// drops the older proofs there.
+    var sidecarVersion: UInt8 { cellProofsFrom.timeIntervalSinceNow <= 12 ? 1 : 0 }
 }
 
 extension LoadChain {
@@ -62,9 +66,11 @@ extension LoadChain {
         }
         self.init(id: best.id, baseFee: best.head["baseFeePerGas"]?.string.flatMap { UInt256($0) })
         let rules = try? await best.client.call("eth_config").json
-        let end = Date().timeIntervalSince1970 + (plan.duration + plan.wait).inSeconds
-        let mayFork =
-            if case .number(let time)? = rules?["next"]?["activationTime"] { Double(time) ?? 0 <= end } else { false }
+        let nextFork: Date =
+            if case .number(let time)? = rules?["next"]?["activationTime"] {
+                Date(timeIntervalSince1970: Double(time) ?? 0)
+            } else { .distantFuture }
+        let mayFork = nextFork.timeIntervalSinceNow <= (plan.duration + plan.wait).inSeconds
         hasStateGas = mayFork || best.head["blockAccessListHash"]?.string != nil
         // The senders also receive the transfers, and one may have delegated to a contract (EIP-7702).
         let codes = try? await best.client.batch("eth_getCode", senders.map { [.data($0), "latest"] })
@@ -77,7 +83,8 @@ extension LoadChain {
         floor = lowest - min(lowest, 64)
         for (index, sender) in senders.enumerated() { nonces[sender] = surveys.map { $0.nonces[index] }.max() }
         if plan.mix.turns.contains(.blob) {
-            sidecarVersion = rules?["current"]?["precompiles"]?["P256VERIFY"]?.string == nil ? 0 : 1
+            func isOsaka(_ name: String) -> Bool { rules?[name]?["precompiles"]?["P256VERIFY"]?.string != nil }
+            cellProofsFrom = isOsaka("current") ? .distantPast : isOsaka("next") ? nextFork : .distantFuture
             try await checkBlobSupport(plan, best)
         }
         try await check(plan, best, senders)

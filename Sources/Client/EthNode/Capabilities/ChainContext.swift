@@ -121,6 +121,12 @@ struct ChainContext: Sendable {
     /// The advertised head.
     var head: ChainHead { hosts.eth.capability.chain.head }
 
+    /// Whether Amsterdam is yet to come, before which snap/2 can't heal a state. A node that syncs has an old head, and
+    /// a test chain may be ahead of the clock.
+    var awaitsAccessLists: Bool {
+        configuration.genesis.config.amsterdamTime ?? 0 > max(head.timestamp, unixTime.unixSeconds)
+    }
+
     /// A fork that other nodes advertise and this node's configuration lacks.
     var unknownFork: UnknownFork? { forkWatch.unknownFork(head: head.number, unixTime: unixTime.unixSeconds) }
     var forkWatch: ForkWatch { hosts.eth.capability.forkWatch }

@@ -45,10 +45,8 @@ struct ChainHosts: Sendable {
         TxIDsCapability.descriptors,
     ].joined().map(\.name)
 
-    /// - Parameter unixTime: the current time in seconds, which determines whether recent blocks have access lists.
     init(
-        _ configuration: EthConfiguration, _ store: ChainStore, genesis: Header, head: ChainHead, unixTime: UInt64,
-        timeoutScale: Int = 1
+        _ configuration: EthConfiguration, _ store: ChainStore, genesis: Header, head: ChainHead, timeoutScale: Int = 1
     ) throws(StorageError) {
         let config = configuration.genesis.config
         let forks = ForkSchedule(config: config, genesisHash: genesis.hash, genesisTime: genesis.timestamp)
@@ -64,10 +62,9 @@ struct ChainHosts: Sendable {
         // state from a file.
         let hasState = head.number > 0 ? try StateLead.executedBlock(of: store)?.hash == head.hash : false
         let isServing = configuration.executor != nil || configuration.sync == .snap || hasState
+        // The list of capabilities is fixed, so it has snap/2 from the start, and `EthNode` withholds it until the fork.
         snap = CapabilityHost(
-            SnapSessions(
-                isServing ? StateServer(store) : nil,
-                hasAccessLists: config.amsterdamTime.map { $0 <= unixTime } ?? false))
+            SnapSessions(isServing ? StateServer(store) : nil, hasAccessLists: config.amsterdamTime != nil))
         consensus = try configuration.consensus.hosted(head, in: store)
         validators = CapabilityHost(ValidatorRelay(configuration.consensus.validatorChannel))
         branches = CapabilityHost(

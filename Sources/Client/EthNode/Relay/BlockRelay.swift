@@ -61,7 +61,7 @@ struct BlockRelay: Sendable {
         if announcements.pollRangeUpdate(range.latest) {
             node.send(.blockRangeUpdate(range), to: node.hosts.eth.peers.filter { EthVersion(of: $0).hasBlockRange })
         }
-        announcements.reset(now: node.now)
+        announcements.reset(period: node.configuration.period(after: node.head), now: node.now)
     }
 
     /// Announces the head to peers that may not know it, with the smallest message that each supports. It does no harm

@@ -11,7 +11,7 @@ struct HeadAnnouncements: Sendable {
     private static let minInterval = Duration.seconds(4)
     private static let maxInterval = Duration.seconds(300)
 
-    private let initialInterval: Duration
+    private var initialInterval: Duration
     private var interval: Duration
     private var since: Instant
     /// When the next reannouncement is due.
@@ -21,15 +21,20 @@ struct HeadAnnouncements: Sendable {
 
     /// - Parameter period: seconds between blocks; nil or 0 if the chain has no period.
     init(head: UInt64, period: UInt64?, now: Instant) {
-        initialInterval = max(Self.minInterval, .seconds(2 * Int64(min(period ?? 0, 150))))
+        initialInterval = Self.interval(period: period)
         interval = initialInterval
         since = now
         deadline = now + initialInterval
         latest = head
     }
 
-    /// Restarts the schedule for a new head.
-    mutating func reset(now: Instant) {
+    private static func interval(period: UInt64?) -> Duration {
+        max(minInterval, .seconds(2 * Int64(min(period ?? 0, 150))))
+    }
+
+    /// Restarts the schedule for a new head, after which a transition may have changed the period.
+    mutating func reset(period: UInt64?, now: Instant) {
+        initialInterval = Self.interval(period: period)
         interval = initialInterval
         since = now
         deadline = now + initialInterval

@@ -33,6 +33,7 @@ extension Transactions {
             var usage = BlockUsage(
                 head.header, transactions: outcome.addedTransactions, config: node.configuration.genesis.config)
             usage.lastArrival = lastArrival
+            usage.nextPeriod = node.configuration.period(after: head)
             gossip.headChanged(to: ChainPosition(head), block: usage, pool: pool, now: node.now)
         }
         LateSenders.read(after: result, self, &node)

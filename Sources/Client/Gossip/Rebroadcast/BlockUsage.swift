@@ -13,6 +13,8 @@ package struct BlockUsage: Sendable {
 
     /// When the block's last transaction entered this node's pool; nil if it never did.
     package var lastArrival: Instant?
+    /// The seconds until the next block, which a transition can change; nil if the consensus doesn't define them.
+    package var nextPeriod: UInt64?
     private let gasUsed: UInt64
     private let bytes: Int
     private let baseFee: UInt256?

@@ -55,8 +55,8 @@ struct Rebroadcast: Sendable {
     /// A transaction is stalled after this many blocks and this long.
     private static let stallLimit: (blocks: Int, time: Duration) = (5, .seconds(30))
 
-    /// After this long without a block, all waiting transactions count as left out.
-    private let idleTime: Duration
+    /// The block time in seconds; nil if the consensus doesn't define it.
+    private var period: UInt64?
     private var senders: [Address: Sender] = [:]
     /// When the last two heads arrived.
     private var arrivals: (previous: Instant, last: Instant)
@@ -74,9 +74,11 @@ struct Rebroadcast: Sendable {
     /// The stalled transactions as of the last block, sorted by sender.
     private(set) var stalled: [StalledTransaction] = []
 
-    /// - Parameter period: the block time in seconds; nil if the consensus doesn't define it.
+    /// After this long without a block, all waiting transactions count as left out.
+    private var idleTime: Duration { .seconds(max(5, 3 * Int64(min(period ?? 12, 3_600)))) }
+
     init(period: UInt64?, now: Instant) {
-        idleTime = .seconds(max(5, 3 * Int64(min(period ?? 12, 3_600))))
+        self.period = period
         arrivals = (now, now)
         budget = TokenBucket(burst: Double(2 << 20), perSecond: Double(512 << 10), now: now)
     }
@@ -91,6 +93,7 @@ struct Rebroadcast: Sendable {
     mutating func blockArrived(_ block: BlockUsage?, pool: TransactionPool, now: Instant) -> [Address] {
         let cutoff: Instant = min(arrivals.previous, now + (.zero - Self.minAge))
         arrivals = (arrivals.last, now)
+        period = block?.nextPeriod ?? period
         deadline = pool.readyCount > 0 ? now + idleTime : nil
         // Rebroadcasts while the chain was halted say nothing about the transactions.
         if wasIdle {

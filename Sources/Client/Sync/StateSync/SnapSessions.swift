@@ -34,7 +34,7 @@ public struct SnapSessions: Capability {
 
     /// - Parameters:
     ///   - server: nil if the node never has a state. Then the capability isn't offered.
-    ///   - hasAccessLists: whether the chain's blocks have them. Without them, snap/2 couldn't heal a state.
+    ///   - hasAccessLists: whether the chain's blocks have them, or will. Without them, snap/2 couldn't heal a state.
     public init(_ server: StateServer?, hasAccessLists: Bool) {
         (self.server, self.hasAccessLists) = (server, hasAccessLists)
     }

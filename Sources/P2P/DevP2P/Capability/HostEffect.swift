@@ -64,7 +64,7 @@ public struct HostProgress: Hashable, Sendable {
     package var expectsDeliveries: Bool = true
     /// The peers that can't serve the current sync stage. The peer book may replace them, without a penalty.
     package var unhelpfulPeers: Set<ConnectionID> = []
-    /// A capability that new connections must not agree on, because the sync needs an older version.
+    /// A capability that new connections must not agree on, because the chain or the sync needs an older version.
     package var withheld: CapabilityName?
 
     /// Creates a progress report, which a host passes to the node with `HostEffect.progress`.
