@@ -2,7 +2,7 @@ import StarlingAssets
 
 /// The version and client id of this program.
 package enum Version {
-    static let text = "0.4.0"
+    static let text = "0.5.0"
 
     /// The version with the commit that the program was built from, for `--version`.
     package static var full: String {

@@ -20,7 +20,7 @@ import Testing
 /// Data folders of earlier releases: Tests/Support/Formats/README.md.
 @Suite("What an earlier release has stored opens whole")
 struct FolderTests {
-    static let names = ["1-clique", "2-clique", "2-qbft", "2-indexes", "2-signing"]
+    static let names = ["1-clique", "2-clique", "2-qbft", "2-indexes", "2-signing", "2-former-key"]
 
     private static func folder(_ old: OldFolder, _ say: @escaping (String) -> Void = { _ in }) -> ChainFolder {
         ChainFolder(path: old.path + "/chain", columns: NodeCore.columns + EthConfiguration.columns, say: say)
