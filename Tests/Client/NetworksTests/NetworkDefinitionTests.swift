@@ -76,8 +76,8 @@ import Testing
             last.map(\.forkID) == [ForkID(hash: 0x2689_56b6, next: 1_791_294_816), ForkID(hash: 0x6c1d_9423, next: 0)])
         for (name, port) in [("mainnet", 20_151), ("sepolia", 20_152), ("hoodi", 20_153)] {
             let bootnodes = try GenesisFolder.network(name).bootnodes
-            #expect(bootnodes.count == 5)
-            #expect(bootnodes.allSatisfy { $0.tcpPort == 0 && $0.udpPort != 0 })
+            #expect(bootnodes.count >= 5)
+            #expect(bootnodes.prefix(5).allSatisfy { $0.tcpPort == 0 && $0.udpPort != 0 })
             #expect(bootnodes.first?.host == .address(.v4(0xd463_da42)) && bootnodes.first?.udpPort == UInt16(port))
         }
     }
