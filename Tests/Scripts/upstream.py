@@ -138,6 +138,12 @@ class Responses(unittest.TestCase):
         self.assertTrue(self.differences({"gas": 1}, {"gas": "0x2"}, "speconly: x"))
         self.assertTrue(self.differences({}, {"gas": "0x2"}, "speconly: x"))
 
+    def test_maps_are_compared_by_their_shared_keys(self):
+        wanted = {"1": {"gasPrice": "0x1"}, "2": {"tip": "0x1"}}
+        self.assertFalse(self.differences({"2": {"tip": "0x2"}, "3": {}}, wanted, "speconly: x"))
+        for found in ({}, {"3": {"tip": "0x1"}}, {"2": {"gasPrice": "0x1"}}):
+            self.assertTrue(self.differences(found, wanted, "speconly: x"))
+
     def test_traces_may_differ_only_in_error_texts(self):
         def differ(found, wanted):
             return self.differences([found], [wanted], "speconly: x", "check(message.expected)")

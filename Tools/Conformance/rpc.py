@@ -88,8 +88,11 @@ def differences(found: Any, wanted: Any, only_kinds: bool, path: str = "") -> It
     """Where an answer differs, with both values."""
     if isinstance(found, dict) and isinstance(wanted, dict):
         if only_kinds and wanted and all(name[:1].isdigit() for name in wanted):
-            # Addresses and numbers, each with a value of the same kind.
-            found, wanted = {"*": next(iter(found.values()), None)}, {"*": next(iter(wanted.values()))}
+            # A map by address or number. The keys may differ, and so may the fields of two keys' values.
+            shared = found.keys() & wanted.keys()
+            if not shared:
+                yield f"{path} has none of the keys {', '.join(wanted)[:120]}"
+            found, wanted = ({name: each[name] for name in shared} for each in (found, wanted))
         for name in sorted(found.keys() | wanted.keys()):
             if only_kinds and name in OPTIONAL_FIELDS and (name in found) != (name in wanted):
                 continue
