@@ -18,6 +18,8 @@ from typing import Protocol
 EXAMPLES = Path(__file__).resolve().parents[3] / "Examples"
 # The optional test vectors.
 VECTORS = Path(os.environ.get("TEST_STARLING_VECTORS") or Path(__file__).resolve().parents[4] / "shared/vectors")
+# The chain of go-ethereum's devp2p suites, which reaches Amsterdam. It must be from the same commit as the `devp2p` tool.
+ETHTEST_CHAIN = VECTORS / "12-january-2027/ethtest"
 
 
 def wait_for(condition, what, seconds=120, pause=0.2):
@@ -66,6 +68,13 @@ def free_port():
 def cpu_seconds(pid):
     """The CPU clock of a process, as clock_getcpuclockid(3) names it; /proc has only hundredths of a second."""
     return time.clock_gettime((~pid << 3) | 2)
+
+
+def metered_bytes(port: int, pattern: str) -> int:
+    """The size of the devp2p messages whose meters match, at a go-ethereum node with this metrics port."""
+    with urllib.request.urlopen(f"http://127.0.0.1:{port}/debug/metrics") as response:
+        meters = json.load(response)
+    return sum(meters[name] for name in meters if re.fullmatch(rf"p2p/{pattern}\.count", name))
 
 
 class Running(Protocol):

@@ -17,7 +17,7 @@ import cramjam
 import chains
 import geth
 from coding import content, split
-from nodes import VECTORS, Network, wait_for
+from nodes import ETHTEST_CHAIN, VECTORS, Network, wait_for
 
 HEADER, BODY, RECEIPTS, INDEX = 0x03, 0x04, 0x0A, 0x3267
 # PUSH1 0 PUSH1 0 LOG0, and an invalid instruction.
@@ -134,11 +134,11 @@ class Exchange(Network):
         self.exchange("post-merge", Path(self.write("stake.json", chains.genesis())), Path(self.folder, "stake.rlp"))
 
         # The first begins with Homestead and merges at block 36; in the second only the genesis block has a difficulty.
-        for name in ("02b-execution-apis-chain", "02-geth-ethtest"):
-            if (VECTORS / name).is_dir():
-                self.exchange(name, VECTORS / name / "genesis.json", VECTORS / name / "chain.rlp")
+        for chain in (VECTORS / "02b-execution-apis-chain", ETHTEST_CHAIN):
+            if chain.is_dir():
+                self.exchange(chain.name, chain / "genesis.json", chain / "chain.rlp")
             else:
-                print(f"SKIPPED: a chain across the merge: {VECTORS / name} is missing")
+                print(f"SKIPPED: a chain across the merge: {chain} is missing")
 
 
 def main() -> None:

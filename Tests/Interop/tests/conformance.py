@@ -9,7 +9,6 @@ cmd/devp2p/internal/ethtest/testdata. The node uses its built-in EVM and blob ve
 
 import argparse
 import gzip
-import json
 import os
 import re
 import subprocess
@@ -17,7 +16,7 @@ import sys
 import tempfile
 from pathlib import Path
 
-from nodes import VECTORS, Network
+from nodes import ETHTEST_CHAIN, Network
 
 # What the node must say that it speaks, and the suite's command.
 SUITES = {
@@ -38,18 +37,6 @@ class Conformance(Network):
     def command(self, *arguments):
         return subprocess.run([self.starling, *arguments], capture_output=True, text=True, check=False)
 
-    def schedule_forks(self, file):
-        """snap/2 is only offered where blocks have access lists by now. Those of the suite have none; it asks for them all the same. So
-        its chain, which is of the past, gets the forks."""
-        genesis = json.loads(file.read_text())
-        config = genesis["config"]
-        blobs = {"target": 6, "max": 9, "baseFeeUpdateFraction": 5_007_716}
-        for fork in ("shanghai", "cancun", "prague", "osaka", "amsterdam"):
-            config.setdefault(fork + "Time", 1_700_000_000)
-            if fork not in ("shanghai", "cancun"):
-                config.setdefault("blobSchedule", {}).setdefault(fork, blobs)
-        file.write_text(json.dumps(genesis))
-
     def start_node(self):
         """A node that has the chain, and the folder with the unpacked files of that."""
         chain = Path(self.folder, "files")
@@ -60,8 +47,6 @@ class Conformance(Network):
                 content = gzip.decompress(content)
             (chain / file.name.removesuffix(".gz")).write_bytes(content)
         genesis = chain / "genesis.json"
-        if self.options.suite == "snap2":
-            self.schedule_forks(genesis)
         target = ["--genesis", str(genesis), "--datadir", os.path.join(self.folder, "node")]
         imported = self.command("db", "import", str(chain / "chain.rlp"), *target)
         if imported.returncode != 0:
@@ -125,7 +110,7 @@ def main():
     parser = argparse.ArgumentParser(prog="conformance", description=__doc__.split("\n")[0])
     parser.add_argument("suite", choices=SUITES)
     parser.add_argument("--devp2p", required=True, metavar="PATH", help="go-ethereum's program devp2p")
-    parser.add_argument("--chain", default=VECTORS / "02-geth-ethtest", metavar="FOLDER", help="the chain (%(default)s)")
+    parser.add_argument("--chain", default=ETHTEST_CHAIN, metavar="FOLDER", help="the chain (%(default)s)")
     parser.add_argument("--run", metavar="PATTERN", help="only the tests whose names match")
     parser.add_argument("--starling", required=True, metavar="PATH", help=argparse.SUPPRESS)
     options = parser.parse_args()

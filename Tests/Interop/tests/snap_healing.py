@@ -8,18 +8,15 @@ trie nodes of snap/1. On one with access lists, go-ethereum runs with --snap.v2.
 """
 
 import argparse
-import json
-import re
 import socket
 import tempfile
 import threading
 import time
-import urllib.request
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 
 from beacon import Engine
-from nodes import Node, free_port, wait_for
+from nodes import Node, free_port, metered_bytes, wait_for
 from snap import SnapSync
 
 BYTES_PER_SECOND = 150_000
@@ -52,12 +49,6 @@ def slow_link(server: Node) -> Iterator[str]:
     with socket.create_server(("127.0.0.1", 0)) as listener:
         threading.Thread(target=accept, args=(listener,), daemon=True).start()
         yield f"{server.enode.split('@')[0]}@127.0.0.1:{listener.getsockname()[1]}"
-
-
-def metered_bytes(port: int, pattern: str) -> int:
-    with urllib.request.urlopen(f"http://127.0.0.1:{port}/debug/metrics") as response:
-        meters = json.load(response)
-    return sum(meters[name] for name in meters if re.fullmatch(rf"p2p/{pattern}\.count", name))
 
 
 class Healing(SnapSync):
