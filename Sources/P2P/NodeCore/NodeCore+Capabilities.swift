@@ -94,7 +94,7 @@ extension NodeCore {
         case .progress(let progress):
             peers.setProgress(progress, now: now)
             withheldCapability = hosts.withhold(progress.withheld, for: host)
-            reach?.hello = hosts.hello(configuration)
+            withReach { [localHello] reach, _, _ in reach.hello = localHello }
         case .clockDifference(let id, let difference): recordClockDifference(difference, of: id)
         case .reply(let reply): append(.reply(reply))
         case .event(let event): handle(event, of: host)
