@@ -10,7 +10,7 @@ from pathlib import Path
 
 from fixture_cases import Case, Group
 
-from beacon import ZERO, Engine, EngineError
+from beacon import ZERO, Engine, EngineError, amsterdam_attributes
 from nodes import Network
 
 SERVER_ERROR: int = -32000
@@ -71,7 +71,7 @@ class EngineCheck:
             "parentBeaconBlockRoot": ZERO,
         }
         if timestamp >= genesis["config"]["amsterdamTime"]:
-            attributes |= {"slotNumber": "0x1", "targetGasLimit": genesis["gasLimit"]}
+            attributes |= amsterdam_attributes(1, int(genesis["gasLimit"], 16))
         self.rpc.call("testing_buildBlockV1", self.group.genesis_hash, attributes, transactions)
         self.has_built_block = True
 

@@ -19,6 +19,16 @@ VERSIONS = {
 ZERO = "0x" + "00" * 32
 
 
+def fork_at(config: dict, moment: int) -> str:
+    """The key of VERSIONS that applies at this time."""
+    return [fork for fork in VERSIONS if fork == "paris" or config.get(fork, moment + 1) <= moment][-1]
+
+
+def amsterdam_attributes(slot: int, gas_limit: int) -> dict[str, str]:
+    """The fields that PayloadAttributesV4 adds. Both are required."""
+    return {"slotNumber": hex(slot), "targetGasLimit": hex(gas_limit)}
+
+
 class EngineError(Exception):
     """An error response."""
 
@@ -80,12 +90,13 @@ class Beacon:
         self.engines = [builder, *others]
         self.executing = executing
         self.time = int(genesis["timestamp"], 16)
+        self.gas_limit = int(genesis["gasLimit"], 16)
         self.head = self.safe = self.finalized = genesis_hash
         self.slot = 0
         self.withdrawals = 0
 
     def fork(self, moment):
-        return [fork for fork in VERSIONS if fork == "paris" or self.config.get(fork, moment + 1) <= moment][-1]
+        return fork_at(self.config, moment)
 
     def state(self, head=None):
         return {
@@ -112,7 +123,7 @@ class Beacon:
         if versions[0] >= 3:
             attributes["parentBeaconBlockRoot"] = "0x" + hashlib.sha256(b"root %d" % self.slot).hexdigest()
         if versions[0] >= 4:
-            attributes["slotNumber"] = hex(self.slot)
+            attributes |= amsterdam_attributes(self.slot, self.gas_limit)
         return attributes
 
     def build(self, moment, parent=None, wait=0.0):

@@ -164,7 +164,7 @@ class HeavyChain:
 def build(node: Node, beacon: Beacon, transactions: list[str]) -> tuple[int, list]:
     """Adds a block in which all transactions succeed. Returns the version and parameters of `engine_newPayload`."""
     beacon.time += 12
-    attributes = beacon.attributes(beacon.time) | {"targetGasLimit": hex(GAS_LIMIT)}
+    attributes = beacon.attributes(beacon.time)
     built = node.call("testing_buildBlockV1", beacon.head, attributes, transactions, "0x")
     version, parameters = VERSIONS[beacon.fork(beacon.time)][1], [built["executionPayload"]]
     if version > 2:

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from functools import cache
 from random import Random
 
-from beacon import VERSIONS, ZERO, Engine
+from beacon import VERSIONS, ZERO, Engine, amsterdam_attributes
 from chains import CHAIN_ID, NO_OMMERS, START, sender
 from coding import Item, decode, encode, keccak
 from merkle import list_root
@@ -174,7 +174,7 @@ class EngineTree(Tree):
         if version >= 3:
             attributes["parentBeaconBlockRoot"] = data(random.randbytes(32))
         if version >= 4:
-            attributes["slotNumber"] = hex(parent.number + 1)
+            attributes |= amsterdam_attributes(parent.number + 1, GAS_LIMIT)
         built, wallet = self.build(node, parent, attributes)
         parameters = [built["executionPayload"], [], attributes.get("parentBeaconBlockRoot"), built.get("executionRequests")]
         payload = new, parameters[: 1 if new < 3 else 3 if new == 3 else 4]
