@@ -20,6 +20,8 @@ EXAMPLES = Path(__file__).resolve().parents[3] / "Examples"
 VECTORS = Path(os.environ.get("TEST_STARLING_VECTORS") or Path(__file__).resolve().parents[4] / "shared/vectors")
 # The chain of go-ethereum's devp2p suites, which reaches Amsterdam. It must be from the same commit as the `devp2p` tool.
 ETHTEST_CHAIN = VECTORS / "12-january-2027/ethtest"
+# A new go-ethereum syncs over snap/2 once Amsterdam is this many seconds old by its own clock, and over snap/1 before.
+SNAP2_DELAY = 3_600
 
 
 def wait_for(condition, what, seconds=120, pause=0.2):

@@ -16,7 +16,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 
 from beacon import Engine
-from nodes import Node, free_port, metered_bytes, wait_for
+from nodes import SNAP2_DELAY, Node, free_port, metered_bytes, wait_for
 from snap import SnapSync
 
 BYTES_PER_SECOND = 150_000
@@ -57,7 +57,12 @@ class Healing(SnapSync):
         self.version = version
         if version == 1:
             del self.content["config"]["amsterdamTime"], self.content["config"]["blobSchedule"]["amsterdam"]
-            self.genesis = self.write("genesis.json", self.content)
+        else:
+            # The chain would end about now, with too recent a fork.
+            config = self.content["config"]
+            config |= {name: moment - SNAP2_DELAY for name, moment in config.items() if name.endswith("Time")}
+            self.content["timestamp"] = hex(int(self.content["timestamp"], 16) - SNAP2_DELAY)
+        self.genesis = self.write("genesis.json", self.content)
 
     def start_metered_geth(self, name: str, *options: str) -> tuple[Node, int]:
         port = free_port()
