@@ -180,6 +180,8 @@ class EngineTree(Tree):
         payload = new, parameters[: 1 if new < 3 else 3 if new == 3 else 4]
         engine = Engine(node.engine, node.secret)
         self.tell(engine, name, payload)
+        # go-ethereum responds before it has stored the block.
+        poll(lambda: node.call("eth_getBlockByHash", parameters[0]["blockHash"], False), f"a fresh node stores {name}")
         block = Block(name, parent, *decoded(node.call("debug_getRawBlock", parameters[0]["blockHash"])), wallet, payload)
         assert self.choose(engine, block)["status"] == "VALID"
         return block
