@@ -33,8 +33,8 @@ struct ForkMoveTests {
         #expect(why(("amsterdamTime", 5))?.contains("not be later than amsterdamTime") == true)
         #expect(why(("londonBlock", 5)) == "there is no londonBlock")
         // Together they are in order.
-        #expect(why(("bpo1Time", 1_900_000_000))?.hasPrefix("bpo1Time") == true)
-        #expect(why(("bpo1Time", 1_900_000_000), ("bpo2Time", 1_900_000_001)) == nil)
+        #expect(why(("bpo1Time", 1_800_000_000))?.hasPrefix("bpo1Time") == true)
+        #expect(why(("bpo1Time", 1_800_000_000), ("bpo2Time", 1_800_000_001)) == nil)
         #expect(why(("bpo5Time", 1_900_000_000)) == "its genesis file has no blobSchedule.bpo5")
     }
 
