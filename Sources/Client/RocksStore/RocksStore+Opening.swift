@@ -51,9 +51,8 @@ extension RocksStore {
     /// The extension of SST files that are being written for ingestion (`SortedFile`).
     static let loadingEnd = ".loading"
 
-    /// Removes the `SortedFile`s that a killed process left behind, and RocksDB's temporary OPTIONS files. RocksDB
-    /// can't write its options while its info log is disabled, but tries on every open, and leaves such a file each
-    /// time.
+    /// Removes the `SortedFile`s that a killed process left behind, and RocksDB's temporary OPTIONS files. Older
+    /// versions can't write their options (see `InfoLog`), but try on every open, and leave such a file each time.
     static func removeTemporaryFiles(in path: String) {
         for name in files(in: path)
         where name.hasPrefix("OPTIONS-") && name.hasSuffix(".dbtmp") || name.hasSuffix(loadingEnd) {

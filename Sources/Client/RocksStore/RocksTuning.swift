@@ -23,11 +23,6 @@ struct RocksTuning: ~Copyable {
     /// the oldest unflushed write, so a rarely written table would otherwise retain all of it.
     private static let maxLogBytes: Int = 64 << 20
 
-    /// The log level that disables RocksDB's info log (`NUM_INFO_LOG_LEVELS`). RocksDB 7.8 logs failed writes there,
-    /// and on a full disk the second such line aborts the process (`AssertFalseAndGetStatusForPrevError`). The errors
-    /// that calls return have the same information.
-    private static let silence: Int32 = 6
-
     /// Bits per key: 1 % of the reads of absent keys go to disk.
     private static let bloomBitsPerKey = 10.0
 
@@ -47,23 +42,24 @@ struct RocksTuning: ~Copyable {
         rocksdb_options_set_db_write_buffer_size(base, options.writeBufferBytes)
         rocksdb_options_set_max_total_wal_size(base, UInt64(max(Self.maxLogBytes, options.writeBufferBytes)))
         rocksdb_options_set_skip_stats_update_on_db_open(base, 1)
-        rocksdb_options_set_info_log_level(base, Self.silence)
         rocksdb_options_set_keep_log_file_num(base, 2)
         rocksdb_options_set_stats_dump_period_sec(base, 0)
         if recovery == .strict {
             rocksdb_options_set_wal_recovery_mode(base, Int32(rocksdb_tolerate_corrupted_tail_records_recovery))
         }
         if recovery == .ignoringTableFiles { rocksdb_options_set_paranoid_checks(base, 0) }
-        database = Self.adding(Self.others, to: base)
+        database = Self.adding(Self.optionalOptionsFile, to: Self.adding(Self.logTracking, to: base))
+        InfoLog.disable(in: database)
         let cache = cache
         tables = columns.map { Self.table($0, cache: cache, options) }
     }
 
-    /// The options that have no setter in the C API. The first makes RocksDB track its write-ahead logs, and refuse to
-    /// open a database that has lost one. Otherwise the tables could become inconsistent with each other.
-    ///
-    /// RocksDB can't write `silence` to its OPTIONS file, which the node never reads. RocksDB 9 treats that as fatal by default.
-    private static let others = "track_and_verify_wals_in_manifest=true;fail_if_options_file_error=false"
+    /// Makes RocksDB track its write-ahead logs, and refuse to open a database that has lost one. Otherwise the tables
+    /// could become inconsistent with each other. The C API has no setter for this option, or for the next.
+    private static let logTracking: String = "track_and_verify_wals_in_manifest=true"
+
+    /// The node never reads the OPTIONS file, and some versions can't write it (see `InfoLog`).
+    private static let optionalOptionsFile: String = "fail_if_options_file_error=false"
 
     /// Returns `options` with the settings in `text`, and frees the original. If this RocksDB version can't parse the
     /// text, returns `options` unchanged.

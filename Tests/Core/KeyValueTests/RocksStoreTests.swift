@@ -60,6 +60,17 @@ struct RocksStoreTests {
         #expect(try files() == before)
     }
 
+    /// A log line that can't be written aborts RocksDB 7.8, and even the highest level that it can save logs all options.
+    @Test func theInfoLogIsDisabled() throws {
+        let folder = TemporaryDirectory()
+        let store = try RocksStore.open(path: folder.path)
+        try store.put([([1], [2])], in: .hashes)
+        try store.compact(.hashes)
+        store.close()
+        let log = FileManager.default.contents(atPath: folder.path + "/LOG") ?? Data()
+        #expect(!String(decoding: log, as: UTF8.self).contains("Options."))
+    }
+
     @Test func aLargeLogIsNotReplayedAfterAClose() throws {
         let folder = TemporaryDirectory()
         let store = try RocksStore.open(path: folder.path)
