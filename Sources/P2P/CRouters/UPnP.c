@@ -22,10 +22,16 @@ struct starling_upnp {
     } data;
 };
 
+// Before you extend this range, compare the new version's headers with the structures and signatures in this file.
+enum { OLDEST_API = 17, NEWEST_API = 21 };
+
 static void *symbol(const char *name) {
-    static const char *const files[] = {"libminiupnpc.so.17", "libminiupnpc.so.18", "libminiupnpc.so.21"};
     static void *_Atomic library;
-    for (size_t index = 0; !library && index < sizeof files / sizeof *files; index++) library = dlopen(files[index], RTLD_NOW);
+    for (int version = NEWEST_API; !library && version >= OLDEST_API; version--) {
+        char file[32];
+        snprintf(file, sizeof file, "libminiupnpc.so.%d", version);
+        library = dlopen(file, RTLD_NOW);
+    }
     return library ? dlsym(library, name) : NULL;
 }
 
