@@ -27,9 +27,9 @@ extension RPCMethod {
         encoded("debug_getRawTransaction"),
         RPCMethod(
             "debug_getRawBlockAccessList", ["block"],
-            "Returns an RLP-encoded block access list (EIP-7928), or `0x` if the block is unknown."
+            "Returns an RLP-encoded block access list (EIP-7928)."
         ) { (chain, arguments) throws(RPCError) in
-            guard let header = try chain.knownHeader(try arguments.block(0)) else { return "0x" }
+            guard let header = try chain.knownHeader(try arguments.block(0)) else { throw .notFound("block not found") }
             return .data(try chain.accessList(of: header))
         },
         RPCMethod(

@@ -56,7 +56,10 @@ struct ChainMethodTests {
             #expect(
                 try await client.result("eth_getRawTransactionByBlockNumberAndIndex", #""0x1","0x1""#).string == "0x")
             #expect(try await client.result("eth_getHeaderByNumber", #""0x2""#) == .null)
+            #expect(try await client.result("eth_getHeaderByNumber", #""pending""#) == .null)
             #expect(try await client.result("eth_getUncleByBlockNumberAndIndex", #""0x1","0x0""#) == .null)
+            #expect(try await client.result("eth_getBlockAccessList", #""pending""#) == .null)
+            #expect(try await client.error("debug_getRawBlockAccessList", #""0x2""#).code == -32001)
             if TestFork.isAmsterdam {
                 let accounts = try await client.result("eth_getBlockAccessList", #""latest""#).array ?? []
                 #expect(accounts.contains { $0["address"]?.string == transaction.to?.description })

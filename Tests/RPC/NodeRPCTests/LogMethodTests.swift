@@ -109,7 +109,7 @@ struct LogMethodTests {
         let node = try TestNode()
         try await withServer(node) { (client) async throws in
             for (filter, message) in [
-                (#"{"fromBlock": "0x2"}"#, "header not found"),
+                (#"{"fromBlock": "0x2"}"#, "invalid block range params"),
                 (#"{"toBlock": "0x2"}"#, "block range extends beyond current head block"),
                 (#"{"blockHash": "\#(Hash32.zero)", "toBlock": "latest"}"#, "cannot specify both"),
                 (#"{"topics": [null, null, null, null, null]}"#, "exceed max topics"),

@@ -98,4 +98,10 @@ extension ChainConfig {
     package func baseFee(after head: Header) -> UInt256? {
         fork(after: head) >= .london ? GasRules.nextBaseFee(parent: head, config: self) : nil
     }
+
+    /// Returns the blob base fee of the block after `head`; nil before Cancun. As execution-apis specifies, it uses the blob
+    /// schedule of `head`.
+    func blobBaseFee(after head: Header) -> UInt256? {
+        head.excessBlobGas == nil ? nil : BlobGas.nextPrice(parent: head, time: head.timestamp, config: self)
+    }
 }

@@ -104,11 +104,7 @@ struct FeeHistory: Scan {
         let next = chain.config.isLondon(number &+ 1) ? GasRules.nextBaseFee(parent: header, config: chain.config) : nil
         let chosen: UInt256? = nextBlock?.number == number &+ 1 ? nextBlock?.baseFee : nil
         baseFees.append(.quantity(chosen ?? next ?? .zero))
-        // As in go-ethereum, the next blob base fee uses the blob schedule at the last block's timestamp.
-        let nextBlob = header.excessBlobGas.flatMap { _ in
-            BlobGas.nextPrice(parent: header, time: header.timestamp, config: chain.config)
-        }
-        blobFees.append(.quantity(nextBlob ?? .zero))
+        blobFees.append(.quantity(chain.config.blobBaseFee(after: header) ?? .zero))
     }
 
     /// The result, after the last step.

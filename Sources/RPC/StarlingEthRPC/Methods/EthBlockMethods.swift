@@ -12,8 +12,14 @@ extension RPCMethod {
         block("eth_getBlockByHash", "hash", "hash") { (arguments) throws(RPCError) in try arguments.blockHash(0) },
         RPCMethod(
             "eth_getHeaderByNumber", ["block"], "Returns a header by block number or tag, or null if it is unknown.",
-            readText: { (chain, arguments) throws(RPCError) in try chain.headerText(try arguments.blockNumber(0)) },
-            work: .lookup),
+            .write { (context, arguments) async throws(RPCError) in
+                let selector: BlockSelector = try arguments.blockNumber(0)
+                // Only a development chain has a pending header.
+                guard selector != .pending || context.node.development != nil else { return JSON.null.encoded }
+                return try await context.including(selector).read(.lookup) { (chain) throws(RPCError) in
+                    try chain.headerText(selector)
+                }
+            }),
         RPCMethod(
             "eth_getHeaderByHash", ["hash"], "Returns a header by block hash, or null if it is unknown.",
             readText: { (chain, arguments) throws(RPCError) in try chain.headerText(try arguments.blockHash(0)) },
@@ -42,9 +48,10 @@ extension RPCMethod {
             }),
         RPCMethod(
             "eth_getBlockAccessList", ["block"],
-            "Returns a block access list (EIP-7928), or null if the block is unknown.", work: .scan
+            "Returns a block access list (EIP-7928), or null for `pending` and unknown blocks.", work: .scan
         ) { (chain, arguments) throws(RPCError) in
-            guard let header = try chain.knownHeader(try arguments.block(0)) else { return nil }
+            let selector: BlockSelector = try arguments.block(0)
+            guard selector != .pending, let header = try chain.knownHeader(selector) else { return nil }
             return try .accessList(try chain.accessList(of: header))
         },
         RPCMethod(

@@ -14,9 +14,9 @@ extension RPCMethod {
                 return .optional(GasRules.nextBaseFee(parent: head, config: chain.config)) { .quantity($0) }
             }
         },
-        RPCMethod("eth_blobBaseFee", [], "Returns the latest block's blob base fee in wei, or null before Cancun.") {
+        RPCMethod("eth_blobBaseFee", [], "Returns the next block's blob base fee in wei, or null before Cancun.") {
             (chain, _) throws(RPCError) in
-            .optional(BlobGas.price(of: try chain.head().header, config: chain.config)) { .quantity($0) }
+            .optional(chain.config.blobBaseFee(after: try chain.head().header)) { .quantity($0) }
         },
         RPCMethod(
             "eth_gasPrice", [], "Returns a suggested gas price in wei: the base fee plus a priority fee."

@@ -37,7 +37,8 @@ struct LogScan: Scan {
             if case .number(let number) = to, number > (try chain.head().number) {
                 throw .invalidParameters("block range extends beyond current head block")
             }
-            (next, last) = (try chain.header(from).number, try chain.header(to).number)
+            last = try chain.header(to).number
+            next = if case .number(let number) = from, number > last { number } else { try chain.header(from).number }
             guard next <= last else { throw .invalidParameters("invalid block range params") }
             isOneBlock = next == last
         }

@@ -2,6 +2,7 @@ import Chain
 import Execution
 import KeyValue
 import Primitives
+import TestChains
 
 /// Contracts of a few instructions, in the genesis of a node whose own EVM executes them.
 enum TestContract: UInt8, CaseIterable {
@@ -32,10 +33,13 @@ enum TestContract: UInt8, CaseIterable {
         }
     }
 
-    static func node(store: any KeyValueStore = MemoryStore(), executor: (any BlockExecutor)? = EVMExecutor()) throws
+    static func node(
+        store: any KeyValueStore = MemoryStore(), executor: (any BlockExecutor)? = EVMExecutor(),
+        fork: Fork? = TestFork.selected
+    ) throws
         -> TestNode
     {
-        try TestNode(store: store, executor: executor) { genesis in
+        try TestNode(store: store, executor: executor, fork: fork) { genesis in
             genesis.setAlloc(
                 genesis.alloc
                     + allCases.map { contract in

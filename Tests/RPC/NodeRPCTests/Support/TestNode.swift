@@ -78,14 +78,14 @@ final class TestNode: NodeAccess {
         return try draft.signed(seq: 1, by: key)
     }
 
-    /// - Parameter change: what differs from the devnet's genesis. On the EVM, `TestFork.selected` overrides its forks.
+    /// - Parameter change: what differs from the devnet's genesis. On the EVM, `fork` overrides its forks.
     init(
         store: any KeyValueStore = MemoryStore(), executor: (any BlockExecutor)? = TestFork.executor,
-        author: Address? = nil, _ change: (inout Genesis) -> Void = { _ in }
+        author: Address? = nil, fork: Fork? = TestFork.selected, _ change: (inout Genesis) -> Void = { _ in }
     ) throws {
         var genesis = Genesis.devnet(timestamp: 1_700_000_000)
         change(&genesis)
-        if let fork = TestFork.selected, executor is EVMExecutor { genesis.begin(with: fork) }
+        if let fork, executor is EVMExecutor { genesis.begin(with: fork) }
         self.genesis = genesis
         chain = ChainStore(store)
         let first = try GenesisState.commit(genesis, into: chain)
