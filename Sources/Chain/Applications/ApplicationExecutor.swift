@@ -51,7 +51,7 @@ public struct ApplicationExecutor: ContractExecutor {
     /// - Throws: `refused` if the chain has no such application; `executorFailed`; errors of the state.
     public func query(
         _ name: String, _ request: [UInt8], on state: inout WorldState, in context: BlockContext,
-        gas: UInt64 = 50_000_000
+        gas: UInt64 = 200_000_000
     ) throws(ExecutionError) -> TransactionResult.Ending {
         guard let run = Address(application: name).flatMap({ runs[$0] }) else {
             throw .refused("this chain has no application \(name)")

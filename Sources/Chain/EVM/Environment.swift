@@ -29,7 +29,7 @@ package struct Environment: Sendable {
     /// The maximum code size in bytes; nil for the fork's default.
     package var maxCodeSize: Int?
     /// The original addresses of relocated precompiles, by new address (eth_simulateV1). Zero marks an address whose
-    /// precompile has moved away.
+    /// precompile has moved away. A delegation to a precompile that is listed here runs no code.
     package var movedPrecompiles: [Address: Address] = [:]
 
     /// The sender of the transaction.

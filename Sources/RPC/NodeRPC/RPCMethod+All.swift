@@ -110,7 +110,7 @@ private let referenceHead: String = """
 
     - In `eth_call`, `eth_estimateGas`, `eth_createAccessList` and traced calls, `pending` is the context of the next block, without
       the pool's transactions. In other methods, and with an external executor, `pending` means `latest`, except that
-      `eth_getTransactionCount` counts pooled transactions. `starling dev` has a [real pending block](../guides/dev-node.md#the-pending-block).
+      `eth_getTransactionCount` counts pooled transactions and `eth_getHeaderByNumber` returns null. `starling dev` has a [real pending block](../guides/dev-node.md#the-pending-block).
     - `safe` and `finalized` are set by the consensus. Until the consensus has set a tag, a request for that tag returns error -39001
       (`safe block not found`). Clique has no finality, so on a Clique chain these requests always fail.
     - Blocks include `totalDifficulty` only on chains that never switch to proof of stake, because total difficulty determines the fork choice
@@ -184,10 +184,10 @@ private let referenceHead: String = """
     ## Traces
 
     The `debug_trace*` and `trace_*` methods re-execute a block, so they need the [state](#state) of its parent. On a non-loopback
-    address, enable them with `--http.api eth,debug,trace --rpc.readonly`. The `timeout` option, for example `"10s"`, sets the time limit per transaction.
+    address, enable them with `--http.api eth,debug,trace --rpc.readonly`. `timeout` (such as `"10s"`) limits each transaction.
 
     Without a `tracer`, the result is an opcode trace, configured with `enableMemory`, `disableStack`, `disableStorage`,
-    `enableReturnData` and `limit`. These go-ethereum tracers are also supported:
+    `enableReturnData` and `limit` (a number of steps). Supported go-ethereum tracers:
 
     | Tracer | Result | `tracerConfig` options |
     |---|---|---|
@@ -241,7 +241,7 @@ private let referenceHead: String = """
     | Duration of a batch | 30 seconds, or twice `--rpc.evmtimeout` if that is longer. Calls that haven't started by then fail with error -32002 |
     | Size of a request | 5 MiB (`--rpc.max-request-size`). A larger request gets HTTP status 413, or WebSocket close code 1009 |
     | Memory of queued calls | 64 MB for each kind of call. Beyond that, calls fail with error -32005 |
-    | Gas per call | 50 million (`--rpc.gascap`) |
+    | Gas per call | 200 million (`--rpc.gascap`) |
     | EVM time | 5 seconds per call (`--rpc.evmtimeout`); 5 seconds per transaction in a trace |
     | Logs per `eth_getLogs` call | 20,000, unless the query names one block |
     | Result size for logs, traces and simulations | 25 MB |
@@ -250,7 +250,7 @@ private let referenceHead: String = """
     | Memory of requests and unread responses | 256 MiB for all connections. Beyond that, the connection that holds the most is closed |
     | Result size for `eth_createAccessList` | 25 MB |
     | Gas of a block passed to `debug_traceBlock` | Twice its parent's gas limit, plus `--rpc.gascap` |
-    | Gas cost of one MODEXP in a call or trace, divided by the exponent's length in bytes | 100 million. This only matters with a raised `--rpc.gascap` |
+    | Gas cost of one MODEXP in a call or trace, divided by the exponent's length in bytes | 100 million |
     | Encoded EIP-712 data | 32 MiB. The members of a type must have unique names |
     | Consecutive combining marks in a JSON string | 30 |
     | Non-ASCII bytes in HTTP headers, except cookies | 1,024 |

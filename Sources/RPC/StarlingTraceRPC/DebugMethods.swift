@@ -28,7 +28,7 @@ extension RPCMethod {
                 }
             }),
         RPCMethod(
-            "debug_traceCall", ["transaction", "block", "options?"],
+            "debug_traceCall", ["transaction", "block?", "options?"],
             "Traces a call on top of a block, or before its transaction `txIndex`. "
                 + "Supports `stateOverrides` and `blockOverrides`.",
             .write { (context, arguments) async throws(RPCError) in
@@ -122,6 +122,7 @@ extension RPCContext {
                 site = try CallSite(in: block, for: call, chain, limits)
                 try site.apply(request.block, request.accounts)
             }
+            try request.block?.checkDifficulty(ofBlock: site.context.number, isMerged: site.header.difficulty.isZero)
             return try Replay.trace(call, request, on: &site, maxBytes: maxBytes)
         }
     }

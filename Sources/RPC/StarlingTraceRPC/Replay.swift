@@ -112,7 +112,7 @@ struct Replay {
         _ request: TraceRequest, heldBytes: Int = 0, selection: TraceSelection? = nil
     ) throws(RPCError) -> [UInt8] {
         let scope = TraceScope(
-            fork: site.fork, budget: Self.budget(maxBytes, heldBytes), logCount: logCount,
+            site, budget: Self.budget(maxBytes, heldBytes), logCount: logCount,
             position: (block.id, index, block.transactions[index].hash), selection: selection)
         let tracer = request.kind.tracer(in: scope)
         site.limits = site.limits.renewed(time: request.time)
@@ -160,13 +160,13 @@ struct Replay {
     static func trace(
         _ call: CallRequest, _ request: TraceRequest, on site: inout CallSite, maxBytes: Int
     ) throws(RPCError) -> [UInt8] {
-        let tracer = request.kind.tracer(in: TraceScope(fork: site.fork, budget: budget(maxBytes, 0)))
+        let tracer = request.kind.tracer(in: TraceScope(site, budget: budget(maxBytes, 0)))
         site.limits = site.limits.renewed(time: request.time)
         let result: TransactionResult
         do throws(CallFailure) {
             result = try site.run(call, gasLimit: site.limits.gasLimit(of: call), tracer)
         } catch {
-            throw error.answer { "tracing failed: \($0)" }
+            throw error.answer(cap: site.limits.cap(of: call)) { "tracing failed: \($0)" }
         }
         return try text(tracer, result, heldBytes: 0, maxBytes)
     }

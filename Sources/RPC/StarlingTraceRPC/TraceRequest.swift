@@ -1,4 +1,5 @@
 import Chain
+import Execution
 import Primitives
 import SansIO
 import StarlingEthRPC
@@ -104,8 +105,8 @@ struct TraceRequest: Sendable {
 extension TraceRequest.Kind {
     func tracer(in scope: TraceScope) -> any ResultTracer {
         switch self {
-        case .instructions(let options): StructLogger(options, budget: scope.budget)
-        case .calls(let options): CallTracer(options, logCount: scope.logCount, budget: scope.budget)
+        case .instructions(let options): StructLogger(options, scope)
+        case .calls(let options): CallTracer(options, scope)
         case .prestate(let options): PrestateTracer(options, scope.fork, budget: scope.budget)
         case .selectors: SelectorTracer(scope.fork, budget: scope.budget)
         case .flatCalls(let options): FlatCallTracer(options, scope)
@@ -118,11 +119,24 @@ extension TraceRequest.Kind {
 /// The context in which a tracer runs.
 struct TraceScope {
     let fork: Fork
+    let opcodes: OpcodeNames
     let budget: TraceBudget
     /// The number of logs that the block has before the transaction.
-    var logCount: Int = 0
+    let logCount: Int
     /// The transaction's block, index and hash; nil for a call outside a block.
-    var position: (block: BlockID, index: Int, hash: Hash32)?
+    let position: (block: BlockID, index: Int, hash: Hash32)?
     /// The flat traces to write; nil for all.
-    var selection: TraceSelection?
+    let selection: TraceSelection?
+
+    init(
+        _ site: CallSite, budget: TraceBudget, logCount: Int = 0,
+        position: (block: BlockID, index: Int, hash: Hash32)? = nil, selection: TraceSelection? = nil
+    ) {
+        fork = site.fork
+        opcodes = .at(site.fork, hasRandomness: site.context.randomness(site.config) != nil)
+        self.budget = budget
+        self.logCount = logCount
+        self.position = position
+        self.selection = selection
+    }
 }

@@ -16,10 +16,14 @@ struct ConformanceTests {
     /// What this node answers otherwise, by the beginning of the test's path, and why.
     static let skipped: [String: String] = [
         "eth_getBlockByNumber/get-finalized": "no finality", "eth_getBlockByNumber/get-safe": "no finality",
+        "eth_getHeaderByNumber/get-finalized": "no finality", "eth_getHeaderByNumber/get-safe": "no finality",
         "eth_sendRawTransaction/": "needs a pool", "txpool_": "needs a pool",
         "testing_buildBlockV1/build-block-from-mempool": "needs a pool",
-        "testing_buildBlockV1/build-block-invalid": "an error in this node's words",
-        "debug_getRawTransaction/get-invalid-hash": "an error with a type of Go",
+    ]
+    /// The tests whose errors have go-ethereum's code, but this node's own message.
+    static let ownMessages: [String] = [
+        "testing_buildBlockV1/build-block-invalid", "debug_getRawTransaction/get-invalid-hash",
+        "eth_simulateV1/ethSimulate-unknown-",
     ]
 
     @Test func answersAreGoEthereums() async throws {
@@ -28,6 +32,8 @@ struct ConformanceTests {
         var (count, failed): (Int, [String]) = (0, [])
         var options = RPCOptions()
         options.namespaces = RPCMethod.namespaces
+        // The simulations' results depend on it.
+        options.gasCap = 50_000_000
         // A debug build takes its time.
         options.callTime = .seconds(60)
         try await withServer(try ConformanceNode(), options) { (client) async throws in
@@ -36,7 +42,10 @@ struct ConformanceTests {
                 for file in try FileManager.default.contentsOfDirectory(atPath: "\(folder)/\(method)").sorted() {
                     let name = "\(method)/\(file)"
                     guard !Self.skipped.keys.contains(where: name.hasPrefix) else { continue }
-                    let differences = try await Self.differences(in: "\(folder)/\(name)", client)
+                    var differences = try await Self.differences(in: "\(folder)/\(name)", client)
+                    if Self.ownMessages.contains(where: name.hasPrefix) {
+                        differences.removeAll { $0.hasPrefix(".error.message:") }
+                    }
                     count += 1
                     guard !differences.isEmpty else { continue }
                     failed.append("\(name): " + differences.prefix(4).joined(separator: "; "))
@@ -44,7 +53,7 @@ struct ConformanceTests {
             }
         }
         print("execution-apis: \(count - failed.count) of \(count) tests pass")
-        #expect(count > 150)
+        #expect(count > 400)
         #expect(failed.isEmpty, "\(failed.joined(separator: "\n"))")
     }
 

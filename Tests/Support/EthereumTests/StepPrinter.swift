@@ -16,9 +16,9 @@ final class StepPrinter: Tracer {
             """
     }
 
-    func stepped(cost: UInt64, halt: Halt?) {
+    func stepped(cost: StepCost, halt: Halt?) {
         let error = halt.map { ",\"error\":\"\($0)\"" } ?? ""
-        print("\(line),\"gasCost\":\"\(UInt256(cost).hexQuantity)\"\(error)}")
+        print("\(line),\"gasCost\":\"\(UInt256(cost.execution).hexQuantity)\"\(error)}")
     }
 
     func entered(_ frame: TracedFrame) {}

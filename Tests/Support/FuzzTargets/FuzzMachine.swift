@@ -67,7 +67,7 @@ private final class GasWatch: Tracer {
         if step.stack.count > 1_024 { broken = "\(step.stack.count) values on the stack" }
     }
 
-    func stepped(cost: UInt64, halt: Halt?) {}
+    func stepped(cost: StepCost, halt: Halt?) {}
     func entered(_ frame: TracedFrame) {}
     func left(_ outcome: Outcome, gasUsed: UInt64) {}
     func logged(_ log: Log) {}

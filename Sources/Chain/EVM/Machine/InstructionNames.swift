@@ -1,4 +1,6 @@
-/// Opcode mnemonics for traces and errors. They match go-ethereum's, including the EOF opcodes, which no fork enables.
+package import Chain
+
+/// Opcode mnemonics for traces and errors. Errors use go-ethereum's, including the EOF opcodes, which no fork enables.
 package enum InstructionNames {
     /// Runs of consecutive opcodes: the first opcode, and the mnemonics.
     private static let groups: [(first: Int, names: String)] = [
@@ -25,7 +27,7 @@ package enum InstructionNames {
     }
 
     private static let all: [String] = {
-        var all = (0...255).map { "opcode 0x\(String($0, radix: 16)) not defined" }
+        var all = (0...255).map(undefined)
         for group in groups {
             for (offset, name) in group.names.split(separator: " ").enumerated() {
                 all[group.first + offset] = String(name)
@@ -34,7 +36,24 @@ package enum InstructionNames {
         return all
     }()
 
-    package static subscript(instruction: UInt8) -> String { all[Int(instruction)] }
+    private static func undefined(_ code: Int) -> String { "opcode 0x\(String(code, radix: 16)) not defined" }
+
+    static subscript(instruction: UInt8) -> String { all[Int(instruction)] }
+
+    /// Returns the name of each byte at a fork, at which the opcodes of later forks are undefined.
+    ///
+    /// - Parameter hasRandomness: whether DIFFICULTY has become PREVRANDAO (EIP-4399).
+    package static func at(_ fork: Fork, hasRandomness: Bool) -> [String] {
+        let instructions: UnsafePointer<Instruction> = InstructionSet.at(fork)
+        return (0...255).map { code in
+            switch instructions[code].operation {
+            case .prevrandao where hasRandomness: "PREVRANDAO"
+            // EIP-141 names 0xfe at every fork.
+            case .undefined where code != 0xfe: undefined(code)
+            default: all[code]
+            }
+        }
+    }
 }
 
 extension Halt: CustomStringConvertible {

@@ -92,7 +92,7 @@ extension Interpreter {
 
     /// Starts a call whose gas is already charged. It completes immediately if there is no bytecode to run.
     private func begin(_ call: Call, gas: UInt64, _ stateGas: StateGas) throws(Stop) {
-        traceEntry(of: call, gas: gas)
+        traceEntry(of: call, gas: gas, stateGas)
         returnData.clear()
         let movesValue = !call.value.isZero && call.kind != .delegateCall
         if let halt = try precheck(call, movesValue) {
@@ -130,7 +130,9 @@ extension Interpreter {
     private func resolvedCode(_ index: Int) throws(Stop) -> ContractCode {
         let code = try journal.code(index)
         guard fork >= .prague, let target = code.delegation else { return code }
-        return try journal.code(journal.accountIndex(of: target))
+        let delegate: ContractCode = try journal.code(journal.accountIndex(of: target))
+        // In a simulation, a precompile's account can still have the code of an earlier block's override.
+        return environment.movedPrecompiles[target].map { $0 != .zero } == true ? .empty : delegate
     }
 
     private func precompile(at address: Address) -> Precompile? {

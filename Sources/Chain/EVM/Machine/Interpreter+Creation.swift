@@ -53,7 +53,7 @@ extension Interpreter {
 
     /// Starts a contract creation whose gas is already charged.
     func beginCreation(_ call: Call, gas: UInt64, _ stateGas: StateGas) throws(Stop) {
-        traceEntry(of: call, gas: gas)
+        traceEntry(of: call, gas: gas, stateGas)
         returnData.clear()
         // A transaction sender's nonce is already incremented.
         if depth > 0 {

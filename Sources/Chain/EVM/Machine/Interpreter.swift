@@ -25,8 +25,8 @@ final class Interpreter {
     let returnData = ReturnData()
     /// The result of the message.
     var outcome: Outcome?
-    /// The gas before the last opcode, and its constant cost. Kept until its cost is reported to the tracer.
-    var lastStep: (gas: UInt64, cost: UInt64)?
+    /// The gas before the last opcode. Kept until its cost is reported to the tracer.
+    var lastStep: (gas: UInt64, stateGas: StateGas)?
 
     /// The gas between two polls of `isOver`, about a millisecond. Gas is the one measure that every kind of work counts toward.
     static let gasPerPoll: UInt64 = 100_000
@@ -141,7 +141,7 @@ final class SharedMemory {
     /// More memory costs more gas than any chain's block gas limit. With this cap, a run with unlimited gas fails the
     /// same way.
     static let limit = 1 << 32
-    /// The most that a cancellable run may use, because no poll interrupts an expansion. 60 million gas can't buy as much.
+    /// The most that a cancellable run may use, because no poll interrupts an expansion. Since EIP-150, 200 million gas buys a third of it.
     static let maxCancellable: Int = 256 << 20
 
     deinit { start.deallocate() }

@@ -35,7 +35,7 @@ package struct Machine {
             tracer.entered(
                 TracedFrame(
                     kind: message.recipient == nil ? .create : .call, depth: 0, from: message.caller, to: callee,
-                    input: input, gas: gas, value: message.value))
+                    input: input, gas: gas, stateGas: outcome.stateGas.left, value: message.value))
         }
         tracer.left(outcome, gasUsed: gas)
     }

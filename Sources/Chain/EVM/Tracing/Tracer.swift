@@ -11,14 +11,22 @@ package protocol Tracer: AnyObject {
     /// Called once the last opcode's cost is known: after it runs, or before `entered` for a call or creation.
     ///
     /// - Parameters:
-    ///   - cost: the opcode's total gas, including gas forwarded to a callee.
+    ///   - cost: zero if the opcode has halted.
     ///   - halt: the exceptional halt, if any. No further opcode of this frame follows.
-    func stepped(cost: UInt64, halt: Halt?)
+    func stepped(cost: StepCost, halt: Halt?)
     /// Called when a call, a creation or the transfer of a SELFDESTRUCT starts. `left` follows when it completes.
     func entered(_ frame: TracedFrame)
     /// - Parameter gasUsed: the gas that the frame has used.
     func left(_ outcome: Outcome, gasUsed: UInt64)
     func logged(_ log: Log)
+}
+
+/// The gas that an opcode has charged.
+package struct StepCost {
+    /// Includes the gas that a call forwards to its callee, but not the gas for a creation's init code.
+    package var execution: UInt64 = 0
+    /// The state gas (EIP-8037), whether the reservoir or execution gas has paid for it. Negative for a refund.
+    package var state: Int64 = 0
 }
 
 /// A call frame, as reported to a tracer.
@@ -42,6 +50,8 @@ package struct TracedFrame {
     /// Valid only during `entered`. It isn't copied, because a call pays no gas for the size of its input.
     package var input: UnsafeRawBufferPointer
     package var gas: UInt64
+    /// The state gas reservoir (EIP-8037).
+    package var stateGas: UInt64 = 0
     package var value: UInt256
 }
 
@@ -51,6 +61,8 @@ package struct TracedStep {
     package var instruction: UInt8
     /// The gas before the instruction.
     package var gas: UInt64
+    /// The state gas reservoir before the instruction (EIP-8037).
+    package var stateGas: UInt64
     /// 1 for the top-level call, as in go-ethereum.
     package var depth: Int
     package var refund: Int64

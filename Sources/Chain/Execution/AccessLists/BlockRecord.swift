@@ -44,6 +44,13 @@ struct BlockRecord: Sendable {
         }
     }
 
+    /// The highest gas limit that passes `checkRoom`.
+    func room(in context: BlockContext) -> UInt64 {
+        let execution: UInt64 = context.gasLimit - min(executionGas, context.gasLimit)
+        let state: UInt64 = context.gasLimit - min(stateGas, context.gasLimit)
+        return execution >= Transaction.maxGasLimit ? state : min(execution, state)
+    }
+
     /// Records the reads and writes of a transaction or system call.
     mutating func add(_ records: [Journal.Record]) {
         for record in records { accounts[record.address, default: AccountRecord()].add(record, position) }

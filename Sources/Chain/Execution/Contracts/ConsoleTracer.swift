@@ -39,7 +39,7 @@ package final class ConsoleTracer: Tracer {
     }
 
     package func step(_ step: TracedStep) {}
-    package func stepped(cost: UInt64, halt: Halt?) {}
+    package func stepped(cost: StepCost, halt: Halt?) {}
     package func left(_ outcome: Outcome, gasUsed: UInt64) {}
     package func logged(_ log: Log) {}
 }

@@ -110,8 +110,8 @@ public struct EVMExecutor: ContractExecutor {
         package var maxPrecompileGas: UInt64 = .max
         /// Whether precompile outputs are read from and added to the store's cache.
         var cachesPrecompiles: Bool = false
-        /// Whether this is a simulated call such as `eth_call`. If its gas price is zero, the block author's account
-        /// isn't touched.
+        /// Whether the changes are discarded, as in `eth_call`. If the gas price is zero, the block author's account then
+        /// isn't read.
         package var isDryRun = false
         /// The cap on execution gas from Amsterdam on; gas above it pays only for state growth (EIP-8037). Simulated
         /// calls may lift it.
@@ -158,6 +158,7 @@ struct TransactionEffect {
     /// The execution gas and state gas that count toward the block's limits, from Amsterdam on (EIP-8037).
     var executionGas: UInt64 = 0
     var stateGas: UInt64 = 0
+    var refund: UInt64 = 0
     var logs: [Log]
     var records: [Journal.Record]
 }
@@ -172,6 +173,7 @@ extension TransactionResult {
             }
         self.init(ending, gasUsed: effect.gasUsed, logs: effect.logs)
         gasBeforeRefunds = max(effect.gasBeforeRefunds, effect.gasUsed)
+        settlement = GasSettlement(execution: effect.executionGas, state: effect.stateGas, refund: effect.refund)
         for record in effect.records {
             if record.original != nil, record.current == nil || record.isStorageCleared {
                 removed.append(record.address)

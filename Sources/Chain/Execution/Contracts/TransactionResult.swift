@@ -19,6 +19,8 @@ public struct TransactionResult: Hashable, Sendable {
     public var gasUsed: UInt64
     /// The gas used before refunds; equal to `gasUsed` if the executor doesn't report it.
     package var gasBeforeRefunds: UInt64
+    /// Zero if the executor doesn't report it.
+    package var settlement: GasSettlement = .init()
     /// The logs, in order; empty unless the call succeeded.
     public var logs: [Log]
     /// The new values of the accounts that have changed, those of sender and author included.
@@ -36,4 +38,13 @@ public struct TransactionResult: Hashable, Sendable {
         self.changes = changes
         self.removed = removed
     }
+}
+
+/// A transaction's gas by kind (EIP-8037).
+package struct GasSettlement: Hashable, Sendable {
+    /// The execution gas and the state gas that count toward the block's limits.
+    package var execution: UInt64 = 0
+    package var state: UInt64 = 0
+    /// The refund, after its cap (EIP-3529).
+    package var refund: UInt64 = 0
 }

@@ -36,11 +36,13 @@ struct TransactionRun {
         let baseFee = context.baseFee
         if let blobBaseFee = options.blobBaseFee { environment.blobBaseFee = blobBaseFee }
         let price = transaction.gasPrice(baseFee: baseFee)
+        // Only a simulated call can offer less than the blob base fee.
+        let blobPrice: UInt256 = min(environment.blobBaseFee, transaction.maxFeePerBlobGas ?? .zero)
         gas = GasPurchase(
             limit: transaction.gasLimit, intrinsic: transaction.intrinsicGas(at: fork, sender: sender),
             floor: transaction.floorDataGas(at: fork, sender: sender), price: price,
             tip: transaction.effectiveTip(baseFee: baseFee) ?? .zero,
-            blobFee: environment.blobBaseFee &* UInt256(transaction.blobGas))
+            blobFee: blobPrice &* UInt256(transaction.blobGas))
         guard gas.limit >= gas.intrinsic else {
             throw .invalidTransaction(.intrinsicGasTooLow(required: gas.intrinsic))
         }
@@ -86,12 +88,12 @@ struct TransactionRun {
             try authorize(on: journal)
             outcome = try machine.run(message)
         }
-        let (gasUsed, beforeRefunds) = try settle(outcome, on: journal)
+        let (gasUsed, beforeRefunds, refund) = try settle(outcome, on: journal)
         let stateGas = UInt64(max(0, outcome.stateGas.used))
         return TransactionEffect(
             ending: outcome.ending, output: outcome.output, gasUsed: gasUsed, gasBeforeRefunds: beforeRefunds,
             executionGas: max(beforeRefunds - min(stateGas, beforeRefunds), gas.floor), stateGas: stateGas,
-            logs: journal.logs, records: journal.finish())
+            refund: refund, logs: journal.logs, records: journal.finish())
     }
 
     /// Marks the addresses and slots that are warm from the start (EIP-2929, EIP-2930, EIP-3651).
@@ -108,21 +110,21 @@ struct TransactionRun {
 
     /// Refunds the unused gas, and pays the tip.
     ///
-    /// - Returns: the gas used, after and before refunds.
+    /// - Returns: the gas used after and before the refund, and the refund.
     private func settle(
         _ outcome: Outcome, on journal: Journal
-    ) throws(Interruption) -> (used: UInt64, beforeRefunds: UInt64) {
+    ) throws(Interruption) -> (used: UInt64, beforeRefunds: UInt64, refund: UInt64) {
         let usedAtMost = gas.limit - min(outcome.gasLeft + outcome.stateGas.left, gas.limit)
         // London lowered the refund cap from a half to a fifth of the gas used (EIP-3529).
         let refund = min(UInt64(max(0, journal.refund)), usedAtMost / (fork >= .london ? 5 : 2))
         let used = max(usedAtMost - refund, gas.floor)
         let payer = try journal.account(sender)?.balance ?? .zero
         try journal.setBalance(payer &+ gas.price &* UInt256(gas.limit - used), of: sender)
-        // The author's account is touched even without a tip, except in a simulated call with a gas price of zero.
-        guard !options.isDryRun || !gas.price.isZero else { return (used, max(usedAtMost, gas.floor)) }
+        // The author's account is touched even without a tip, unless the changes are discarded.
+        guard !options.isDryRun || !gas.price.isZero else { return (used, max(usedAtMost, gas.floor), refund) }
         let author = try journal.account(context.author)?.balance ?? .zero
         try journal.setBalance(author &+ gas.tip &* UInt256(used), of: context.author)
-        return (used, max(usedAtMost, gas.floor))
+        return (used, max(usedAtMost, gas.floor), refund)
     }
 }
 

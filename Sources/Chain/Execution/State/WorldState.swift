@@ -64,6 +64,9 @@ public struct WorldState: Sendable {
     /// From Amsterdam on, the gas that counts for the current block: the larger of execution gas and state gas (EIP-8037).
     package var separateBlockGas: UInt64? { record?.gasUsed }
 
+    /// From Amsterdam on, the highest gas limit that the current block's next transaction may have (EIP-8037).
+    package func maxGasLimit(in context: BlockContext) -> UInt64? { record?.room(in: context) }
+
     /// The number of trie nodes, accounts and slots in memory.
     ///
     /// - Complexity: O(accounts with cached slots).

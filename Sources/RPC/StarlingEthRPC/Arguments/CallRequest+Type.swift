@@ -110,9 +110,7 @@ extension CallRequest {
             throw .failed("chainId is not valid before EIP-155 is active")
         }
         guard fork < type.firstFork else { return }
-        guard isDeclared || type != .dynamicFee else {
-            throw .failed("maxFeePerGas and maxPriorityFeePerGas are not valid before London is active")
-        }
+        if !isDeclared, type == .dynamicFee { try checkFeeFields(at: fork) }
         let cause: String = isDeclared ? "type \(type.rawValue)" : typedFields.first?.name ?? "type"
         let name: String = "\(type.firstFork)"
         throw .failed("\(cause) is not valid before \(name.prefix(1).uppercased())\(name.dropFirst()) is active")

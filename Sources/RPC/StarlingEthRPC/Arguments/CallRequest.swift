@@ -1,4 +1,5 @@
 package import Chain
+import EthCrypto
 package import Primitives
 package import StarlingJSONRPC
 
@@ -65,6 +66,36 @@ package struct CallRequest: Sendable {
     package func checkChain(_ config: ChainConfig) throws(RPCError) {
         guard let chainID, chainID != UInt256(config.chainID) else { return }
         throw .failed("chainId does not match node's (have=\(chainID), want=\(config.chainID))")
+    }
+
+    /// Throws if the request has blobs or authorizations, but creates a contract.
+    func checkRecipient() throws(RPCError) {
+        guard to == nil else { return }
+        guard blobHashes == nil else { throw .failed("blob transaction of type create") }
+        guard authorizations == nil else { throw .failed("EIP-7702 transaction cannot be used to create contract") }
+    }
+
+    /// Throws if the request has EIP-1559 fees before London, even if they are zero.
+    func checkFeeFields(at fork: Fork) throws(RPCError) {
+        guard fork < .london, maxFeePerGas != nil || maxPriorityFeePerGas != nil else { return }
+        throw .failed("maxFeePerGas and maxPriorityFeePerGas are not valid before London is active")
+    }
+
+    /// Throws if the request has a list or a blob fee whose EIP isn't active, even if it is empty or zero.
+    func checkTypedFields(at fork: Fork) throws(CallFailure) {
+        let fields: [(isGiven: Bool, type: TransactionType, name: String)] = [
+            (accessList != nil, .accessList, "access list"),
+            (blobHashes != nil || maxFeePerBlobGas != nil, .blob, "blob"),
+            (authorizations != nil, .setCode, "setcode"),
+        ]
+        guard let field = fields.first(where: { $0.isGiven && fork < $0.type.firstFork }) else { return }
+        throw .refused(.other("transaction type not supported: \(field.name) tx (sender \(sender.checksummed))"))
+    }
+
+    /// Throws if the request has a blob fee but no blobs. As in go-ethereum, simulations and traces accept that.
+    func checkBlobFee() throws(RPCError) {
+        guard maxFeePerBlobGas != nil, blobHashes?.isEmpty ?? true else { return }
+        throw .failed("maxFeePerBlobGas specified without blobVersionedHashes")
     }
 
     package var sender: Address { from ?? .zero }

@@ -64,7 +64,7 @@ package struct StateOverrides: Sendable {
             }
             if hasPrecompile { precompiles[address] = .zero }
             guard account.state == nil || account.stateDiff == nil else {
-                throw .failed("account \(address.checksummed) has both 'state' and 'stateDiff'")
+                throw .invalidParameters("account \(address.checksummed) has both 'state' and 'stateDiff'")
             }
             do throws(ExecutionError) {
                 try account.apply(to: &state, at: address, until: { limits.isOver })

@@ -51,7 +51,7 @@ package protocol BudgetedTracer: Tracer {
 
 extension BudgetedTracer {
     package func step(_ step: TracedStep) {}
-    package func stepped(cost: UInt64, halt: Halt?) {}
+    package func stepped(cost: StepCost, halt: Halt?) {}
     package func entered(_ frame: TracedFrame) {}
     package func left(_ outcome: Outcome, gasUsed: UInt64) {}
     package func logged(_ log: Log) {}

@@ -1,3 +1,4 @@
+import Chain
 import EthCrypto
 import Primitives
 package import StarlingJSONRPC
@@ -16,6 +17,11 @@ package enum CallFailure: Error {
 
         /// Whether the gas limit is below the intrinsic gas, so that a higher limit might help.
         var isIntrinsicGas: Bool { code == Self.intrinsicGas }
+        /// Whether the gas limit is below the intrinsic gas or the calldata floor.
+        var lacksGas: Bool = false
+
+        /// The error of `eth_simulateV1`.
+        var error: RPCError { RPCError(code: code, message: text) }
 
         private static let intrinsicGas = -38013
         private static let insufficientFunds = -38014
@@ -31,6 +37,11 @@ package enum CallFailure: Error {
 
         static func nonceExhausted(_ address: Address) -> Refusal {
             other("nonce has max value: address \(address.checksummed), nonce: \(UInt64.max)")
+        }
+
+        static func gasLimitTooHigh(_ gas: UInt64) -> Refusal {
+            Refusal(
+                code: -32602, text: "transaction gas limit too high (cap: \(Transaction.maxGasLimit), tx: \(gas))")
         }
 
         static func tipAboveFeeCap(_ call: CallRequest) -> Refusal {
@@ -58,11 +69,13 @@ package enum CallFailure: Error {
         }
 
         static func gasTooLow(_ gas: UInt64, intrinsic: UInt64) -> Refusal {
-            Refusal(code: intrinsicGas, text: "intrinsic gas too low: have \(gas), want \(intrinsic)")
+            Refusal(code: intrinsicGas, text: "intrinsic gas too low: have \(gas), want \(intrinsic)", lacksGas: true)
         }
 
         static func gasTooLow(_ gas: UInt64, floor: UInt64) -> Refusal {
-            other("insufficient gas for floor data gas cost: have \(gas), want \(floor)")
+            var refusal: Refusal = other("insufficient gas for floor data gas cost: have \(gas), want \(floor)")
+            refusal.lacksGas = true
+            return refusal
         }
 
         /// - Parameter cost: nil if it needs more than 256 bits.
@@ -79,20 +92,20 @@ package enum CallFailure: Error {
 
     /// Returns the error for the client.
     ///
-    /// - Parameter words: wraps a refusal's text in the method's own message.
-    package func answer(_ words: (String) -> String) -> RPCError {
+    /// - Parameters:
+    ///   - cap: the gas cap, if it has set the call's gas limit.
+    ///   - words: wraps a refusal's text in the method's own message.
+    package func answer(cap: GasCap? = nil, _ words: (String) -> String) -> RPCError {
         switch self {
-        case .refused(let refusal): .failed(words(refusal.text))
+        case .refused(let refusal): .failed(words(refusal.text) + (refusal.lacksGas ? cap?.note ?? "" : ""))
         case .failed(let error): error
         }
     }
 
     /// Returns the error for `eth_simulateV1`, which has a separate code for each kind of refusal.
-    func simulated(gasLimit: UInt64) -> RPCError {
-        switch self {
-        case .refused(let refusal):
-            RPCError(code: refusal.code, message: "err: \(refusal.text) (supplied gas \(gasLimit))")
-        case .failed(let error): error
-        }
+    func simulated(gasLimit: UInt64, cap: GasCap?) -> RPCError {
+        var error: RPCError = answer(cap: cap) { "err: \($0) (supplied gas \(gasLimit))" }
+        if case .refused(let refusal) = self { error.code = refusal.code }
+        return error
     }
 }

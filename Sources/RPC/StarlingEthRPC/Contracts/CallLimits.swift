@@ -39,6 +39,9 @@ package struct CallLimits: Sendable {
         gasCap == 0 ? call.gas ?? .max / 2 : min(call.gas ?? gasCap, gasCap)
     }
 
+    /// The gas cap, if it determines `gasLimit(of:)`.
+    package func cap(of call: CallRequest) -> GasCap? { GasCap(gasCap, wanted: call.gas ?? .max) }
+
     /// The maximum size of the traces of a stored block. With the default options, that is a byte per gas.
     package func maxTraceBytes(ofBlockWithGas gasUsed: UInt64) -> Int {
         let shares = (min(gasUsed, BlockLimits.referenceGasLimit) + Self.gasPerResponse - 1) / Self.gasPerResponse

@@ -1,4 +1,4 @@
-package import Chain
+import Chain
 import EthCrypto
 import Execution
 import Primitives
@@ -11,9 +11,17 @@ extension CallSite {
         _ call: CallRequest, nonce: UInt64, gasLimit: UInt64
     ) throws(CallFailure) -> RecoveredTransaction {
         let account: Account
-        do throws(RPCError) { account = try self.account(call.sender) } catch { throw .failed(error) }
+        let fork: Fork = fork
+        do throws(RPCError) {
+            try call.checkRecipient()
+            try call.checkFeeFields(at: fork)
+            account = try self.account(call.sender)
+        } catch {
+            throw .failed(error)
+        }
         if isValidating { try Self.check(nonce, of: call.sender, account) }
         try checkFees(call)
+        try call.checkTypedFields(at: fork)
         try checkLists(call)
         let transaction = call.transaction(chainID: config.chainID, nonce: nonce, gasLimit: gasLimit)
         let limit =
@@ -30,6 +38,10 @@ extension CallSite {
         guard gasLimit >= intrinsic else { throw .refused(.gasTooLow(gasLimit, intrinsic: intrinsic)) }
         let floor = transaction.floorDataGas(at: fork, sender: call.sender)
         guard gasLimit >= floor else { throw .refused(.gasTooLow(gasLimit, floor: floor)) }
+        guard max(intrinsic, floor) <= maxExecutionGas else {
+            throw .refused(
+                .other("insufficient gas for floor data gas cost: intrinsic cost \(intrinsic), floor: \(floor)"))
+        }
         return RecoveredTransaction(transaction, sender: call.sender)
     }
 
@@ -53,7 +65,6 @@ extension CallSite {
 
     private func checkLists(_ call: CallRequest) throws(CallFailure) {
         if let hashes = call.blobHashes {
-            guard call.to != nil else { throw .refused(.other("blob transaction of type create")) }
             guard !hashes.isEmpty else { throw .refused(.other("blob transaction missing blob hashes")) }
             guard fork < .osaka || hashes.count <= Transaction.maxBlobs else {
                 throw .refused(.other("blob transaction has too many blobs"))
@@ -63,11 +74,6 @@ extension CallSite {
             }
         }
         if let authorizations = call.authorizations {
-            guard call.to != nil else {
-                throw .refused(
-                    .other("EIP-7702 transaction cannot be used to create contract (sender \(call.sender.checksummed))")
-                )
-            }
             guard !authorizations.isEmpty else {
                 throw .refused(
                     .other("EIP-7702 transaction with empty auth list (sender \(call.sender.checksummed))"))
@@ -77,16 +83,21 @@ extension CallSite {
 }
 
 extension CallRequest {
-    /// Returns the call as an unsigned transaction.
-    ///
-    /// - Parameter isShown: whether the transaction is for display. A call with `gasPrice` then becomes a legacy
-    ///   transaction, as in go-ethereum. For execution, the type must be able to hold all of the call's fields.
-    package func transaction(chainID: UInt64, nonce: UInt64, gasLimit: UInt64, isShown: Bool = false) -> Transaction {
-        if isShown, let gasPrice {
-            return LegacyTransaction(
-                nonce: nonce, gasPrice: gasPrice, gasLimit: gasLimit, to: to, value: value, data: input
-            ).unsigned
+    /// Returns the transaction that results and errors show. As in go-ethereum, its type follows from its fee fields.
+    func shownTransaction(chainID: UInt64, nonce: UInt64, gasLimit: UInt64, at fork: Fork) -> Transaction {
+        guard gasPrice != nil || fork < .london else {
+            return transaction(chainID: chainID, nonce: nonce, gasLimit: gasLimit)
         }
+        var priced: CallRequest = self
+        priced.gas = gasLimit
+        priced.gasPrice = feeCap
+        priced.blobHashes = nil
+        priced.authorizations = nil
+        return priced.unsignedTransaction(chainID: chainID, nonce: nonce)
+    }
+
+    /// Returns the call as an unsigned transaction whose type can hold all of its fields.
+    fileprivate func transaction(chainID: UInt64, nonce: UInt64, gasLimit: UInt64) -> Transaction {
         if let authorizations, let to {
             return SetCodeTransaction(
                 chainID: chainID, nonce: nonce, maxPriorityFeePerGas: tipCap, maxFeePerGas: feeCap, gasLimit: gasLimit,

@@ -18,7 +18,7 @@ package struct CallSite {
     var precompiles: [Address: Address] = [:]
     /// Whether nonces and the base fee are enforced as in a real block (`validation` of `eth_simulateV1`).
     var isValidating = false
-    /// Whether a transaction's execution gas limit (EIP-8037) applies, because the call prepares a real transaction.
+    /// Whether a transaction's execution gas limit (EIP-8037) applies, because the call stands for a real transaction.
     var limitsExecutionGas: Bool = false
     /// Collects the `console.log` messages of calls that have no other tracer.
     var console: ConsoleTracer?
@@ -40,6 +40,9 @@ package struct CallSite {
 
     package var config: ChainConfig { chain.config }
     package var fork: Fork { config.fork(number: context.number, time: context.timestamp) }
+
+    /// The most that a call may spend on execution. Further gas pays only for state growth (EIP-8037).
+    var maxExecutionGas: UInt64 { limitsExecutionGas && fork >= .amsterdam ? Transaction.maxGasLimit : .max }
 
     /// - Throws: an internal error if the state can't be read.
     package mutating func account(_ address: Address) throws(RPCError) -> Account {
@@ -65,9 +68,9 @@ package struct CallSite {
         do throws(CallFailure) {
             result = try run(call, gasLimit: gasLimit)
         } catch {
-            throw error.answer { "err: \($0) (supplied gas \(gasLimit))" }
+            throw error.answer(cap: limits.cap(of: call)) { "err: \($0) (supplied gas \(gasLimit))" }
         }
-        return try result.ending.output()
+        return try result.ending.output(note: note(of: limits.cap(of: call), for: result, call, gasLimit: gasLimit))
     }
 
     /// Executes a call without changing the state.
@@ -84,7 +87,8 @@ package struct CallSite {
         let transaction = try checked(call, nonce: call.nonce ?? 0, gasLimit: gasLimit)
         if let result = try executeByApplication(transaction, tracer) { return result }
         return try execute(transaction, tracer) { (site, options) throws(ExecutionError) in
-            site.configureDryRun(&options)
+            options.isDryRun = true
+            options.maxExecutionGas = site.maxExecutionGas
             return try EVMExecutor().execute(
                 transaction, on: &site.state, in: site.context, config: site.config, options: options)
         }
@@ -97,15 +101,10 @@ package struct CallSite {
         let transaction = try checked(call, nonce: nonce, gasLimit: gasLimit)
         if let result = try executeByApplication(transaction, tracer, isKept: true) { return result }
         return try execute(transaction, tracer) { (site, options) throws(ExecutionError) in
-            site.configureDryRun(&options)
+            options.maxExecutionGas = site.maxExecutionGas
             return try EVMExecutor().perform(
                 transaction, on: &site.state, in: site.context, config: site.config, options: options)
         }
-    }
-
-    private func configureDryRun(_ options: inout EVMExecutor.Options) {
-        options.isDryRun = true
-        if !limitsExecutionGas, !isValidating { options.maxExecutionGas = .max }
     }
 
     /// Re-executes a mined transaction, and applies its changes to the state.
@@ -170,12 +169,12 @@ package struct CallSite {
 extension TransactionResult.Ending {
     /// Returns the call's output.
     ///
-    /// - Throws: go-ethereum's error if the call has reverted or halted.
-    package func output() throws(RPCError) -> [UInt8] {
+    /// - Throws: go-ethereum's error if the call has reverted or halted, with `note` at the end of its message.
+    package func output(note: String = "") throws(RPCError) -> [UInt8] {
         switch self {
         case .returned(let output): return output
-        case .reverted(let output): throw .reverted(output)
-        case .halted(let why): throw .failed(why)
+        case .reverted(let output): throw .reverted(output, note: note)
+        case .halted(let why): throw .failed(why + note)
         }
     }
 }

@@ -23,18 +23,17 @@ package struct GasEstimate {
 
     /// - Throws: the call's error if it fails even with the highest allowed gas limit.
     package mutating func gasNeeded() throws(RPCError) -> UInt64 {
-        var high = try maximum()
-        if try isTransfer(), let result = try run(Self.transferGas), case .returned = result.ending {
+        let allowed: UInt64 = try maximum()
+        let cap: GasCap? = GasCap(site.limits.gasCap, wanted: allowed)
+        var high: UInt64 = cap?.gas ?? allowed
+        if try isTransfer(), let result = try? run(Self.transferGas), case .returned = result.ending {
             // From Amsterdam on, a transfer without value or to the sender costs less.
             return site.fork >= .amsterdam ? result.gasBeforeRefunds : Self.transferGas
         }
-        guard let result = try run(high) else { throw Self.tooExpensive(high) }
-        switch result.ending {
-        case .returned: break
-        case .reverted(let output): throw .reverted(output)
-        case .halted(let why) where why == Halt.outOfGas.description: throw Self.tooExpensive(high)
-        case .halted(let why): throw .failed(why)
-        }
+        guard let result = try run(high, cap) else { throw Self.tooExpensive(high, note: cap?.note ?? "") }
+        let note: String = site.note(of: cap, for: result, call, gasLimit: high)
+        if result.ending == .halted(Halt.outOfGas.description) { throw Self.tooExpensive(high, note: note) }
+        _ = try result.ending.output(note: note)
         var low = result.gasUsed - min(result.gasUsed, 1)
         // First guess: most calls need only their gas before refunds, plus the 1/64 that EIP-150 withholds.
         let likely = (result.gasBeforeRefunds + Self.stipend) * 64 / 63
@@ -46,7 +45,7 @@ package struct GasEstimate {
         return high
     }
 
-    /// The highest gas limit that the client, the block, the balance and the operator allow.
+    /// The highest gas limit that the client, the block and the balance allow.
     private mutating func maximum() throws(RPCError) -> UInt64 {
         var most = call.gas.flatMap { $0 >= site.fork.minTransactionGas ? $0 : nil } ?? site.context.gasLimit
         if site.fork == .osaka { most = min(most, Transaction.maxGasLimit) }
@@ -67,7 +66,7 @@ package struct GasEstimate {
             if let affordable = left.dividedBy(call.feeCap)?.quotient.uint64 { most = min(most, affordable) }
         }
         // The bound of 2^48 keeps the search from overflowing 64 bits if the gas cap is absent or huge.
-        return min(most, site.limits.gasCap == 0 ? .max : site.limits.gasCap, 1 << 48)
+        return min(most, 1 << 48)
     }
 
     private mutating func isTransfer() throws(RPCError) -> Bool {
@@ -80,16 +79,16 @@ package struct GasEstimate {
     }
 
     /// Runs the call. Returns nil if `limit` is below the intrinsic gas.
-    private mutating func run(_ limit: UInt64) throws(RPCError) -> TransactionResult? {
+    private mutating func run(_ limit: UInt64, _ cap: GasCap? = nil) throws(RPCError) -> TransactionResult? {
         do throws(CallFailure) {
             return try site.run(call, gasLimit: limit)
         } catch {
             if case .refused(let refusal) = error, refusal.isIntrinsicGas { return nil }
-            throw error.answer { "failed with \(limit) gas: \($0)" }
+            throw error.answer(cap: cap) { "failed with \(limit) gas: \($0)" }
         }
     }
 
-    private static func tooExpensive(_ limit: UInt64) -> RPCError {
-        .failed("gas required exceeds allowance (\(limit))")
+    private static func tooExpensive(_ limit: UInt64, note: String) -> RPCError {
+        .failed("gas required exceeds allowance (\(limit))" + note)
     }
 }

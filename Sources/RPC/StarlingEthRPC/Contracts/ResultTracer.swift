@@ -1,4 +1,3 @@
-import EVM
 package import Execution
 
 /// A tracer that produces a JSON result for one transaction.
@@ -18,15 +17,4 @@ extension ResultTracer {
         _ transaction: RecoveredTransaction, on state: inout WorldState, in context: BlockContext,
         until isCancelled: () -> Bool
     ) throws(ExecutionError) {}
-}
-
-extension Halt {
-    /// Whether go-ethereum detects this error before it executes the opcode. Only then does a trace attach the error to
-    /// the opcode's step.
-    package var isBeforeExecution: Bool {
-        switch self {
-        case .outOfGas, .stackUnderflow, .stackOverflow, .writeProtection: true
-        default: false
-        }
-    }
 }

@@ -25,6 +25,8 @@ struct DryRun {
         self.executor = executor
         header = try chain.header(selector)
         fork = chain.config.fork(number: header.number, time: header.timestamp)
+        try request.checkFeeFields(at: fork)
+        do throws(CallFailure) { try request.checkTypedFields(at: fork) } catch { throw error.answer { $0 } }
     }
 
     /// Returns the call's output, which is empty if the account has no code.

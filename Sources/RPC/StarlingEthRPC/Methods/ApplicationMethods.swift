@@ -41,7 +41,8 @@ package enum ApplicationMethods {
             } catch {
                 throw .internalError("\(error)")
             }
-            return try ending.output()
+            let result: TransactionResult = .init(ending, gasUsed: 0)
+            return try ending.output(note: GasCap(gas, wanted: .max)?.note(for: result, gasLimit: gas) ?? "")
         }
     }
 }

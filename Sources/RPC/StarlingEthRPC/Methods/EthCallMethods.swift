@@ -158,6 +158,7 @@ private struct CallArguments {
 
     init(_ arguments: RPCArguments) throws(RPCError) {
         request = try arguments.call(0)
+        try request.checkBlobFee()
         selector = try arguments.block(1)
         accounts = try arguments.optional(2) { (value) throws(ArgumentError) in try StateOverrides(value) }
         block = try arguments.optional(3) { (value) throws(ArgumentError) in try BlockOverrides(value) }

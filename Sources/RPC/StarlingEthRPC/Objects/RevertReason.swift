@@ -32,9 +32,10 @@ package enum RevertReason {
 
 extension RPCError {
     /// The error for a reverted call. Client libraries look for code 3, and decode the data.
-    package static func reverted(_ output: [UInt8]) -> RPCError {
+    package static func reverted(_ output: [UInt8], note: String = "") -> RPCError {
         var error = RPCError(code: 3, message: "execution reverted")
         if let reason = RevertReason.text(in: output) { error.message += ": \(reason)" }
+        error.message += note
         error.data = output
         return error
     }

@@ -1,4 +1,5 @@
 import Chain
+import EVM
 import EthCrypto
 import Execution
 import Primitives
@@ -12,8 +13,8 @@ struct SimulatedBlock {
     private struct Call {
         var transaction: Transaction
         var result: TransactionResult
-        /// Whether the RPC gas cap has reduced the call's gas limit.
-        var isCapped: Bool
+        /// The end of the error message, if the gas cap has made the call fail.
+        var note: String
         var logs: [TransferTracer.Entry]
     }
 
@@ -24,7 +25,9 @@ struct SimulatedBlock {
     private var calls: [Call] = []
     private var outcome = ExecutionOutcome()
 
-    init(_ plan: SimulationRequest.Block, after parent: Header, _ request: SimulationRequest, _ config: ChainConfig) {
+    init(_ plan: SimulationRequest.Block, after parent: Header, _ request: SimulationRequest, _ config: ChainConfig)
+        throws(RPCError)
+    {
         (self.plan, self.request, self.config) = (plan, request, config)
         let overrides = plan.overrides
         var header = Header()
@@ -33,16 +36,19 @@ struct SimulatedBlock {
         header.timestamp = overrides.time ?? parent.timestamp
         header.gasLimit = overrides.gasLimit ?? parent.gasLimit
         header.beneficiary = overrides.feeRecipient ?? parent.beneficiary
-        header.difficulty = overrides.difficulty ?? parent.difficulty
         header.mixHash = overrides.randomness ?? .zero
         let fork = config.fork(number: header.number, time: header.timestamp)
+        // Shanghai implies that the merge has happened.
+        let isMerged: Bool =
+            parent.difficulty.isZero || fork >= .shanghai || config.terminalTotalDifficulty == .zero
+            || config.mergeNetsplitBlock.map { $0 <= header.number } == true
+        try overrides.checkDifficulty(ofBlock: header.number, isMerged: isMerged)
+        header.difficulty = isMerged ? .zero : overrides.difficulty ?? parent.difficulty
         if fork >= .london {
             let next = request.isValidating ? GasRules.nextBaseFee(parent: parent, config: config) : nil
             header.baseFeePerGas = overrides.baseFee ?? next ?? .zero
         }
-        // Shanghai implies that the merge has happened, so the difficulty defaults to zero.
         if fork >= .shanghai {
-            header.difficulty = overrides.difficulty ?? .zero
             header.withdrawalsRoot = OrderedTrie.root(of: (overrides.withdrawals ?? []).map(\.rlp))
         }
         if fork >= .cancun {
@@ -52,7 +58,8 @@ struct SimulatedBlock {
             header.blobGasUsed = 0
             header.parentBeaconBlockRoot = overrides.beaconRoot ?? .zero
         }
-        if fork >= .amsterdam { header.slotNumber = 0 }
+        // The slot of the first Amsterdam block can't be derived, so it is omitted.
+        header.slotNumber = parent.slotNumber.map { $0 &+ 1 }
         self.header = header
     }
 
@@ -62,7 +69,8 @@ struct SimulatedBlock {
         let draft = Block(header: header, body: BlockBody())
         site.context = BlockContext(draft, author: header.beneficiary, config: config)
         site.blobBaseFee = plan.overrides.blobBaseFee
-        site.precompiles = [:]
+        // An override of a precompile ends with its block, although its code stays in the state.
+        site.precompiles = Dictionary(uniqueKeysWithValues: Precompile.addresses(at: site.fork).map { ($0, $0) })
         try plan.accounts?.apply(to: &site.state, &site.precompiles, at: site.fork, within: site.limits)
         try system(site.limits) { (executor) throws(ExecutionError) in
             try executor.begin(on: &site.state, in: site.context, config: config)
@@ -71,14 +79,15 @@ struct SimulatedBlock {
         let budget: TraceBudget = TraceBudget(bytes: maxBytes)
         for call in plan.calls {
             try call.checkChain(config)
-            let available = header.gasLimit - min(site.state.separateBlockGas ?? outcome.gasUsed, header.gasLimit)
-            let wanted = call.gas ?? available
-            guard wanted <= available else {
-                throw RPCError(
-                    code: -38015, message: "block gas limit reached: remaining: \(available), required: \(wanted)")
+            let wanted: UInt64 = try wantedGas(of: call, on: site)
+            let stateNonce: UInt64 = try site.account(call.sender).nonce
+            // Without validation the nonce isn't compared, but its limit still applies (EIP-2681).
+            guard request.isValidating || stateNonce < .max else {
+                throw CallFailure.Refusal.nonceExhausted(call.sender).error
             }
-            let nonce = if let nonce = call.nonce { nonce } else { try site.account(call.sender).nonce }
+            let nonce: UInt64 = call.nonce ?? stateNonce
             let gasLimit = min(wanted, gasLeft)
+            let cap: GasCap? = gasLimit < wanted ? GasCap(site.limits.gasCap, wanted: .max) : nil
             // From Amsterdam on, the protocol logs transfers itself (EIP-7708).
             let tracer = TransferTracer(
                 tracesTransfers: request.tracesTransfers && site.fork < .amsterdam, firstIndex: logIndex, budget: budget
@@ -87,20 +96,32 @@ struct SimulatedBlock {
             do throws(CallFailure) {
                 result = try site.append(call, nonce: nonce, gasLimit: gasLimit, tracer)
             } catch {
-                throw error.simulated(gasLimit: gasLimit)
+                throw error.simulated(gasLimit: gasLimit, cap: cap)
             }
-            guard result.gasUsed <= gasLeft else {
-                throw .failed("RPC gas cap exhausted: need \(result.gasUsed), remaining \(gasLeft)")
-            }
-            gasLeft -= result.gasUsed
+            gasLeft -= min(result.gasUsed, gasLeft)
             logIndex = tracer.nextIndex
-            let transaction = call.transaction(
-                chainID: config.chainID, nonce: nonce, gasLimit: gasLimit, isShown: true)
-            calls.append(
-                Call(transaction: transaction, result: result, isCapped: gasLimit < wanted, logs: tracer.logs))
+            let transaction = call.shownTransaction(
+                chainID: config.chainID, nonce: nonce, gasLimit: gasLimit, at: site.fork)
+            let note: String = site.note(of: cap, for: result, call, gasLimit: gasLimit)
+            calls.append(Call(transaction: transaction, result: result, note: note, logs: tracer.logs))
             outcome.add(transaction, try receipt(result, transaction, &site.state))
             guard budget.reserve(result.ending.responseBytes + 2 * transaction.size) else { throw .responseTooLarge }
         }
+    }
+
+    /// Returns a call's gas limit before the gas cap applies. The default is all that the block has left.
+    private func wantedGas(of call: CallRequest, on site: CallSite) throws(RPCError) -> UInt64 {
+        var available: UInt64 = header.gasLimit - min(site.state.separateBlockGas ?? outcome.gasUsed, header.gasLimit)
+        if request.isValidating { available = site.state.maxGasLimit(in: site.context) ?? available }
+        // EIP-7825. From Amsterdam on, it only limits the execution gas.
+        let most: UInt64 = request.isValidating && site.fork == .osaka ? Transaction.maxGasLimit : .max
+        let wanted: UInt64 = call.gas ?? min(available, most)
+        guard wanted <= most else { throw CallFailure.Refusal.gasLimitTooHigh(wanted).error }
+        guard wanted <= available else {
+            throw RPCError(
+                code: -38015, message: "block gas limit reached: remaining: \(available), required: \(wanted)")
+        }
+        return wanted
     }
 
     private func receipt(
@@ -158,10 +179,8 @@ struct SimulatedBlock {
         ]
         switch result.ending {
         case .returned: break
-        case .reverted(let output): members.append("error", RPCError.reverted(output).json)
-        case .halted(let why):
-            let cap = call.isCapped ? " (gas limit was capped by the RPC server's global gas cap)" : ""
-            members.append("error", RPCError(code: -32015, message: why + cap).json)
+        case .reverted(let output): members.append("error", RPCError.reverted(output, note: call.note).json)
+        case .halted(let why): members.append("error", RPCError(code: -32015, message: why + call.note).json)
         }
         return .object(members)
     }

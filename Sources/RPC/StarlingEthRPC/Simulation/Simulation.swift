@@ -22,6 +22,7 @@ struct Simulation {
         try request.checkLimits()
         (self.request, self.site, self.maxBytes) = (request, site, maxBytes)
         self.site.isValidating = request.isValidating
+        self.site.limitsExecutionGas = request.isValidating
         gasLeft = site.limits.gasCap == 0 ? .max : site.limits.gasCap
     }
 
@@ -30,7 +31,7 @@ struct Simulation {
         var parent = site.header
         var text = [UInt8(ascii: "[")]
         for plan in try plans() {
-            var block = SimulatedBlock(plan, after: parent, request, site.config)
+            var block = try SimulatedBlock(plan, after: parent, request, site.config)
             try block.execute(on: &site, gasLeft: &gasLeft, maxBytes: maxBytes - text.count)
             let result = try block.finish(on: &site)
             if text.count > 1 { text.append(UInt8(ascii: ",")) }
@@ -56,12 +57,13 @@ struct Simulation {
                 throw .tooLargeSimulation("too many blocks")
             }
             while number + 1 < next {
-                (number, time) = (number + 1, time &+ Self.period)
+                number += 1
+                time = try Self.time(after: time)
                 var empty = SimulationRequest.Block()
                 (empty.overrides.number, empty.overrides.time) = (number, time)
                 plans.append(empty)
             }
-            let nextTime = block.overrides.time ?? time &+ Self.period
+            let nextTime = if let given = block.overrides.time { given } else { try Self.time(after: time) }
             guard nextTime > time else {
                 throw RPCError(code: -38021, message: "block timestamps must be in order: \(nextTime) <= \(time)")
             }
@@ -70,5 +72,12 @@ struct Simulation {
             plans.append(block)
         }
         return plans
+    }
+
+    private static func time(after time: UInt64) throws(RPCError) -> UInt64 {
+        guard time <= .max - period else {
+            throw RPCError(code: -38021, message: "block timestamp overflows: \(time) + \(period)")
+        }
+        return time + period
     }
 }

@@ -19,10 +19,14 @@ final class TransferTracer: BudgetedTracer {
     private(set) var logs: [Entry] = []
     /// For each open call frame, the number of logs when it was entered.
     private var starts: [Int] = []
-    private(set) var nextIndex: Int
+    private let firstIndex: Int
+
+    var nextIndex: Int { firstIndex + logs.count }
 
     init(tracesTransfers: Bool, firstIndex: Int, budget: TraceBudget) {
-        (self.tracesTransfers, nextIndex, self.budget) = (tracesTransfers, firstIndex, budget)
+        self.tracesTransfers = tracesTransfers
+        self.firstIndex = firstIndex
+        self.budget = budget
     }
 
     /// The size of a log in the response, with its block's and its transaction's fields.
@@ -47,10 +51,8 @@ final class TransferTracer: BudgetedTracer {
         logs.removeSubrange(start...)
     }
 
-    /// Records a log. As in go-ethereum, the indices of reverted logs aren't reused.
     func logged(_ log: Log) {
         guard budget.reserve(Self.size(of: log)) else { return }
         logs.append((nextIndex, log))
-        nextIndex += 1
     }
 }

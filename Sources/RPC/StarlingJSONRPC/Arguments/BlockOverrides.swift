@@ -53,10 +53,16 @@ package struct BlockOverrides: Sendable {
         }
     }
 
+    /// Throws if the overrides set the difficulty of a block after the merge, which is always zero.
+    package func checkDifficulty(ofBlock number: UInt64, isMerged: Bool) throws(RPCError) {
+        guard difficulty != nil, isMerged else { return }
+        throw .invalidParameters("block \(number): difficulty override is not allowed after the merge")
+    }
+
     /// Applies the overrides to the context of a call outside `eth_simulateV1`.
     package func apply(to context: inout BlockContext) throws(RPCError) {
         for (name, isGiven) in [("beaconRoot", beaconRoot != nil), ("withdrawals", withdrawals != nil)] where isGiven {
-            throw .failed("block override \"\(name)\" is not supported for this RPC method")
+            throw .invalidParameters("block override \"\(name)\" is not supported for this RPC method")
         }
         if let number { context.number = number }
         if let time { context.timestamp = time }

@@ -53,7 +53,8 @@ public struct RPCOptions: Sendable {
     /// A slower reader loses its connection.
     package var maxBacklogBytes = 4 << 20
     /// Maximum gas of `eth_call` and similar methods, whose gas nobody pays for; 0 for no limit.
-    package var gasCap: UInt64 = 50_000_000
+    /// The default covers the largest contract of Amsterdam, which costs 101 million gas.
+    package var gasCap: UInt64 = 200_000_000
     /// Maximum execution time of a call on the built-in EVM; zero for no limit.
     package var callTime = Duration.seconds(5)
     /// The thread count and the time limit of each kind of `Work`.

@@ -35,7 +35,7 @@ struct ReplayOutputs: Sendable {
             options.showsPosition = false
             parts.append(("trace", FlatCallTracer(options, scope)))
         }
-        if types.contains(.vmTrace) { parts.append(("vmTrace", VMTracer(scope.fork, budget: scope.budget))) }
+        if types.contains(.vmTrace) { parts.append(("vmTrace", VMTracer(scope))) }
         return MuxTracer(parts, budget: scope.budget) { result, json in
             let output: [UInt8] =
                 switch result.ending {

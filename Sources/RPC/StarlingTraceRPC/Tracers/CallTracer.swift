@@ -50,6 +50,7 @@ final class CallTracer: ResultTracer {
     }
 
     private let options: Options
+    private let hasStateGas: Bool
     /// The calls in the order in which they began.
     private(set) var calls: [Call] = []
     private var open: [OpenCall] = []
@@ -57,9 +58,11 @@ final class CallTracer: ResultTracer {
     private(set) var gasLimit: UInt64 = 0
     let budget: TraceBudget
 
-    /// - Parameter logCount: the number of logs that the block has before the transaction.
-    init(_ options: Options, logCount: Int, budget: TraceBudget) {
-        (self.options, self.logCount, self.budget) = (options, logCount, budget)
+    init(_ options: Options, _ scope: TraceScope) {
+        self.options = options
+        hasStateGas = scope.fork >= .amsterdam
+        logCount = scope.logCount
+        budget = scope.budget
     }
 
     let watchesSteps = false
@@ -72,7 +75,9 @@ final class CallTracer: ResultTracer {
     }
 
     func entered(_ frame: TracedFrame) {
-        let isShown = (frame.depth == 0 || !options.showsOnlyTopCall) && budget.reserve(256 + 2 * frame.input.count)
+        let frameBytes: Int = hasStateGas ? 336 : 256
+        let isShown =
+            (frame.depth == 0 || !options.showsOnlyTopCall) && budget.reserve(frameBytes + 2 * frame.input.count)
         if isShown, let parent = open.last?.index { calls[parent].childCount += 1 }
         open.append(OpenCall(index: isShown ? calls.count : nil, logCount: logCount))
         guard isShown else { return }
@@ -110,6 +115,7 @@ final class CallTracer: ResultTracer {
                 if !lists.isEmpty { lists[lists.count - 1].remaining -= 1 }
                 json.beginObject()
                 writeMembers(of: call, hasFailed: hasFailed, to: &json)
+                if hasStateGas { writeStateGas(of: call, result.settlement, to: &json) }
                 guard call.childCount == 0 else {
                     json.beginArray("calls")
                     lists.append((call.childCount, hasFailed))
@@ -123,6 +129,19 @@ final class CallTracer: ResultTracer {
                 }
             }
         }
+    }
+
+    /// Writes go-ethereum's fields for EIP-8037. Those of the top call are about the whole transaction.
+    private func writeStateGas(of call: Call, _ settlement: GasSettlement, to json: inout JSONWriter) {
+        json.quantity("stateGasReservoir", call.frame.stateGas)
+        guard call.frame.depth > 0 else {
+            json.quantity("regularGasUsed", settlement.execution)
+            json.quantity("stateGasUsed", settlement.state)
+            return json.quantity("gasRefund", settlement.refund)
+        }
+        let state: StateGas = call.outcome?.stateGas ?? StateGas()
+        json.quantity("regularGasUsed", call.gasUsed - min(state.spilled, call.gasUsed))
+        json.string("stateGasUsed", (state.used < 0 ? "-" : "") + UInt256(state.used.magnitude).hexQuantity)
     }
 
     private func writeMembers(of call: Call, hasFailed: Bool, to json: inout JSONWriter) {
@@ -139,7 +158,7 @@ final class CallTracer: ResultTracer {
         case .reverted:
             if !output.isEmpty { json.data("output", output[...]) }
             json.string("error", "execution reverted")
-            if let reason = RevertReason.text(in: output) { json.string("revertReason", reason) }
+            if let reason = RevertReason.text(in: output), !reason.isEmpty { json.string("revertReason", reason) }
         case .halted(let halt): json.string("error", "\(halt)")
         case nil: break
         }

@@ -27,7 +27,7 @@ final class FlatCallTracer: ResultTracer {
     init(_ options: Options, _ scope: TraceScope) {
         self.options = options
         self.scope = scope
-        tree = CallTracer(CallTracer.Options(), logCount: 0, budget: scope.budget)
+        tree = CallTracer(CallTracer.Options(), scope)
     }
 
     var budget: TraceBudget { scope.budget }

@@ -33,7 +33,7 @@ final class MuxTracer: ResultTracer {
 
     func step(_ step: TracedStep) { for part in parts { part.tracer.step(step) } }
 
-    func stepped(cost: UInt64, halt: Halt?) { for part in parts { part.tracer.stepped(cost: cost, halt: halt) } }
+    func stepped(cost: StepCost, halt: Halt?) { for part in parts { part.tracer.stepped(cost: cost, halt: halt) } }
 
     func entered(_ frame: TracedFrame) { for part in parts { part.tracer.entered(frame) } }
 

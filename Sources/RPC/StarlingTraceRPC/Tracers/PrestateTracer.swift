@@ -97,7 +97,7 @@ final class PrestateTracer: ResultTracer {
         }
     }
 
-    func stepped(cost: UInt64, halt: Halt?) {
+    func stepped(cost: StepCost, halt: Halt?) {
         guard halt.map({ !$0.isBeforeExecution }) ?? true else { return }
         for (address, entry) in use.accounts { add(entry, at: address) }
         if let address = use.destroyed { destroyed.insert(address) }
@@ -210,5 +210,15 @@ final class PrestateTracer: ResultTracer {
 
     private static func object(_ accounts: [Address: [JSON.Member]]) -> JSON {
         .object(accounts.sorted { $0.key < $1.key }.map { JSON.Member($0.key.description, .object($0.value)) })
+    }
+}
+
+extension Halt {
+    /// Whether go-ethereum detects this error before it reports the opcode, whose accesses its tracer then ignores.
+    fileprivate var isBeforeExecution: Bool {
+        switch self {
+        case .outOfGas, .stackUnderflow, .stackOverflow, .writeProtection: true
+        default: false
+        }
     }
 }

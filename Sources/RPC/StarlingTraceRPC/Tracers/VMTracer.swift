@@ -12,6 +12,7 @@ final class VMTracer: ResultTracer {
     private struct Instruction {
         let opcode: UInt8
         let gas: UInt64
+        let reservoir: UInt64
         let memory: Range<Int>?
         let store: (key: UInt256, value: UInt256)?
         var cost: UInt64 = 0
@@ -29,6 +30,7 @@ final class VMTracer: ResultTracer {
     private static let instructionBytes: Int = 280
 
     private let fork: Fork
+    private let opcodes: OpcodeNames
     private var json: JSONWriter = .init(capacity: 4096)
     private var frames: [Frame] = []
     private var isInSelfDestruct: Bool = false
@@ -37,9 +39,10 @@ final class VMTracer: ResultTracer {
     let budget: TraceBudget
     let watchesSteps: Bool = true
 
-    init(_ fork: Fork, budget: TraceBudget) {
-        self.fork = fork
-        self.budget = budget
+    init(_ scope: TraceScope) {
+        fork = scope.fork
+        opcodes = scope.opcodes
+        budget = scope.budget
     }
 
     func entered(_ frame: TracedFrame) {
@@ -66,15 +69,18 @@ final class VMTracer: ResultTracer {
         }
         if let open = frame.open { close(open, before: step) }
         guard reserve(Self.instructionBytes) else { return }
-        json.beginInstruction(step)
+        json.beginInstruction(step, opcodes)
         frames[frames.count - 1].open = Instruction(
-            opcode: step.instruction, gas: step.gas, memory: step.writtenMemory,
+            opcode: step.instruction, gas: step.gas, reservoir: step.stateGas, memory: step.writtenMemory,
             store: step.instruction == 0x55 ? (step.operand(0), step.operand(1)) : nil)
     }
 
-    func stepped(cost: UInt64, halt: Halt?) {
+    func stepped(cost: StepCost, halt: Halt?) {
         guard !frames.isEmpty else { return }
-        frames[frames.count - 1].open?.cost = cost
+        // This format has one kind of gas, so the cost includes the state gas that the reservoir hasn't covered.
+        let stateGas = UInt64(clamping: cost.state)
+        let reservoir: UInt64 = frames[frames.count - 1].open?.reservoir ?? 0
+        frames[frames.count - 1].open?.cost = cost.execution + stateGas - min(stateGas, reservoir)
         frames[frames.count - 1].open?.hasFailed = halt != nil
     }
 

@@ -65,7 +65,7 @@ private final class StackTracer: Tracer {
     let watchesSteps = true
 
     func step(_ step: TracedStep) { stack = Array(step.stack) }
-    func stepped(cost: UInt64, halt: Halt?) {}
+    func stepped(cost: StepCost, halt: Halt?) {}
     func entered(_ frame: TracedFrame) {}
     func left(_ outcome: Outcome, gasUsed: UInt64) {}
     func logged(_ log: Log) {}

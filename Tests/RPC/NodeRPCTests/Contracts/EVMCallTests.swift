@@ -64,7 +64,7 @@ struct EVMCallTests {
             let failures = [
                 (#"{"\#(counter)":{"stat":{}}}"#, -32602, "invalid argument 2: \(counter): unknown field 'stat'"),
                 (
-                    #"{"\#(counter)":{"state":{},"stateDiff":{}}}"#, -32000,
+                    #"{"\#(counter)":{"state":{},"stateDiff":{}}}"#, -32602,
                     "account 0xC0C0C0c0C0C0c0c0C0c0C0c0c0c0C0C0c0C0C002 has both 'state' and 'stateDiff'"
                 ),
             ]
@@ -115,10 +115,11 @@ struct EVMCallTests {
         options = RPCOptions()
         options.gasCap = 100_000
         try await withServer(try TestContract.node(), options) { (client) async throws in
-            #expect(try await client.error("eth_call", Self.call(.loop)).message == "out of gas")
+            let note: String = "; the node's gas cap is 100000: raise it with --rpc.gascap"
+            #expect(try await client.error("eth_call", Self.call(.loop)).message == "out of gas" + note)
             #expect(
                 try await client.error("eth_estimateGas", Self.call(.loop)).message
-                    == "gas required exceeds allowance (100000)")
+                    == "gas required exceeds allowance (100000)" + note)
         }
     }
 

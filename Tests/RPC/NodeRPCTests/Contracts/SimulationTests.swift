@@ -50,6 +50,76 @@ struct SimulationTests {
         }
     }
 
+    private static func simulate(at fork: Fork, _ blocks: String, _ members: String = "") async throws -> JSONValue {
+        try await withServer(try TestContract.node(fork: fork)) { (client) async throws in
+            try await client.answer("eth_simulateV1", #"{"blockStateCalls":[\#(blocks)]\#(members)}"#)
+        }
+    }
+
+    @Test func slotNumbersIncrease() async throws {
+        let blocks = try await Self.simulate(at: .amsterdam, #"{},{"blockOverrides":{"number":"0x3"}}"#)["result"]
+        #expect(blocks?.array?.map { $0["slotNumber"]?.string } == ["0x1", "0x2", "0x3"])
+    }
+
+    @Test("the block access list has the fee recipient of a free call")
+    func feeRecipient() async throws {
+        var hashes: Set<String?> = []
+        for recipient in [TestContract.probe, .loop] {
+            let block =
+                #"{"blockOverrides":{"feeRecipient":"\#(recipient.address)"},"calls":[{"to":"\#(Self.sender)"}]}"#
+            hashes.insert(try await Self.simulate(at: .amsterdam, block)["result"]?[0]?["blockAccessListHash"]?.string)
+        }
+        #expect(hashes.count == 2)
+    }
+
+    @Test func revertedLogsUseNoIndex() async throws {
+        let calls = #"{"data":"0x5f5fa05f5ffd","gas":"0x80000"},{"data":"0x5f5fa0"}"#
+        let block = try await Self.simulate(at: .osaka, #"{"calls":[\#(calls)]}"#)["result"]?[0]
+        #expect(block?["calls"]?[1]?["logs"]?[0]?["logIndex"]?.string == "0x0")
+    }
+
+    @Test func blobsAreFreeByDefault() async throws {
+        let call = #"{"to":"\#(Self.sender)","blobVersionedHashes":["0x01\#(String(repeating: "0", count: 62))"]}"#
+        let block = try await Self.simulate(at: .osaka, #"{"calls":[\#(call)]}"#)["result"]?[0]
+        #expect(block?["calls"]?[0]?["status"]?.string == "0x1")
+    }
+
+    @Test("a transaction's type follows from its fees and its fork")
+    func types() async throws {
+        for (fork, members, type) in [
+            (Fork.berlin, "", "0x0"), (.london, "", "0x2"), (.london, #","gasPrice":"0x0","accessList":[]"#, "0x1"),
+        ] {
+            let blocks = try await Self.simulate(
+                at: fork, #"{"calls":[{"to":"\#(Self.sender)"\#(members)}]}"#, #","returnFullTransactions":true"#)
+            #expect(blocks["result"]?[0]?["transactions"]?[0]?["type"]?.string == type)
+        }
+    }
+
+    @Test("a delegation to a precompile doesn't run the code of an earlier block's override")
+    func delegationToPrecompile() async throws {
+        let identity = String(repeating: "0", count: 39) + "4"
+        let overrides = #"{"0x\#(identity)":{"code":"0x60015ff3"},"\#(Self.sender)":{"code":"0xef0100\#(identity)"}}"#
+        let calls = #""calls":[{"to":"\#(Self.sender)"}]"#
+        let blocks = try await Self.simulate(at: .osaka, #"{"stateOverrides":\#(overrides),\#(calls)},{\#(calls)}"#)
+        #expect(blocks["result"]?.array?.map { $0["calls"]?[0]?["returnData"]?.string } == ["0x00", "0x"])
+    }
+
+    @Test func limitsOfRealBlocksApply() async throws {
+        let call = #""from":"\#(Self.sender)","to":"\#(Self.sender)""#
+        let cases: [(blocks: String, members: String, code: Int)] = [
+            (#"{"blockOverrides":{"difficulty":"0x1"}}"#, "", -32602),
+            (#"{"calls":[{\#(call),"gas":"0x1000001"}]}"#, #","validation":true"#, -32602),
+            (
+                #"{"stateOverrides":{"\#(Self.sender)":{"nonce":"0xffffffffffffffff"}},"calls":[{\#(call)}]}"#, "",
+                -32603
+            ),
+            (#"{"blockOverrides":{"time":"0xffffffffffffffff"}},{"blockOverrides":{"number":"0x3"}}"#, "", -38021),
+        ]
+        for (blocks, members, code) in cases {
+            #expect(try await Self.simulate(at: .osaka, blocks, members)["error"]?["code"]?.int == code, "\(blocks)")
+        }
+    }
+
     @Test func errorsHaveCodes() async throws {
         let nobody = Address(lastBytesOf: .emptyCodeHash)
         func calls(_ members: String) -> String { #"{"calls":[{"from":"\#(nobody)"\#(members)}]}"# }

@@ -17,7 +17,7 @@ import Storage
 import TestVectors
 import Testing
 
-/// A node with the test chain of ethereum/execution-apis, which its own EVM has executed from the first block on: from Frontier to BPO2,
+/// A node with the test chain of ethereum/execution-apis, which its own EVM has executed from the first block on: from Frontier to Amsterdam,
 /// with proof of work at its beginning.
 struct ConformanceNode: NodeAccess {
     let profile: NodeProfile
@@ -28,12 +28,12 @@ struct ConformanceNode: NodeAccess {
     static let folder = ProcessInfo.processInfo.environment["TEST_STARLING_RPC_TESTS"]
 
     init() throws {
-        let vectors = "02b-execution-apis-chain"
-        let genesis = try GenesisFile.load(try TestVectors.url("\(vectors)/genesis.json").path)
+        let vectors = "12-january-2027"
+        let genesis = try GenesisFile.load(try TestVectors.url("\(vectors)/rpc-genesis.json").path)
         chain = ChainStore(MemoryStore())
         let first = try GenesisState.commit(genesis, into: chain)
         var blocks: [Block] = []
-        var reader = RLPReader(try TestVectors.data("\(vectors)/chain.rlp")[...])
+        var reader = RLPReader(try TestVectors.data("\(vectors)/rpc-chain.rlp")[...])
         while !reader.isAtEnd { blocks.append(try Block(from: &reader)) }
         let rules = FollowRules(genesis.config).forTrustedSource
         let importer = ChainImporter(
@@ -48,6 +48,7 @@ struct ConformanceNode: NodeAccess {
         let start = Instant(nanoseconds: 0)
         node = NodeSnapshot(
             NodeStatus(peerCount: 0, startedAt: start, record: try TestNode.record()), takenAt: start, unixTime: start)
+        node.sockets.listening = Endpoint(ip: .unspecified, port: 30303)
         let head = try #require(try chain.head())
         #expect(head.hash == blocks.last?.hash)
         node.chain = ChainSnapshot(status: ChainStatus(head: head, pendingCount: 0, queuedCount: 0, sync: nil))
