@@ -20,10 +20,9 @@ from eth_account import Account
 
 from beacon import Beacon, Engine
 from clusters import temporary_network
-from name_server import NameServer
+from network_checks import TOOLS, NetworkChecks, finish
 from nodes import Network, Node, free_port, wait_for
 
-TOOLS = Path(__file__).resolve().parents[3] / "Tools"
 BLOCKS: int = 80
 SENDER = Account.from_key("0x" + "01" * 32)
 # Init code that emits a log.
@@ -32,14 +31,11 @@ LOGGING_CODE: str = "0x602a60206000a1"
 GROUPS: dict[str, int] = {"udp": 61_001, "tcp": 61_002}
 
 
-class Testnet:
+class Testnet(NetworkChecks):
     """A chain that ends now, with nodes that have its state and nodes that don't. Discovery doesn't connect the two groups."""
 
     def __init__(self, network: Network) -> None:
-        self.network = network
-        self.names = NameServer()
-        self.key = os.path.join(network.folder, "list.key")
-        self.starling("key", "generate", self.key)
+        super().__init__(network)
         self.genesis = json.loads(self.starling("genesis", "new", "--consensus", "pos", "--fund", SENDER.address).stdout)
         began = int(time.time()) - 12 * BLOCKS
         self.genesis["timestamp"] = hex(began)
@@ -47,9 +43,6 @@ class Testnet:
         # More than one range has, so that the range needs its proof.
         self.genesis["alloc"] |= {f"{0x10000 + index:040x}": {"balance": "0x1"} for index in range(1_200)}
         self.path = network.write("genesis.json", self.genesis)
-
-    def starling(self, *arguments: str) -> subprocess.CompletedProcess:
-        return subprocess.run([self.network.starling, *arguments], capture_output=True, text=True, check=True)
 
     def start(self) -> None:
         start = self.network.start_starling
@@ -80,21 +73,10 @@ class Testnet:
         return beacon.head
 
     def publish(self, name: str, *nodes: Node) -> str:
-        """Serves a list of nodes, and returns its URL."""
-        domain = f"{name}.example.org"
-        records = self.network.write(f"{name}.records", "".join(node.call("admin_nodeInfo")["enr"] + "\n" for node in nodes))
-        signed = self.starling("dns", "sign", records, "--domain", domain, "--key", self.key)
-        self.names.add(signed.stdout, domain)
-        return signed.stderr.split()[-1]
+        return self.publish_records(name, [node.call("admin_nodeInfo")["enr"] for node in nodes])
 
     def check(self, name: str, bootnode: str, url: str, genesis: dict | None = None, group: int | None = None) -> subprocess.Popen:
-        os.mkdir(os.path.join(self.network.folder, name))
-        self.network.write(f"{name}/genesis.json", genesis or self.genesis)
-        directory = os.path.dirname(self.network.write(f"{name}/bootnodes.txt", f"{bootnode}\n{url}\n"))
-        command = [TOOLS / "check-network", directory, "--starling", self.network.starling, "--dns-server", f"127.0.0.1:{self.names.port}"]
-        process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, group=group)
-        self.network.programs.append(process)
-        return process
+        return self.start_check(name, bootnode, url, genesis or self.genesis, group)
 
 
 def live_nodes(node: Node) -> set[str]:
@@ -109,13 +91,6 @@ def install_firewall(dns_port: int) -> None:
         chain in {{ type filter hook input priority 0; meta mark 1 drop; }}
     }}\n"""
     subprocess.run(["nft", "-f", "-"], input=rules, text=True, check=True)
-
-
-def finish(process: subprocess.Popen, code: int) -> str:
-    output = process.communicate()[0]
-    print(output, flush=True)
-    assert process.returncode == code, process.returncode
-    return output
 
 
 def expect_failure(network: Network, process: subprocess.Popen, step: str, cause: str) -> None:
