@@ -75,7 +75,6 @@ final class EventRouter: Sendable {
             forget(infoHash)
         case .torrent(.peerBanned(let infoHash, let peer, let reason)):
             warn("banned the peer \(peer) of torrent \(infoHash): \(reason)")
-        case .torrent(.warning(let text)): warn(text)
         case .torrent(.removedAll): deliver(event, .shutdown)
         case .torrent(.needsPeers), .peerSearchFailed(.notRunning): break
         case .peerSearchFailed(let error):

@@ -118,7 +118,7 @@ public final class TorrentNode: Sendable {
     /// Downloads the pieces that the directory lacks, and then seeds the torrent until `remove` or `stop`.
     ///
     /// It waits for peers without a time limit. `onStatus` is called about once a second, and says what a stalled download
-    /// waits for. It repairs a damaged copy of a file, but throws rather than overwrite an unrelated one.
+    /// waits for. It completes a partial copy of a file, but throws rather than overwrite one that differs.
     public func download(
         _ torrent: Metainfo, to directory: String, sources: TorrentSources = TorrentSources(),
         onStatus: (TorrentStatus) -> Void = { _ in }
@@ -202,7 +202,7 @@ public final class TorrentNode: Sendable {
                     return received
                 case .completed: if let metainfo { return metainfo }
                 case .failed(_, let reason): throw TorrentError(reason)
-                case .listening, .bindFailed, .peerBanned, .needsPeers, .warning, .removedAll: break
+                case .listening, .bindFailed, .peerBanned, .needsPeers, .removedAll: break
                 }
             }
             throw .cancelled

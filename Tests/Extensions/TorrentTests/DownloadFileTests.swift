@@ -94,22 +94,46 @@ struct DownloadFileTests {
         #expect(bench.isComplete != isDamaged && bench.failure.contains("set/a\" was changed") == isDamaged)
     }
 
-    @Test func copiesAreCompletedAndRepairsAreReported() throws {
+    @Test func partialCopiesAreCompleted() throws {
         let sample = try Sample([
-            "damaged": 200_000, "missing": 50_000, "small": 9, "truncated": 200_000, "zeros": 99_000,
+            "missing": 50_000, "small": 9, "truncated": 200_000, "zeros": 99_000,
         ])
         var existing = sample.files
-        existing["data/set/damaged"]?[40_000] ^= 1
         existing["data/set/missing"] = nil
         existing["data/set/truncated"]?.removeLast(100_000)
         existing["data/set/zeros"] = Array(repeating: 0, count: 99_000)
         let files = MemoryFiles(existing)
         #expect(Bench(sample, sample.request(mode: .readOnly), files: files).failure.hasPrefix("only "))
         #expect(files.list("data") == ["set"])
-        let bench = Bench(sample, sample.request(), files: files)
-        bench.serve()
-        let warnings = bench.events.compactMap { if case .warning(let text) = $0 { text } else { nil } }
-        #expect(sample.isStored(in: files) && warnings.count == 1 && warnings.joined().contains("set/damaged"))
+        Bench(sample, sample.request(), files: files).serve()
+        #expect(sample.isStored(in: files))
+    }
+
+    /// The edit is in a piece of its own, in one that two files share, or in a small file.
+    @Test(arguments: [("a", 40_000), ("a", 199_990), ("b", 100)], [true, false])
+    func anEditedFileIsOverwrittenOnlyOnRequest(place: (name: String, offset: Int), isZeroed: Bool) throws {
+        let sample = try Sample(["a": 200_000, "b": 500, "c": 100_000])
+        let path: String = "data/set/" + place.name
+        var existing = sample.files
+        existing[path]?.replaceSubrange(place.offset..<place.offset + 4, with: isZeroed ? [0, 0, 0, 0] : [1, 2, 3, 4])
+        let files = MemoryFiles(existing)
+        for _ in 0..<2 {
+            let bench = Bench(sample, sample.request(), files: files)
+            bench.serve()
+            #expect(bench.failure.hasPrefix("\"\(path)\" exists, and differs") && files[path] == existing[path])
+        }
+        Bench(sample, sample.request(mode: .overwrite), files: files).serve()
+        #expect(sample.isStored(in: files))
+    }
+
+    @Test func aPieceThatAPowerFailureHasTornIsCompleted() throws {
+        let sample = try Sample(bytes: 200_000)
+        let files = MemoryFiles()
+        Bench(sample, sample.request(), files: files).serve(limit: 6)
+        let piece: Int = try #require(files["data/file"]?.firstIndex { $0 != 0 }) / 32_768
+        files.write(ArraySlice(repeating: 0, count: 512), to: "file", below: "data/", at: UInt64(piece * 32_768 + 512))
+        Bench(sample, sample.request(), files: files).serve()
+        #expect(sample.isStored(in: files))
     }
 
     @Test(arguments: [true, false]) func aPartialPieceOutlastsAChokeAndAKill(isKilled: Bool) throws {
@@ -137,7 +161,7 @@ struct DownloadFileTests {
         first.wait(seconds: 6)
         if isChanged { files.write([1, 2, 3, 4], to: "set/a", below: "data/", at: 65_534) }
         let watched = WatchedFiles(files)
-        let bench = Bench(sample, sample.request(), files: watched)
+        let bench = Bench(sample, sample.request(mode: isChanged ? .overwrite : .download), files: watched)
         let read = watched.bytesRead.withLock { $0 }
         #expect((isChanged ? 900_000..<1_100_000 : 0..<100).contains(read))
         #expect(bench.serve() <= (isChanged ? 12 : 4) && sample.isStored(in: files))

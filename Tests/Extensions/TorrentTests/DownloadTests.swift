@@ -113,7 +113,7 @@ struct DownloadTests {
         network.run(seconds: 60)
         #expect(member.status.stallReasons == ["no peers are connected (known addresses: 2)"])
         #expect(member.events.count { $0 == .needsPeers(sample.metainfo.infoHash) } == 4)
-        network.send(sample.request(), to: partial)
+        network.send(sample.request(mode: .overwrite), to: partial)
         network.run(seconds: 80)
         #expect(
             member.status.stallReasons == ["no peer has pieces 3-5, 9"] && member.status.verifiedBytes == 6 * 32_768)

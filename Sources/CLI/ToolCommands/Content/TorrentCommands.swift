@@ -116,7 +116,7 @@ package struct TorrentCommands: ParsableCommand {
 
         @Flag(
             help:
-                "Overwrite existing files even if they aren't partial or damaged copies of the torrent's files. A longer file is never truncated."
+                "Overwrite existing files that differ from the torrent's, such as edited or damaged ones. A longer file is never truncated."
         )
         var overwrite: Bool = false
 

@@ -177,7 +177,6 @@ struct Torrent: Sendable {
                 + "download it first, or choose the directory that has its files"
             return
         }
-        resources.context.events += check.warnings.map(TorrentEvent.warning)
         group.isChecked = true
         group.download?.resume(after: check, now: resources.now)
         if !isComplete { phase = .downloading }

@@ -21,7 +21,7 @@ package struct TorrentRequest: Hashable, Sendable {
     package enum Mode: UInt8, Sendable {
         /// Writes nothing, and fails unless all pieces are there.
         case readOnly
-        /// Fails rather than overwrite an unrelated file.
+        /// Fails rather than overwrite a file that differs from the torrent's.
         case download
         case overwrite
         /// Touches no file, and waits for `remove` after `metadataReceived`.

@@ -18,7 +18,6 @@ package enum TorrentEvent: Hashable, Sendable {
     /// A download that isn't private has too few useful peers. The intervals grow from five seconds to five minutes, and
     /// all torrents together emit at most ten a second. A download without addresses also emits one when it starts.
     case needsPeers(Hash20)
-    case warning(String)
     /// The trackers were notified after `removeAll`, or haven't responded in time.
     case removedAll
 }

@@ -5,21 +5,19 @@ import StarlingSockets
 /// series of jobs, and writes nothing.
 ///
 /// A file that is unchanged since its `ResumeData.Stamp` belongs to this download, and its durable pieces aren't hashed.
-/// Any other file with data must prove to be a copy of the torrent's: at least half of its non-empty pieces must match.
+/// Any other file is only completed. An edit can't be told from damage, so data that differs from the torrent's is kept.
 struct FileCheck: Sendable {
     private struct File: Sendable {
         var status: FileStatus = FileStatus()
         var isUnchanged: Bool = false
         var isIncomplete: Bool = false
-        /// The number of its pieces that match their hash. All four counts omit pieces in which the file is all zeros.
+        /// The number of its pieces that match their hash. All counts omit pieces in which the file is all zeros.
         var matching: Int = 0
         var differing: Int = 0
         /// The mismatching pieces whose cause may be another file, missing bytes or an interrupted write.
         var uncertain: Int = 0
         /// The uncertain pieces that an earlier run was writing.
         var interrupted: Int = 0
-        /// Whether one of the file's pieces has all of its bytes, and still doesn't match.
-        var mayBeDamaged: Bool = false
     }
 
     /// One job hashes about this much, so that it shares the workers and reports progress.
@@ -29,10 +27,9 @@ struct FileCheck: Sendable {
     /// The pieces that the last step has found.
     private(set) var valid: [Int] = []
     private(set) var isFinished: Bool = false
-    /// Once it is finished: the progress to store, the blocks of the partial pieces, and the files that will be repaired.
+    /// Once it is finished: the progress to store, and the blocks of the partial pieces.
     private(set) var progress: ResumeData.Progress = ResumeData.Progress()
     private(set) var partials: [(piece: Int, blocks: Bitfield)] = []
-    private(set) var warnings: [String] = []
     private let storage: TorrentStorage
     private let wanted: Bitfield
     private var files: [File] = []
@@ -98,12 +95,13 @@ struct FileCheck: Sendable {
             for index in nonzero { files[index].matching += 1 }
         } else {
             for segment in selected { files[segment.index].isIncomplete = true }
-            if state != .writing { progress.pieces[piece] = .absent }
+            // A power failure may have torn a piece that wasn't synced.
+            let isInterrupted: Bool = state == .writing || state == .written
+            progress.pieces[piece] = isInterrupted ? .writing : .absent
             for index in nonzero {
-                if state == .writing { files[index].interrupted += 1 }
-                let isEvidence = hash != nil && state != .writing
+                if isInterrupted { files[index].interrupted += 1 }
+                let isEvidence = hash != nil && !isInterrupted
                 if isEvidence, segments.count == 1 { files[index].differing += 1 } else { files[index].uncertain += 1 }
-                if isEvidence, nonzero.count == selected.count { files[index].mayBeDamaged = true }
             }
         }
         return mayExist ? metainfo.length(ofPiece: piece) : 0
@@ -132,7 +130,7 @@ struct FileCheck: Sendable {
     }
 
     /// Returns the stamp that allows writes to a file, or `unknown` if each write must first compare the existing bytes.
-    private mutating func judge(_ index: Int) throws(DiskFailure) -> ResumeData.Stamp {
+    private func judge(_ index: Int) throws(DiskFailure) -> ResumeData.Stamp {
         let file = files[index]
         let entry = metainfo.files[index]
         let stamp = ResumeData.Stamp(file.status)
@@ -142,13 +140,9 @@ struct FileCheck: Sendable {
             throw DiskFailure(description: "can't write \(storage.directory.describe(link)): \(problem)")
         }
         if file.isUnchanged || storage.mode == .overwrite || file.differing + file.uncertain == 0 { return stamp }
-        if file.matching > 0, file.matching >= file.differing {
-            let path = storage.directory.describe(entry.path)
-            if file.mayBeDamaged { warnings.append("\(path) has pieces that don't match the torrent; repairing them") }
-            return stamp
-        }
         // A small file can't be verified without its neighbors, and an interrupted write leaves part of a piece.
-        guard file.differing == 0, file.status.length == entry.length || file.interrupted == file.uncertain else {
+        let mayBeCopy: Bool = file.matching > 0 || file.status.length == entry.length
+        guard file.differing == 0, mayBeCopy || file.interrupted == file.uncertain else {
             throw storage.directory.conflict(at: entry.path)
         }
         return .unknown

@@ -5,7 +5,7 @@ import StarlingSockets
 /// The reason why a torrent's files can't be read or written.
 struct DiskFailure: Error {
     let description: String
-    /// Whether the write was refused, because it would overwrite unrelated data.
+    /// Whether the write was refused, because it would overwrite other data.
     var isConflict: Bool = false
 }
 

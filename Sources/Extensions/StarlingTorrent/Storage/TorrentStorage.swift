@@ -89,7 +89,7 @@ struct TorrentStorage: Sendable {
                     for chunk in metainfo.range(ofPiece: piece).chunks { update(try read(chunk)) }
                 }
                 guard hash == metainfo.hash(ofPiece: piece) else {
-                    let problem = "was changed or deleted during the download; download it again to repair it"
+                    let problem = "was changed or deleted during the download; download it again"
                     throw DiskFailure(description: "\(directory.describe(file.path)) \(problem)")
                 }
                 hashed += metainfo.pieceLength
@@ -122,9 +122,7 @@ struct TorrentStorage: Sendable {
             let old = try directory.read(path, at: offset, count: bytes.count)[...]
             if old == bytes { return }
             let hasAppeared = stamp == .missing && status.length > 0
-            guard !hasAppeared, old.isAllZero || zip(old, bytes).allSatisfy({ $0 == 0 || $0 == $1 }) else {
-                throw directory.conflict(at: path)
-            }
+            guard !hasAppeared, old.isPartialCopy(of: bytes) else { throw directory.conflict(at: path) }
         }
         try directory.write(bytes, to: path, at: offset)
         try resume.set(isUnchanged ? ResumeData.Stamp(directory.status(of: path)) : .unknown, ofFile: segment.index)
@@ -139,6 +137,23 @@ struct TorrentStorage: Sendable {
 }
 
 extension ArraySlice<UInt8> {
+    /// Whether it differs from `whole` only in holes: runs of zeros that reach one of its ends, or span a disk sector.
+    fileprivate func isPartialCopy(of whole: ArraySlice<UInt8>) -> Bool {
+        var index: Int = startIndex
+        while index < endIndex {
+            guard self[index] != whole[whole.startIndex + index - startIndex] else {
+                index += 1
+                continue
+            }
+            guard self[index] == 0 else { return false }
+            let before: Int? = self[..<index].lastIndex { $0 != 0 }
+            guard let after = self[index...].firstIndex(where: { $0 != 0 }) else { return true }
+            if let before, after - before <= 512 { return false }
+            index = after
+        }
+        return true
+    }
+
     var isAllZero: Bool {
         withUnsafeBytes { bytes in
             var offset = 0
