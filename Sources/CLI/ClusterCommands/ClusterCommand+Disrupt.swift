@@ -63,6 +63,9 @@ extension ClusterCommand {
             help: ArgumentHelp("Clock offset; a negative value such as -30s sets the clock back.", valueName: "time"))
         var by: String?
 
+        @Flag(help: "Wipe all nodes of a kept chain without asking.")
+        var force: Bool = false
+
         @OptionGroup var target: Target
         @ParentCommand var parent: ClusterCommand
 
@@ -91,15 +94,17 @@ extension ClusterCommand {
             }
         }
 
-        /// Warns before the last copy of a kept chain is deleted, and asks if there is a terminal.
+        /// Asks before the last copy of a kept chain is deleted. Without a terminal, that needs `--force`.
         private func confirmWipe() throws {
             let status = try target.ask(ControlRequest(.status), parent)
             guard status.isKept == true, let (wipe, _) = try? FaultOrder(.wipe, nodes: words).resolved(status.names),
                 status.ownNodes.allSatisfy(wipe.hits)
             else { return }
-            try confirm(
-                "this deletes every copy of the chain in \(status.folder)", question: "Wipe all nodes?",
-                otherwise: "cluster: nothing was wiped")
+            let warning: String = "this deletes every copy of the chain in \(status.folder)"
+            guard force || OutputDescriptor.standardError.isScreen else {
+                throw CleanExit.failure("cluster: \(warning); add --force to wipe all nodes")
+            }
+            try confirm(warning, question: force ? nil : "Wipe all nodes?", otherwise: "cluster: nothing was wiped")
         }
 
         private func change() throws -> FaultChange? {

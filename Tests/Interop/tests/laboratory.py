@@ -45,6 +45,8 @@ def faults(network, cluster):
     cluster.soon("lag(1-6) <= 1 && agree")
     wait_for(lambda: guest.height > stuck + 4, "the other client catches up")
     network.ok("all recover")
+    assert "add --force" in cluster.run("disrupt", "wipe", "all", status=1) and "No active faults" in cluster.disrupt("")
+    network.ok("a script can't wipe all nodes of a kept chain unasked")
 
 
 def disruptoor(network, cluster):
