@@ -171,8 +171,8 @@ struct FollowOptions: ParsableArguments {
         "sync", "syncmode", value: "mode",
         help: "Sync mode. full: download and execute every block from genesis. snap: download blocks and "
             + "receipts, and a recent state from peers, which is faster. headers: no bodies and no state. "
-            + "Default: snap with a consensus client, otherwise full. With --checkpoint or --unsafe-follow, full "
-            + "doesn't execute blocks unless --transfers-only is set.",
+            + "Default: snap with a consensus client, otherwise full. With --checkpoint or --unsafe-follow, the "
+            + "default is to download blocks without executing them.",
         completion: .list(SyncMode.allCases.map(\.rawValue)),
         transform: { text in
             guard let mode = SyncMode(rawValue: text) else {
@@ -191,20 +191,14 @@ struct FollowOptions: ParsableArguments {
         help: "Follow the head that most peers report. Unsafe: colluding peers can feed the node a fake chain.")
     var unsafeFollow = false
 
-    @Flag(
-        "transfers-only",
-        help:
-            """
-            With --checkpoint or --unsafe-follow, execute every block from genesis. Despite the name, this includes \
-            contract calls.
-            """)
+    @Flag("transfers-only", help: "An older name of --sync full.")
     var transfersOnly = false
 
     /// Whether the fork choice source is `--checkpoint` or `--unsafe-follow`, and not a consensus client.
     private var isTold: Bool { checkpoint != nil || unsafeFollow }
 
     /// Whether the node executes blocks on a chain whose fork choice comes from outside the node.
-    var executes: Bool { givenSync != .headers && (!isTold || transfersOnly || givenSync == .snap) }
+    var executes: Bool { givenSync != .headers && (!isTold || transfersOnly || givenSync != nil) }
 
     /// - Parameter isFollowing: whether the fork choice comes from outside the node (`ConsensusChoice.isFollowing`).
     func sync(isFollowing: Bool) -> SyncMode { givenSync ?? (isFollowing && !isTold && !transfersOnly ? .snap : .full) }

@@ -94,6 +94,12 @@ struct OperatorOptionsTests {
         }
     }
 
+    @Test(arguments: ["--checkpoint 0x12", "--unsafe-follow"])
+    func aFullSyncExecutesTheBlocks(source: String) throws {
+        let modes: [String] = ["", " --sync headers", " --sync full", " --sync snap"]
+        #expect(try modes.map { try node(source + $0).following.executes } == [false, false, true, true])
+    }
+
     @Test func anArchiveShrinksOnlyOnRequest() throws {
         let chain = ChainStore(MemoryStore())
         func start(_ line: String) throws -> UInt64 { try node(line).history.states.apply(to: chain) }

@@ -54,7 +54,7 @@ class Testnet(NetworkChecks):
             self.unlisted.append(self.network.start_geth("geth", self.path, network_id=chain_id, bootnodes=self.bootnode.enode))
         head = self.build_chain([self.listed, self.bootnode, *self.unlisted])
         # These nodes download blocks without executing them.
-        options = ["--checkpoint", head, "--sync", "full", "--staticnodes", self.listed.enode]
+        options = ["--checkpoint", head, "--staticnodes", self.listed.enode]
         self.stateless = [start("stateless-0", self.path, *options)]
         self.stateless.append(start("stateless-1", self.path, *options, "--bootnodes", self.stateless[0].enode))
         wait_for(lambda: all(node.height == BLOCKS for node in self.stateless), "the nodes without state have the blocks")
