@@ -58,7 +58,7 @@ package struct NodeSetup {
         folder = command.network.folder
         try DataDirectoryCopy.checkComplete(folder)
         do throws(FileError) {
-            try Folder.make(folder)
+            try Folder.makePrivate(folder)
         } catch {
             throw SetupError("\(error); choose another directory with --datadir")
         }

@@ -50,7 +50,7 @@ package struct GenesisCache {
         writer.write(root)
         for allocation in genesis.alloc { writer.list { Self.encode(allocation, to: &$0) } }
         // Without the cache, the next start is only slower.
-        try? Folder.make(directory)
+        try? Folder.makePrivate(directory)
         try? AtomicFile.write(Self.checksum(text, writer.bytes[...]) + writer.bytes, to: path)
         return (genesis, notes)
     }

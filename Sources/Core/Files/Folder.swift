@@ -4,16 +4,28 @@ import StarlingLibC
 package enum Folder {
     /// Creates a directory and any missing parents.
     ///
+    /// - Parameter mode: the permissions of the directory itself, before the process's umask.
     /// - Throws: also `failed` if the path isn't UTF-8, because the directory would get a different name.
-    package static func make(_ path: String) throws(FileError) {
+    package static func make(_ path: String, mode: UInt32 = 0o777) throws(FileError) {
         try FileError.checkName(path)
         guard !isThere(path) else { return }
         var ends = path.indices.dropFirst().filter { path[$0] == "/" }
         ends.append(path.endIndex)
-        for end in ends where mkdir(String(path[..<end]), 0o777) != 0 && errno != EEXIST {
-            throw FileError(errno, path)
+        for end in ends {
+            let permissions = mode_t(end == path.endIndex ? mode : 0o777)
+            guard mkdir(String(path[..<end]), permissions) == 0 || errno == EEXIST else { throw FileError(errno, path) }
         }
         guard isThere(path) else { throw FileError(ENOTDIR, path) }
+    }
+
+    /// Creates a directory with mode 700 for a node's data, and syncs it to disk. An existing one keeps its mode.
+    package static func makePrivate(_ path: String) throws(FileError) {
+        try FileError.checkName(path)
+        guard !isThere(path) else { return }
+        var own: Substring = path[...]
+        while own.count > 1, own.hasSuffix("/") || own.hasSuffix("/.") { own.removeLast() }
+        try make(String(own), mode: 0o700)
+        AtomicFile.syncFolder(AtomicFile.split(String(own)).folder)
     }
 
     private static func isThere(_ path: String) -> Bool {

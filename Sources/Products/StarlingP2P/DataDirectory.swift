@@ -28,7 +28,7 @@ final class DataDirectory: KeyValueStore {
         self.path = path
         let lock: FileLock?
         do throws(FileError) {
-            try Folder.make(path)
+            try Folder.makePrivate(path)
             lock = try FileLock(path + "/LOCK")
         } catch {
             throw .dataDirectory(error.description)

@@ -68,10 +68,26 @@ struct FileHabitTests {
         try chain.put(state.commit(), after: head, parent: genesis.hash, isHead: true, into: &batch)
         try store.write(batch, durable: true)
         store.close()
-        for (options, oldest) in [("", 0), ("--states 1000", 8_959)] {
+        let refused = try shell("\"$0\" db prune --datadir . --states 1000")
+        #expect(refused.status == 1 && refused.output.contains("add --shrink-state-history"), "\(refused)")
+        for (options, oldest) in [("", 0), ("--states 1000 --shrink-state-history", 8_959)] {
             let output = try shell("\"$0\" db prune --datadir . \(options) && \"$0\" db stats --datadir .").output
             #expect(output.contains("with accounts from block \(oldest) on"), "\(output)")
         }
+    }
+
+    @Test func newDataDirectoriesArePrivateAndBackupsHaveTheHistoryKey() throws {
+        let (status, output) = try shell(
+            """
+            set -e; umask 022
+            "$0" node --datadir node --nodiscover --port 0 --no-http --until-stdin-closes < /dev/null
+            mkdir node/history existing; echo secret > node/history/key
+            "$0" db backup --datadir node backup; "$0" db checkpoint --datadir node copy
+            "$0" db restore --datadir restored backup; "$0" db restore --datadir existing backup
+            cmp node/history/key restored/history/key
+            echo $(stat -c %a node backup copy restored restored/history/key existing)
+            """)
+        #expect(status == 0 && output.hasSuffix("700 700 700 700 600 755\n"), "\(output)")
     }
 
     /// A genesis file with an old name is read; a folder with one would be another folder.

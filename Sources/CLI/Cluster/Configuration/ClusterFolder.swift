@@ -16,7 +16,10 @@ final class ClusterFolder {
     private static let prefix = "starling-cluster-"
 
     /// Locks the directory, and creates it if it doesn't exist. If `datadir` is nil, the directory is temporary.
-    init(datadir: String?) throws(ClusterError) {
+    ///
+    /// - Parameter isShared: whether other users may enter a new directory, as a Prometheus service must to read its
+    ///   targets. The nodes' data directories are private in any case.
+    init(datadir: String?, isShared: Bool = false) throws(ClusterError) {
         isTemporary = datadir == nil
         if let datadir {
             path = UserPath(datadir).absolute
@@ -24,10 +27,10 @@ final class ClusterFolder {
             Self.removeOld()
             path = NSTemporaryDirectory().trimmingSuffix("/") + "/" + Self.prefix + UUID().uuidString.prefix(8)
         }
-        do {
-            try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+        do throws(FileError) {
+            if isShared { try Folder.make(path, mode: 0o711) } else { try Folder.makePrivate(path) }
         } catch {
-            throw .folder("\(path) can't be created: \(error.localizedDescription)")
+            throw .folder("\(error)")
         }
         guard let lock = try Self.take(path) else { throw .inUse(folder: path) }
         self.lock = lock
@@ -56,6 +59,11 @@ final class ClusterFolder {
         return files.allSatisfy { $0 == Self.lockName }
     }
 
+    /// Whether a directory belongs to a cluster that isn't kept.
+    static func hasTemporaryMark(_ folder: String) -> Bool {
+        FileManager.default.contents(atPath: folder + "/" + lockName) == Data(temporaryMark.utf8)
+    }
+
     /// Opens and locks the lock file; nil if another process holds the lock.
     private static func take(_ folder: String) throws(ClusterError) -> Int32? {
         let path = folder + "/" + lockName
@@ -82,7 +90,7 @@ final class ClusterFolder {
             .filter { folder in
                 guard let attributes = try? files.attributesOfItem(atPath: folder.path),
                     (attributes[.ownerAccountID] as? NSNumber)?.uint32Value == getuid(),
-                    files.contents(atPath: folder.path + "/" + lockName) == Data(temporaryMark.utf8),
+                    hasTemporaryMark(folder.path),
                     let lock = try? take(folder.path)
                 else { return false }
                 close(lock)

@@ -107,7 +107,7 @@ struct ClusterLayout {
     init(
         _ options: ClusterOptions, probe: (UInt16, IPAddress) -> FreePorts.Refusal? = FreePorts.probe
     ) throws(ClusterError) {
-        folder = try ClusterFolder(datadir: options.datadir)
+        folder = try ClusterFolder(datadir: options.datadir, isShared: options.metrics)
         do throws(ClusterError) {
             let kept = try Self.kept(options, folder)
             isResumed = kept != nil
@@ -307,9 +307,8 @@ struct ClusterLayout {
     }
 
     private func makeFiles(of nodes: [Node]) throws {
-        let files = FileManager.default
         for node in nodes {
-            try files.createDirectory(atPath: node.datadir, withIntermediateDirectories: true)
+            try Folder.make(node.datadir, mode: 0o700)
             let keys = [(node.keyPath, node.key)] + (node.signerKey.map { [(node.signerKeyPath, $0)] } ?? [])
             for (path, key) in keys {
                 let text = Hex.encode(key.bytes).utf8

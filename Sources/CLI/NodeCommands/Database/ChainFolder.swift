@@ -46,7 +46,9 @@ package struct ChainFolder {
         isStopped: () -> Bool, onChange: @escaping @Sendable (StorageError?) -> Void = { _ in }
     ) throws -> RocksStore? {
         try RocksStore.finishReplacing(path: path)
-        try DataDirectoryCopy.checkComplete(URL(fileURLWithPath: path).deletingLastPathComponent().path)
+        let dataDirectory: String = NSString(string: path).deletingLastPathComponent
+        try DataDirectoryCopy.checkComplete(dataDirectory)
+        try Folder.makePrivate(dataDirectory)
         try DatabaseRepair(path: path).checkFinished()
         let checksums = BackupChecksums(directory: path)
         if checksums.exists { say("verifying the backup in \(path)") }

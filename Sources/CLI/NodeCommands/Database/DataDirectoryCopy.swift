@@ -11,7 +11,7 @@ import Storage
 /// Copies a data directory, whose node may be running, for a backup or a restore.
 struct DataDirectoryCopy {
     /// The files beside the database that a node can't get from its peers.
-    private static let ownFiles: [String] = ["nodekey", "nodekey.id", "transactions", "dev.json"]
+    private static let ownFiles: [String] = ["nodekey", "nodekey.id", "transactions", "dev.json", "history/key"]
 
     let source: String
     let target: String
@@ -55,6 +55,7 @@ struct DataDirectoryCopy {
         try DatabaseRepair(path: source + "/chain").checkFinished()
         let stale = Self.partialCopies(in: target)
         let partial = "\(target)/chain.\(UInt32.random(in: 0 ... .max)).part"
+        try Folder.makePrivate(target)
         try Folder.make(partial)
         defer {
             // After a failed restore, the empty directory keeps a node from starting at block 0.
@@ -78,6 +79,7 @@ struct DataDirectoryCopy {
             throw SetupError("\(error.withRepairHint)".replacing(partial, with: source + "/chain"))
         }
         for part in own where !files.fileExists(atPath: "\(target)/\(part.name)") {
+            try Folder.makePrivate(NSString(string: "\(target)/\(part.name)").deletingLastPathComponent)
             hashes["../" + part.name] = try part.copy(to: target)
         }
         if isBackup { try BackupChecksums(directory: partial).write(hashes) }

@@ -10,8 +10,8 @@ extension DatabaseCommand {
             commandName: "backup", abstract: "Back up the data directory of a running or stopped node.",
             usage: "\(Program.name) db backup [<options>] <directory>",
             discussion: """
-                The backup has the database, the pending local transactions and the file nodekey, so keep it secret. \
-                Back up the genesis file and other key files separately.
+                The backup has the database, the pending local transactions and the files nodekey and \
+                history/key, so keep it secret. Back up the genesis file and other key files separately.
                 """)
 
         @Argument(

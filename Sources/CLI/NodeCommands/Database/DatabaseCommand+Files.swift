@@ -80,7 +80,7 @@ extension DatabaseCommand {
                 throw CleanExit.failure("db: \(path) already contains a chain: choose a new directory")
             }
             try target.withStore(.changing) { store, _ in
-                try Folder.make(folder)
+                try Folder.makePrivate(folder)
                 if target.isDevelopment {
                     let settings = try InputFile.textBytes(target.network.folder + "/dev.json", .settings)
                     try AtomicFile.write(settings, to: folder + "/dev.json")
@@ -107,13 +107,16 @@ extension DatabaseCommand {
                     + "or \(StateHead.rowsKept).", valueName: "count"))
         var states: UInt64?
 
+        @Flag(help: "Allow --states below the node's saved --state-history, which is lowered too.")
+        var shrinkStateHistory: Bool = false
+
         @OptionGroup var target: Target
 
         func run() throws {
             try target.withStore(.changing) { store, _ in
                 let before = DiskUsage(folder: target.folder)?.bytes ?? 0
                 let chain = ChainStore(store)
-                try chain.pruneStates(keeping: states ?? StateRetention(chain).required(requested: StateHead.rowsKept))
+                try chain.pruneStates(keeping: statesToKeep(in: chain))
                 let signals = SignalTrap()
                 let bar = ProgressLine()
                 defer { bar.end() }
@@ -127,6 +130,15 @@ extension DatabaseCommand {
                 print("database size: \(megabytes(before)) MB before, \(megabytes(after)) MB after")
                 if let state = try chain.stateHead() { print("states are kept from block \(state.rowsFrom) on") }
             }
+        }
+
+        /// States beyond the default window were kept on purpose, so deleting them needs the same flag as at a start.
+        private func statesToKeep(in chain: ChainStore) throws -> UInt64 {
+            let required: UInt64 = try StateRetention(chain).required(requested: StateHead.rowsKept)
+            guard let states, states < required, required > StateHead.rowsKept else { return states ?? required }
+            guard shrinkStateHistory else { throw StateHistoryOptions.refusal("--states \(states)", keeping: required) }
+            try StateRetention(chain).set(max(states, StateHead.rowsKept))
+            return states
         }
     }
 }

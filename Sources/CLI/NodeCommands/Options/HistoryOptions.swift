@@ -65,12 +65,17 @@ struct StateHistoryOptions: ParsableArguments {
         let required: UInt64 = try StateRetention(chain).required(requested: length ?? StateHead.rowsKept)
         guard let length, length != required else { return required }
         guard length > required || shrinkStateHistory else {
-            throw SetupError(
-                "--state-history \(length) would delete old states: this data directory keeps "
-                    + "\(required == .max ? "all" : "those of \(required) blocks"). Remove the option to keep them, or add "
-                    + "--shrink-state-history")
+            throw Self.refusal("--state-history \(length)", keeping: required)
         }
         try StateRetention(chain).set(length)
         return length
+    }
+
+    /// The error for an option that would shrink the saved state history.
+    static func refusal(_ option: String, keeping required: UInt64) -> SetupError {
+        SetupError(
+            "\(option) would delete old states: this data directory keeps "
+                + "\(required == .max ? "all" : "those of \(required) blocks"). Remove the option to keep them, or add "
+                + "--shrink-state-history")
     }
 }
