@@ -261,9 +261,11 @@ struct NodeRun {
     }
 
     private func runningNode(_ service: NodeService) async throws -> RunningNode {
-        var node: RunningNode = try await RunningNode(
-            service, databaseFolder: setup.chainFolder,
-            journal: TransactionJournal(path: setup.transactionFile, logger: log.logger))
+        let journal: TransactionJournal =
+            faults?.isTemporary == true
+            ? TransactionJournal(temporary: setup.transactionFile, logger: log.logger)
+            : TransactionJournal(path: setup.transactionFile, logger: log.logger)
+        var node: RunningNode = try await RunningNode(service, databaseFolder: setup.chainFolder, journal: journal)
         node.profile.isAlone = faults?.isAlone ?? false
         if let faults {
             node.profile.slotSeconds = faults.board.slotSeconds

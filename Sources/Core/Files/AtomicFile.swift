@@ -38,13 +38,15 @@ package enum AtomicFile {
     }
 
     /// Syncs a file's content and directory entry to disk, so that they survive a power failure.
-    package static func sync(_ path: String) throws(FileError) {
+    ///
+    /// - Parameter includingEntry: false saves a second wait for the disk, if the entry was synced before.
+    package static func sync(_ path: String, includingEntry: Bool = true) throws(FileError) {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw FileError(errno, path) }
         let failure = fsync(descriptor) == 0 ? 0 : errno
         close(descriptor)
         guard failure == 0 else { throw FileError(failure, path) }
-        syncFolder(split(resolved(path)).folder)
+        if includingEntry { syncFolder(split(resolved(path)).folder) }
     }
 
     /// Syncs a directory, to make its entries durable. Errors are ignored, because not every file system supports it.

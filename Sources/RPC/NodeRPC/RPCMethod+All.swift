@@ -135,7 +135,7 @@ private let referenceHead: String = """
 
     ### Additions
 
-    - Transactions submitted with `eth_sendRawTransaction` survive a restart. They are journaled in `DATADIR/transactions` until mined.
+    - Transactions submitted with `eth_sendRawTransaction` survive a power cut. They are journaled in `DATADIR/transactions` until mined.
     - `debug_verbosity` and `debug_vmodule` change [log levels](../guides/monitoring.md) at runtime.
     - `eth_syncing` adds the following fields when they apply.
 

@@ -32,7 +32,7 @@ struct TransactionJournalTests {
     func damage() async throws {
         let journal = Self.journal(path)
         #expect(await journal.transactions().isEmpty)
-        await journal.append(Array(all[..<3]), pooled: none)
+        try await journal.append(Array(all[..<3]), pooled: none)
         #expect(await Self.journal(path).transactions() == Array(all[..<3]))
 
         // Killed in the middle of a line; and a line of something else.
@@ -40,16 +40,15 @@ struct TransactionJournalTests {
         try ("no hexadecimal\n" + text.dropLast(20)).write(toFile: path, atomically: true, encoding: .utf8)
         let next = Self.journal(path)
         #expect(await next.transactions() == Array(all[..<2]))
-        // As at the start: then no new line is written behind half of one.
-        await next.rotate { Set($0) }
-        await next.append([all[3]], pooled: none)
+        // The new line doesn't continue the torn one, even if the rewrite at the start has failed.
+        try await next.append([all[3]], pooled: none)
         #expect(await Self.journal(path).transactions() == [all[0], all[1], all[3]])
     }
 
     @Test("when the file is written anew, what the pool doesn't have is left out")
     func rotation() async throws {
         let journal = Self.journal(path)
-        for transaction in all { await journal.append([transaction], pooled: none) }
+        for transaction in all { try await journal.append([transaction], pooled: none) }
         let kept = Set([all[1].hash, all[4].hash])
         await journal.rotate { _ in kept }
         #expect(await journal.transactions() == [all[1], all[4]])
@@ -78,11 +77,11 @@ struct TransactionJournalTests {
                     data: [UInt8](repeating: 1, count: 100_000)
                 ).signed(by: DevAccounts.key(0), chainID: 1))
         }
-        for transaction in large { await journal.append([transaction]) { Set($0) } }
+        for transaction in large { try? await journal.append([transaction]) { Set($0) } }
         // 8 MiB in hexadecimal.
         #expect(await journal.transactions() == Array(large[..<42]))
         // Once they are mined, a rewrite frees the space.
-        await journal.append([large[59]], pooled: none)
+        try await journal.append([large[59]], pooled: none)
         #expect(await journal.transactions() == [large[59]])
     }
 
@@ -91,12 +90,12 @@ struct TransactionJournalTests {
         let many = (0..<3_000 as Range<UInt64>).map { PooledTransaction(EthMethodTests.transfer(nonce: $0)) }
         let line = 2 * many[0].size + 1
         let first = 600_000 / line - 100
-        await journal.append(Array(many[..<first]), pooled: none)
+        try await journal.append(Array(many[..<first]), pooled: none)
 
         // The second append arrives while the first one's rewrite waits for the pool.
         let (mined, late) = (Set(many[..<100].map(\.hash)), Array(many[(first + 200)...]))
-        await journal.append(Array(many[first..<first + 200])) { hashes in
-            await journal.append(late) { _ in
+        try await journal.append(Array(many[first..<first + 200])) { hashes in
+            try? await journal.append(late) { _ in
                 Issue.record("a second rewrite")
                 return []
             }
@@ -114,22 +113,22 @@ struct TransactionJournalTests {
         let line = 2 * all[0].encoded.count + 1
         let journal = Self.journal(path, maxBytes: 3 * line + 20)
         // All are in the pool: the first ones stay.
-        for transaction in all { await journal.append([transaction]) { Set($0) } }
+        for transaction in all { try? await journal.append([transaction]) { Set($0) } }
         #expect(await journal.transactions() == Array(all[..<3]))
         // They are mined.
-        await journal.append([all[4]], pooled: none)
+        try await journal.append([all[4]], pooled: none)
         #expect(await journal.transactions() == [all[4]])
     }
 
-    @Test("of a batch it keeps what fits, and while the pool has all of a full file, it isn't written anew")
+    @Test("while the pool has all of a full file, it isn't written anew")
     func full() async throws {
         func identity() throws -> UInt64? {
             try FileManager.default.attributesOfItem(atPath: path)[.systemFileNumber] as? UInt64
         }
         let journal = Self.journal(path, maxBytes: 3 * (2 * all[0].encoded.count + 1) + 20)
-        await journal.append(Array(all[..<4])) { Set($0) }
+        try await journal.append(Array(all[..<3])) { Set($0) }
         let before = try #require(try identity())
-        await journal.append([all[4]]) { Set($0) }
+        await #expect(throws: JournalError.self) { try await journal.append([all[4]]) { Set($0) } }
         #expect(try identity() == before)
         #expect(await journal.transactions() == Array(all[..<3]))
     }
@@ -144,9 +143,9 @@ struct TransactionJournalTests {
             local.finish(pooled.transaction, sender: nil, as: status)
         }
         let first = Self.journal(path)
-        await first.append(all, pooled: none)
+        try await first.append(all, pooled: none)
         await first.append(try #require(local.takeReport()), pooled: none)
-        await first.append([all[3]], pooled: none)
+        try await first.append([all[3]], pooled: none)
         for _ in 0..<2 {
             let journal = Self.journal(path)
             #expect(await journal.transactions() == [all[4], all[3]])
@@ -157,35 +156,12 @@ struct TransactionJournalTests {
         }
     }
 
-    @Test("a disk that refuses costs no transaction")
+    @Test("a disk that refuses fails the append")
     func unwritable() async throws {
         let journal = Self.journal("/nowhere/transactions")
-        await journal.append([all[0]], pooled: none)
+        await #expect(throws: JournalError.self) { try await journal.append([all[0]], pooled: none) }
         await journal.rotate(none)
         #expect(await journal.transactions().isEmpty)
-    }
-
-    @Test(
-        "the disk is waited for at once, and then once a pause, for all that came in the meantime",
-        .timeLimit(.minutes(1)))
-    func sync() async throws {
-        let (syncs, onSync) = AsyncStream.makeStream(of: Int.self)
-        let (pauses, endPause) = AsyncStream.makeStream(of: Void.self)
-        let journal = TransactionJournal(
-            path: path, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() },
-            sync: { onSync.yield(try String(contentsOfFile: $0, encoding: .utf8).count { $0 == "\n" }) },
-            pause: { for await _ in pauses { return } })
-        var lines = syncs.makeAsyncIterator()
-        await journal.append([all[0]], pooled: none)
-        #expect(await lines.next() == 1)
-        for transaction in all[1..<4] { await journal.append([transaction], pooled: none) }
-        endPause.yield()
-        // One round for three.
-        #expect(await lines.next() == 4)
-        endPause.yield()
-        await journal.append([all[4]], pooled: none)
-        #expect(await lines.next() == 5)
-        endPause.finish()
     }
 
     @Test(

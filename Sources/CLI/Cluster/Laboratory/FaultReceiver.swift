@@ -27,6 +27,8 @@ package final class FaultReceiver: @unchecked Sendable {
     package let board: FaultBoard
     /// Whether the cluster had no other node when this one started.
     package var isAlone: Bool { indices.count == 1 }
+    /// Whether the cluster deletes the node's data when it ends.
+    package var isTemporary: Bool { ClusterFolder.hasTemporaryMark(datadir + "/..") }
     private let datadir: String
     private let index: Int
     private let indices: [NodeID: Int]

@@ -23,6 +23,12 @@ struct DevRun {
 
     private var directory: String? { command.datadir.map { UserPath.expandingTilde($0) } }
 
+    private var journal: TransactionJournal? {
+        directory.map {
+            TransactionJournal(path: $0 + "/transactions", logger: NodeLog(verbosity: 2, format: .text).logger)
+        }
+    }
+
     func run(until signals: SignalTrap) async throws {
         var recipe = try command.chain.recipe()
         guard let store = try openStore(until: signals) else { return }
@@ -50,7 +56,7 @@ struct DevRun {
         do {
             try await service.register(configuration)
             try await service.start()
-            let chain = try await DevelopmentChain(service, startsAtHead: command.timestamp != nil) {
+            let chain = try await DevelopmentChain(service, startsAtHead: command.timestamp != nil, journal: journal) {
                 OutputDescriptor.standardOutput.writeLine($0)
             }
             if let price = command.anvil.gasPrice { await chain.setDefaultMinGasPrice(UInt256(price)) }
@@ -91,7 +97,7 @@ struct DevRun {
     /// - Returns: nil if a signal interrupted the migration of an earlier release's database.
     private func openStore(until signals: SignalTrap) throws -> (any KeyValueStore)? {
         guard let path = directory else { return MemoryStore() }
-        try Folder.make(path)
+        try Folder.makePrivate(path)
         let folder = ChainFolder(path: path + "/chain", columns: NodeCore.columns + EthConfiguration.columns) {
             warn($0)
         }

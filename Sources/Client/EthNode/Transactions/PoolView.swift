@@ -29,6 +29,9 @@ package struct PoolView: Sendable {
     /// Returns a pooled or parked transaction.
     package func transaction(_ hash: Hash32) -> Transaction? { pool[hash]?.transaction ?? parked[hash]?.transaction }
 
+    /// Returns a pooled or parked transaction with its blobs.
+    package func pooled(_ hash: Hash32) -> PooledTransaction? { pool[hash]?.pooled ?? parked.pooled(hash) }
+
     /// The nonce after a sender's transactions that will be mined without further action; nil if there are none.
     package func nextNonce(of sender: Address) -> UInt64? { transactions.local.nextNonce(of: sender, in: pool) }
 

@@ -56,6 +56,11 @@ package struct ParkedTransactions: Sendable {
         return (entry.transaction.transaction, address)
     }
 
+    /// Returns a transaction with its blobs.
+    package func pooled(_ hash: Hash32) -> PooledTransaction? {
+        locations[hash].flatMap { entry(of: $0, nonce: $1)?.transaction }
+    }
+
     /// A sender's transactions, ascending by nonce.
     package func transactions(of address: Address) -> [Transaction] {
         senders[address]?.entries.map(\.transaction.transaction) ?? []

@@ -81,9 +81,7 @@ extension DevelopmentChain {
         var clock: DevelopmentClock = settings.clock
         if let timestamp { try clock.choose(timestamp, after: head.timestamp) }
         if delaysFirst, let chosen { try clock.advance(by: chosen, after: head.timestamp, now: Self.now) }
-        // Capping `step` prevents an overflow. The cap is high enough for an excessive span to fail the check below.
-        let span: UInt64 = min(step, 2 * DevelopmentClock.latest / max(1, count - 1)) * (count - 1)
-        try DevelopmentClock.check(clock.timestamp(after: head.timestamp, now: Self.now) + span)
+        try clock.checkRun(of: count, step: step, after: head.timestamp, now: Self.now)
         settings.clock = clock
         let (first, last): (UInt64, UInt64) = (head.number + 1, head.number + count)
         while head.number < last {
@@ -91,7 +89,7 @@ extension DevelopmentChain {
             let length: UInt64 = min(last - head.number, MiningLimits.runLengths.upperBound)
             if head.number >= first, MiningLimits.runLengths.contains(length),
                 config.keepsFork(after: head, for: length, interval: step),
-                try await staysEmpty()
+                try await node.staysEmpty(after: head.header, nextBaseFee: nextBlock.baseFee)
             {
                 try await apply(.mineEmpty(count: length, interval: step))
                 settings.clock.passed(head.timestamp, isChosen: chosen != nil, now: Self.now)
@@ -105,13 +103,6 @@ extension DevelopmentChain {
         try await automine()
     }
 
-    /// Whether the blocks after the head will be empty. Falling fees may make underpriced transactions executable.
-    private func staysEmpty() async throws(RPCError) -> Bool {
-        guard head.header.transactionsRoot == .emptyTrieRoot else { return false }
-        if nextBlock.baseFee == head.header.baseFeePerGas, head.header.excessBlobGas ?? 0 == 0 { return true }
-        return try await !node.hasReadyTransactions()
-    }
-
     @discardableResult
     private func mineBlock(
         _ candidates: [RecoveredTransaction], allowsEmpty: Bool
@@ -122,13 +113,28 @@ extension DevelopmentChain {
         (plan.transactions, plan.allowsEmptyBlock, plan.isLogged) = (candidates, allowsEmpty, log != nil)
         let result: DevelopmentResult = try await apply(.mine(plan))
         guard allowsEmpty || !result.mined.isEmpty else { return result }
-        for mined in result.mined {
-            log?.write(TransactionLog.line(for: mined, inBlock: head.number))
-            log?.write(mined.console)
-        }
+        log?.write(result.mined, inBlock: head.number)
         settings.mined(head, now: Self.now)
         try await updatePool()
         return result
+    }
+}
+
+extension DevelopmentClock {
+    /// Throws if the last of `count` blocks, `step` seconds apart, would be later than `latest`.
+    fileprivate func checkRun(of count: UInt64, step: UInt64, after parent: UInt64, now: Int64) throws(RPCError) {
+        // Capping `step` prevents an overflow. The cap is high enough for an excessive span to fail the check below.
+        let span: UInt64 = min(step, 2 * Self.latest / max(1, count - 1)) * (count - 1)
+        try Self.check(timestamp(after: parent, now: now) + span)
+    }
+}
+
+extension TransactionLog {
+    fileprivate func write(_ transactions: [IncludedTransaction], inBlock number: UInt64) {
+        for mined in transactions {
+            write(Self.line(for: mined, inBlock: number))
+            write(mined.console)
+        }
     }
 }
 

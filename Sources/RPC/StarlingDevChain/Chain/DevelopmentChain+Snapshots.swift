@@ -51,7 +51,7 @@ extension DevelopmentChain {
         settings = snapshot.settings
         settings.clock.discount(Self.now - snapshot.time)
         try await updatePool()
-        await node.resubmit(snapshot.pool)
+        try await node.refillPool(with: snapshot.pool)
         return true
     }
 
@@ -59,11 +59,8 @@ extension DevelopmentChain {
     package func rewind(to hash: Hash32) async throws(RPCError) {
         await lock()
         defer { unlock() }
-        let number: UInt64? = try node.read { (chain) throws(StorageError) in
-            try chain.isCanonical(hash) ? try chain.number(of: hash) : nil
-        }
-        guard let number else { throw .failed("block \(hash) isn't in the chain") }
-        try await rewind(to: BlockID(number: number, hash: hash), by: .rewind(hash))
+        try await rewind(to: try node.canonicalBlock(hash), by: .rewind(hash))
+        await node.pruneJournal()
         try await automine()
     }
 
@@ -76,6 +73,7 @@ extension DevelopmentChain {
         guard depth > 0 else { return }
         let ancestor: BlockID = try node.block(old.number - depth)
         try await rewind(to: ancestor, by: .rewind(ancestor.hash))
+        await node.pruneJournal()
         settings.randomness = settings.randomness ?? old.hash
     }
 
@@ -86,6 +84,7 @@ extension DevelopmentChain {
         (snapshots, impersonation) = ([], Impersonation())
         try await node.clearPool()
         try await rewind(to: try node.block(0), by: .restart)
+        await node.pruneJournal()
         settings = BlockSettings(after: head, coinbase: defaultCoinbase, startsAtHead: startsAtHead, now: Self.now)
         settings.minGasPrice = defaultMinGasPrice
         instanceID = .newInstanceID()

@@ -8,6 +8,7 @@ import Gossip
 import KeyValue
 package import NodeNIO
 package import Primitives
+package import StarlingEthRPC
 package import StarlingJSONRPC
 package import Storage
 
@@ -54,13 +55,15 @@ package actor DevelopmentChain: DevelopmentControl {
     /// - Parameters:
     ///   - service: runs a node with the `Development` consensus.
     ///   - startsAtHead: whether the clock starts at the head's timestamp instead of the system time.
+    ///   - journal: keeps the pending transactions across restarts. Its transactions are resubmitted now.
     ///   - log: writes a line of output for each mined transaction. It may block.
     /// - Throws: `NodeServiceError.notRunning`; a `StorageError` if the chain can't be read.
-    package init(_ service: NodeService, startsAtHead: Bool = false, log: (@Sendable (String) -> Void)? = nil)
-        async throws
-    {
+    package init(
+        _ service: NodeService, startsAtHead: Bool = false, journal: TransactionJournal? = nil,
+        log: (@Sendable (String) -> Void)? = nil
+    ) async throws {
         let (store, configuration, head) = try await service.chain { ($0.chainStore, $0.configuration, $0.status.head) }
-        node = DevelopmentNode(service: service, store: store)
+        node = DevelopmentNode(service: service, store: store, journal: journal)
         (self.head, config, self.log) = (head, configuration.genesis.config, log.map(TransactionLog.init))
         defaultCoinbase = configuration.producer ?? .zero
         self.startsAtHead = startsAtHead
@@ -68,6 +71,7 @@ package actor DevelopmentChain: DevelopmentControl {
         // An empty change applies this run's finality lag. It also awaits the node's first job, which repairs the state
         // after a deep rewind by an earlier release.
         _ = try await node.change(.amend([]))
+        try await node.restorePool()
     }
 
     /// The system time in seconds since the Unix epoch.
@@ -151,15 +155,26 @@ package actor DevelopmentChain: DevelopmentControl {
     /// Adds a transaction to the pool. With automine it is mined before this returns, unless it has a nonce gap.
     ///
     /// - Parameter sender: the impersonated sender; nil to recover the sender from the signature.
-    /// - Throws: the JSON-RPC error for a transaction that is underpriced, refused by the pool, or can't be executed.
+    /// - Throws: the JSON-RPC error for a transaction that is underpriced, refused by the pool, or can't be executed
+    ///   or stored.
     package func submit(_ transaction: PooledTransaction, from sender: Address? = nil) async throws(RPCError) -> Hash32
     {
+        try await accept(transaction, from: sender).stored()
+    }
+
+    package func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, RPCError>] {
+        await AcceptedTransaction.submit(transactions, to: self)
+    }
+
+    func accept(_ transaction: PooledTransaction, from sender: Address?) async throws(RPCError) -> AcceptedTransaction {
         await lock()
         defer { unlock() }
         try settings.checkFees(of: transaction.transaction, in: mining.isInstant ? nextBlock : nil, config: config)
         let hash: Hash32 = try await node.submit(transaction, from: sender)
         reorganizing?.append((transaction, sender))
-        guard let skipped = try await automine().first(where: { $0.transaction.hash == hash }) else { return hash }
+        guard let skipped = try await automine().first(where: { $0.transaction.hash == hash }) else {
+            return try await node.record(transaction)
+        }
         try await node.remove { $0.hash == hash }
         throw .failed("\(skipped.error)")
     }

@@ -6,6 +6,7 @@ import Gossip
 import KeyValue
 import NodeNIO
 import Primitives
+import StarlingEthRPC
 import StarlingJSONRPC
 import Storage
 
@@ -13,6 +14,8 @@ import Storage
 struct DevelopmentNode: Sendable {
     let service: NodeService
     let store: ChainStore
+    /// Nil for a chain in memory.
+    let journal: TransactionJournal?
 
     // MARK: Pool
 
@@ -46,8 +49,12 @@ struct DevelopmentNode: Sendable {
         }
     }
 
-    /// Whether the pool has a transaction without a nonce gap, even if it is currently underpriced.
-    func hasReadyTransactions() async throws(RPCError) -> Bool { try await readPool { $0.readyCount > 0 } }
+    /// Whether the blocks after `head` will be empty. Falling fees may make underpriced transactions executable.
+    func staysEmpty(after head: Header, nextBaseFee: UInt256?) async throws(RPCError) -> Bool {
+        guard head.transactionsRoot == .emptyTrieRoot else { return false }
+        if nextBaseFee == head.baseFeePerGas, head.excessBlobGas ?? 0 == 0 { return true }
+        return try await readPool { $0.readyCount == 0 }
+    }
 
     /// Removes transactions from the pool, and returns whether there were any.
     @discardableResult
@@ -57,6 +64,7 @@ struct DevelopmentNode: Sendable {
         guard kept.count < entries.count else { return false }
         try await clearPool()
         await resubmit(kept)
+        await pruneJournal()
         return true
     }
 
@@ -65,7 +73,7 @@ struct DevelopmentNode: Sendable {
     }
 
     /// Adds transactions that were in the pool before. Those that have become invalid are left out.
-    func resubmit(_ entries: [PoolEntry]) async {
+    private func resubmit(_ entries: [PoolEntry]) async {
         // Each sender's transactions are resubmitted in nonce order, because the pool has less capacity for queued
         // ones.
         var bySender: [Address: [PoolEntry]] = Dictionary(grouping: entries, by: \.sender).mapValues { own in
@@ -85,6 +93,61 @@ struct DevelopmentNode: Sendable {
         _ body: @Sendable (TransactionPool) -> Value
     ) async throws(RPCError) -> Value {
         try await asking { () async throws(NodeServiceError) in try await service.chain { body($0.transactionPool) } }
+    }
+
+    // MARK: Journal
+
+    /// Resubmits the transactions that were pending when the node stopped, in the order of their arrival.
+    func restorePool() async throws(NodeServiceError) {
+        var signed: [PooledTransaction] = []
+        for transaction in await journal?.transactions() ?? [] {
+            guard let sender = transaction.transaction.unsignedSender else {
+                signed.append(transaction)
+                continue
+            }
+            try await service.restore(exchange(&signed, with: []))
+            // It fails if the transaction was mined.
+            _ = try? await service.submit(transaction, from: sender)
+        }
+        try await service.restore(signed)
+        await pruneJournal()
+    }
+
+    /// Journals a new transaction. If that fails, it is withdrawn, which is safe because the chain has no peers.
+    func record(_ transaction: PooledTransaction) async throws(RPCError) -> AcceptedTransaction {
+        let hash: Hash32 = transaction.hash
+        do throws(JournalError) { return AcceptedTransaction(hash: hash, sync: try await write([transaction])) } catch {
+            try await remove { $0.hash == hash }
+            throw error.refusal
+        }
+    }
+
+    /// Fills the empty pool with a snapshot's transactions, which replace those in the journal.
+    func refillPool(with entries: [PoolEntry]) async throws(RPCError) {
+        await resubmit(entries)
+        do throws(JournalError) { try await write(entries.map(\.pooled))?.wait() } catch {
+            throw .failed("the snapshot is restored, but its pending transactions can't be stored: \(error)")
+        }
+        await pruneJournal()
+    }
+
+    /// Writes those of the transactions that are pending to the journal. A mined one is stored with its block.
+    private func write(_ transactions: [PooledTransaction]) async throws(JournalError) -> SyncRound? {
+        guard let journal else { return nil }
+        let kept: Set<Hash32> = await pending(transactions.map(\.hash))
+        return try await journal.write(transactions.filter { kept.contains($0.hash) }, pooled: pending)
+    }
+
+    /// Removes all but the pending transactions from the journal, so that a restart doesn't revive those that were
+    /// dropped, or discarded with their blocks.
+    func pruneJournal() async { await journal?.rotate(pending) }
+
+    @Sendable private func pending(_ hashes: [Hash32]) async -> Set<Hash32> {
+        let kept: [Hash32]? = try? await service.chain { chain in
+            let view = PoolView(of: chain)
+            return hashes.filter { view.transaction($0) != nil }
+        }
+        return Set(kept ?? hashes)
     }
 
     // MARK: Chain
@@ -107,6 +170,14 @@ struct DevelopmentNode: Sendable {
     func block(_ number: UInt64) throws(RPCError) -> BlockID {
         try read { (store) throws(StorageError) in BlockID(number: number, hash: try store.canonicalHeader(number).hash)
         }
+    }
+
+    func canonicalBlock(_ hash: Hash32) throws(RPCError) -> BlockID {
+        let number: UInt64? = try read { (store) throws(StorageError) in
+            try store.isCanonical(hash) ? try store.number(of: hash) : nil
+        }
+        guard let number else { throw .failed("block \(hash) isn't in the chain") }
+        return BlockID(number: number, hash: hash)
     }
 
     /// The canonical blocks after `ancestor` that have logs, by ascending number.

@@ -11,10 +11,10 @@ struct AppendOnlyFile: ~Copyable {
     deinit { if let descriptor { Foundation.close(descriptor) } }
 
     /// Appends all of `bytes`, or nothing, and returns the file's new size.
-    mutating func append(_ bytes: [UInt8]) throws(POSIXError) -> Int {
+    mutating func append(_ bytes: [UInt8]) throws(FileError) -> Int {
         let (descriptor, size): (Int32, off_t) = try opened()
         guard DescriptorIO.writeFully(descriptor, bytes[...]) else {
-            let error = Self.lastError
+            let error = FileError(errno, path)
             _ = ftruncate(descriptor, size)
             throw error
         }
@@ -27,15 +27,13 @@ struct AppendOnlyFile: ~Copyable {
         descriptor = nil
     }
 
-    private mutating func opened() throws(POSIXError) -> (descriptor: Int32, size: off_t) {
+    private mutating func opened() throws(FileError) -> (descriptor: Int32, size: off_t) {
         var status: stat = stat()
         if let descriptor, fstat(descriptor, &status) == 0, status.st_nlink > 0 { return (descriptor, status.st_size) }
         close()
         let new: Int32 = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
-        guard new >= 0 else { throw Self.lastError }
+        guard new >= 0 else { throw FileError(errno, path) }
         descriptor = new
         return (new, lseek(new, 0, SEEK_END))
     }
-
-    private static var lastError: POSIXError { POSIXError(POSIXErrorCode(rawValue: errno) ?? .EIO) }
 }

@@ -88,35 +88,41 @@ extension RunningNode: NodeAccess {
     }
 
     package func submit(_ transaction: PooledTransaction) async throws(RPCError) -> Hash32 {
-        if let development { return try await development.submit(transaction, from: nil) }
-        return try await submit(all: [transaction], budget: nil)[0].get()
+        try await submit(all: [transaction], budget: nil)[0].get()
     }
 
     package func submit(
         all transactions: [PooledTransaction], budget: InlineBudget?
     ) async -> [Result<Hash32, RPCError>] {
-        // A development chain may seal a block for each.
-        guard development == nil else { return await submit(each: transactions) }
+        if let development { return await development.submit(all: transactions) }
+        do throws(JournalError) { try await journal?.checkSpace(for: transactions, pooled: pooled) } catch {
+            return transactions.map { _ in .failure(error.refusal) }
+        }
         let results: [Result<Hash32, SubmissionError>] = await addToPool(transactions, budget: budget)
-        var (accepted, known): ([PooledTransaction], [Hash32]) = ([], [])
-        for (transaction, result) in zip(transactions, results) {
+        // The pool's error messages are go-ethereum's.
+        var responses: [Result<Hash32, RPCError>] = results.map { $0.mapError(Self.error) }
+        guard let journal else { return responses }
+        var accepted: [Int] = []
+        var known: [Int] = []
+        for (index, result) in results.enumerated() {
             switch result {
-            case .success: accepted.append(transaction)
-            case .failure(.rejected(.alreadyKnown)): known.append(transaction.hash)
+            case .success: accepted.append(index)
+            case .failure(.rejected(.alreadyKnown)): known.append(index)
             case .failure: break
             }
         }
-        // Journal known transactions too, which may have come from peers. Use the pool's copy, whose blobs are
-        // verified.
+        // Clients take "already known" for a success, and the transaction may have come from a peer, or from a call that
+        // couldn't store it. Use the node's copy, whose blobs are verified.
+        var stored: [PooledTransaction] = accepted.map { transactions[$0] }
         if !known.isEmpty {
-            accepted +=
-                (try? await service.chain { [known] chain in known.compactMap { chain.transactionPool[$0]?.pooled } })
-                ?? []
+            let hashes: [Hash32] = known.map { transactions[$0].hash }
+            stored += (try? await service.chain { hashes.compactMap(PoolView(of: $0).pooled) }) ?? []
         }
-        // Write the journal before responding: once the client has a hash, it relies on the transaction being kept.
-        await journal?.append(accepted, pooled: pooled)
-        // The pool's error messages are go-ethereum's.
-        return results.map { $0.mapError(Self.error) }
+        // The pool is relaying them already. Only the response waits for the disk.
+        do throws(JournalError) { try await journal.append(stored, pooled: pooled) } catch {
+            for index in accepted + known { responses[index] = .failure(error.response(for: transactions[index].hash)) }
+        }
+        return responses
     }
 
     private static func error(_ error: SubmissionError) -> RPCError {

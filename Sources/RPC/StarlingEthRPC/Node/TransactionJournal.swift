@@ -3,7 +3,6 @@ import Files
 import Foundation
 package import Gossip
 public import Logging
-import NIOPosix
 package import Primitives
 import Synchronization
 
@@ -15,8 +14,8 @@ import Synchronization
 /// lines; an incomplete one is ignored. The file is rotated, that is, rewritten without the transactions that the node
 /// no longer keeps: at startup, whenever it has both doubled and grown by 8 MiB, and when it is full.
 ///
-/// The file is synced to the disk once a second at most, and clients don't wait for that. So a power cut loses the
-/// transactions of about the last second.
+/// A client gets a transaction's hash only after the file has been synced to the disk. Concurrent submissions share a
+/// sync (`GroupCommit`).
 public actor TransactionJournal {
     /// Returns the subset of the hashes whose transactions the node still keeps.
     package typealias Pooled = @Sendable ([Hash32]) async -> Set<Hash32>
@@ -29,20 +28,26 @@ public actor TransactionJournal {
     private var lines: [JournalFormat.Line]?
     private let outcomes: Mutex<OutcomeHistory> = Mutex(OutcomeHistory())
     private var bytes = 0
-    /// The checksum of the whole file; nil before the first rewrite, and after another process has changed the file.
+    /// The checksum of the whole file. It is nil while the content is uncertain: before the first rewrite, after a
+    /// failed sync, and after another process has changed the file.
     private var checksum: JournalChecksum?
     /// The checksum of the prefix that the running sync covers; nil after a rewrite.
     private var syncing: JournalChecksum?
     /// The size after the last rewrite.
     private var bytesKept = 0
-    /// Whether the last write or sync has failed, so that it is logged only once.
-    private var hasFailed = false
-    /// Whether lines were written since the last sync.
-    private var isUnsynced = false
-    private var isSyncing = false
+    /// Whether the last write or sync has failed.
+    private let hasFailed: Atomic<Bool> = .init(false)
+    /// Whether a failure was logged since the last update of the checksum file.
+    private var hasWarned: Bool = false
+    /// Whether lines were written since the checksum file was.
+    private var isChecksumStale: Bool = false
+    private var isUpdatingChecksum: Bool = false
+    /// For each call of `Pooled` in progress, the transactions that were appended meanwhile.
+    private var arrivals: [UInt64: [Hash32]] = [:]
+    private var lastQuery: UInt64 = 0
     /// The number of rewrites in progress.
     private var rotations: Int = 0
-    private let sync: Sync
+    private let commit: GroupCommit
     private let pause: @Sendable () async -> Void
 
     /// Returns the free space of the file's disk in bytes; nil if it is unknown.
@@ -52,42 +57,37 @@ public actor TransactionJournal {
     /// It applies only once the journal is larger than a quarter of this size.
     private static let reserve: Int = 32 << 20
 
-    /// Syncs a file to the disk.
-    typealias Sync = @Sendable (_ path: String) async throws -> Void
-
     /// - Parameters:
     ///   - path: the file, which is created when the first transaction is written.
     ///   - maxBytes: maximum size of the file. The default exceeds what a node with the default pool can accept.
     ///   - logger: gets a warning if a transaction can't be written.
     public init(path: String, maxBytes: Int = 1 << 30, logger: Logger) {
-        self.init(path: path, maxBytes: maxBytes, logger: logger, sync: Self.syncOnThread) {
-            try? await Task.sleep(for: .seconds(1))
+        self.init(path: path, maxBytes: maxBytes, logger: logger) { (isNew) throws(FileError) in
+            try AtomicFile.sync(path, includingEntry: isNew)
         }
     }
 
-    /// - Parameter pause: waits for the minimum time between two syncs.
+    /// Creates the journal of a temporary chain, which outlasts its process, but needn't survive a power cut.
+    package init(temporary path: String, logger: Logger) { self.init(path: path, logger: logger) { _ in } }
+
+    /// - Parameter pause: waits for the minimum time between two updates of the checksum file.
     init(
-        path: String, maxBytes: Int = 1 << 30, logger: Logger, sync: @escaping Sync,
+        path: String, maxBytes: Int = 1 << 30, logger: Logger, sync: @escaping GroupCommit.Sync,
         freeSpace: @escaping @Sendable (_ path: String) -> Int? = TransactionJournal.freeSpace(at:),
-        pause: @escaping @Sendable () async -> Void
+        pause: @escaping @Sendable () async -> Void = { try? await Task.sleep(for: .seconds(1)) }
     ) {
         self.freeSpace = freeSpace
         self.path = path
         file = AppendOnlyFile(path: path)
         self.maxBytes = maxBytes
         self.logger = logger
-        self.sync = sync
+        commit = GroupCommit(sync)
         self.pause = pause
     }
 
     static func freeSpace(at path: String) -> Int? {
         var status: statvfs = statvfs()
         return statvfs(path, &status) == 0 ? Int(clamping: UInt64(status.f_bavail) * UInt64(status.f_frsize)) : nil
-    }
-
-    /// Syncs the file on a thread pool, because a slow disk can block for a long time.
-    private static func syncOnThread(_ path: String) async throws {
-        try await NIOThreadPool.singleton.runIfActive { try AtomicFile.sync(path) }
     }
 
     /// The transactions in the file that were neither replaced nor dropped, in the order in which they were written.
@@ -110,75 +110,128 @@ public actor TransactionJournal {
 
     /// Records transactions that were replaced or dropped, so that a restart doesn't revive them.
     package func append(_ report: LocalTransactionReport, pooled: @escaping Pooled) async {
-        await append(report.revived, pooled: pooled)
+        _ = try? await write(report.revived, pooled: pooled)
         // Skip the transactions that a client has resubmitted since the report.
-        let kept: Set<Hash32> = await pooled(report.outcomes.map(\.hash))
+        let gone: Set<Hash32> = await discarded(among: report.outcomes.map(\.hash), pooled)
         var text: [UInt8] = []
-        for outcome in report.outcomes where !kept.contains(outcome.hash) {
+        for outcome in report.outcomes where gone.contains(outcome.hash) {
             outcomes.withLock { $0[outcome.hash] = outcome.status }
             text += JournalFormat.line(of: outcome.hash, outcome.status)
         }
-        if bytes + text.count <= maxBytes { append(text, lines: []) }
+        if !text.isEmpty { _ = try? write(text, lines: []) }
     }
 
-    /// Appends transactions to the file. If the write fails or the file is full, a warning is logged, and the
-    /// transactions stay in the pool.
+    /// Appends transactions to the file, and returns once they are on the disk.
     ///
     /// - Parameter pooled: called if the file has to be rewritten first.
-    package func append(_ transactions: [PooledTransaction], pooled: @escaping Pooled) async {
-        guard !transactions.isEmpty else { return }
-        await makeRoom(for: transactions.reduce(0) { $0 + 2 * $1.size + 1 }, pooled)
-        var (text, added): ([UInt8], [JournalFormat.Line]) = ([], [])
+    package nonisolated func append(
+        _ transactions: [PooledTransaction], pooled: @escaping Pooled
+    ) async throws(JournalError) {
+        try await write(transactions, pooled: pooled)?.wait()
+    }
+
+    /// Appends all of the transactions or none, and returns the sync that covers them; nil if there are none.
+    package func write(
+        _ transactions: [PooledTransaction], pooled: @escaping Pooled
+    ) async throws(JournalError) -> SyncRound? {
+        guard !transactions.isEmpty else { return nil }
+        await makeRoom(for: Self.size(of: transactions), pooled)
+        var text: [UInt8] = []
+        var added: [JournalFormat.Line] = []
         for transaction in transactions {
-            let start = bytes + text.count
-            guard start + 2 * transaction.size < maxBytes else {
-                fail("\(path) is full (\(maxBytes) bytes)")
-                continue
-            }
+            let start: Int = bytes + text.count
             text += Hex.encode(transaction.encoded).utf8
             added.append(JournalFormat.Line(hash: transaction.hash, range: start..<bytes + text.count))
             text.append(JournalFormat.lineFeed)
             outcomes.withLock { if !$0.isEmpty { $0[transaction.hash] = nil } }
         }
-        append(text, lines: added)
+        for query in Array(arrivals.keys) { arrivals[query] = (arrivals[query] ?? []) + added.map(\.hash) }
+        return try write(text, lines: added)
     }
 
-    private func append(_ text: [UInt8], lines added: [JournalFormat.Line]) {
-        guard !text.isEmpty else { return }
-        guard hasSpace(for: text.count) else {
-            return fail("the disk of \(path) has less than \(Self.reserve >> 20) MiB free; free some space")
+    /// Throws if the last write has failed, and there is still no space for the transactions.
+    ///
+    /// The node then refuses them before it relays them, so that the client knows that they won't be mined.
+    nonisolated func checkSpace(
+        for transactions: [PooledTransaction], pooled: @escaping Pooled
+    ) async throws(JournalError) {
+        guard hasFailed.load(ordering: .relaxed) else { return }
+        let size: Int = Self.size(of: transactions)
+        await makeRoom(for: size, pooled)
+        try await checkLimits(for: size)
+        if let free = freeSpace(path), free < size { throw JournalError(.diskFull(path: path)) }
+    }
+
+    private static func size(of transactions: [PooledTransaction]) -> Int {
+        transactions.reduce(0) { $0 + 2 * $1.size + 1 }
+    }
+
+    private func checkLimits(for size: Int) throws(JournalError) {
+        guard bytes + size <= maxBytes else { throw JournalError(reason: "the journal is full (\(maxBytes) bytes)") }
+        guard hasSpace(for: size) else {
+            throw JournalError(reason: "the disk has less than \(Self.reserve >> 20) MiB free")
         }
-        do {
-            let expected = bytes + text.count
-            bytes = try file.append(text)
-            if bytes == expected { lines?.append(contentsOf: added) } else { lines = nil }
-            if bytes == expected { checksum?.add(text) } else { checksum = nil }
+    }
+
+    private func write(_ text: [UInt8], lines added: [JournalFormat.Line]) throws(JournalError) -> SyncRound {
+        noteFailedSync()
+        // Uncertain content may end in the middle of a line, which would swallow the first new one.
+        let text: [UInt8] = checksum == nil ? [JournalFormat.lineFeed] + text : text
+        let expected: Int = bytes + text.count
+        do throws(JournalError) {
+            try checkLimits(for: text.count)
+            do throws(FileError) { bytes = try file.append(text) } catch { throw JournalError(error) }
         } catch {
-            return fail("\(path) can't be written: \(error.localizedDescription)")
+            fail("\(error)")
+            throw error
         }
-        isUnsynced = true
-        guard !isSyncing else { return }
-        isSyncing = true
-        Task { await syncWhileNeeded() }
+        hasFailed.store(false, ordering: .relaxed)
+        if bytes == expected { lines?.append(contentsOf: added) } else { lines = nil }
+        if bytes == expected { checksum?.add(text) } else { checksum = nil }
+        isChecksumStale = true
+        if !exchange(&isUpdatingChecksum, with: true) { Task { await updateChecksum() } }
+        return commit.request(isNew: bytes == text.count)
     }
 
-    /// Syncs the file until no unsynced lines remain. Lines written during a sync or a pause wait for the next round.
-    private func syncWhileNeeded() async {
-        while isUnsynced {
-            isUnsynced = false
+    /// After a failed sync, the disk may lack any of the lines since the last successful one.
+    private func noteFailedSync() {
+        guard let error = commit.takeFailure() else { return }
+        lines = nil
+        checksum = nil
+        fail("\(JournalError(error))")
+    }
+
+    /// Writes the checksum file until it covers all lines. Lines written during a pause wait for the next round.
+    private func updateChecksum() async {
+        while exchange(&isChecksumStale, with: false) {
             // The sync opens the file by path. Reopen for appends too, in case someone has renamed the journal.
             file.close()
-            do {
-                syncing = checksum
-                try await sync(path)
+            noteFailedSync()
+            syncing = checksum
+            do throws(JournalError) {
+                try await commit.request().wait()
                 syncing?.write(beside: path)
-                hasFailed = false
+                hasWarned = false
             } catch {
-                fail("\(error)")
+                noteFailedSync()
             }
             await pause()
         }
-        isSyncing = false
+        isUpdatingChecksum = false
+    }
+
+    /// Returns the transactions that the node no longer keeps, except those that are appended while it is queried.
+    private func discarded(among hashes: [Hash32], _ pooled: Pooled) async -> Set<Hash32> {
+        lastQuery += 1
+        let query: UInt64 = lastQuery
+        arrivals[query] = []
+        var gone: Set<Hash32> = []
+        // Query in batches, so that the node isn't blocked for long.
+        for start in stride(from: 0, to: hashes.count, by: 4_096) {
+            let batch: [Hash32] = Array(hashes[start...].prefix(4_096))
+            gone.formUnion(Set(batch).subtracting(await pooled(batch)))
+        }
+        return gone.subtracting(arrivals.removeValue(forKey: query) ?? [])
     }
 
     private func hasSpace(for size: Int) -> Bool {
@@ -207,12 +260,7 @@ public actor TransactionJournal {
         rotations += 1
         defer { rotations -= 1 }
         guard let before: [JournalFormat.Line] = currentLines() else { return }
-        var omitted: Set<Hash32> = []
-        // Query in batches, so that the node isn't blocked for long.
-        for start in stride(from: 0, to: before.count, by: 4_096) {
-            let hashes: [Hash32] = before[start...].prefix(4_096).map(\.hash)
-            omitted.formUnion(Set(hashes).subtracting(await pooled(hashes)))
-        }
+        let omitted: Set<Hash32> = await discarded(among: before.map(\.hash), pooled)
         let outcomes = outcomes.withLock { $0 }
         // More transactions may have been appended while `pooled` ran.
         guard let current = currentLines() else { return }
@@ -232,7 +280,7 @@ public actor TransactionJournal {
             (lines, bytes) = (kept, written.size)
             checksum = written
         } catch {
-            fail("\(error)")
+            warn("the journal of local transactions can't be rewritten: \(error)")
         }
         bytesKept = bytes
     }
@@ -241,9 +289,10 @@ public actor TransactionJournal {
     ///
     /// - Returns: nil if the file can't be read. It must not be rewritten then.
     private func currentLines() -> [JournalFormat.Line]? {
+        noteFailedSync()
         if let lines, (try? FileHandle(forReadingAtPath: path)?.seekToEnd()) == UInt64(bytes) { return lines }
         do { return try read().map(\.line) } catch {
-            fail("\(path) can't be read: \(error.localizedDescription)")
+            warn("\(path) can't be read, so it isn't rewritten: \(error.localizedDescription)")
             return nil
         }
     }
@@ -264,7 +313,11 @@ public actor TransactionJournal {
     }
 
     private func fail(_ why: String) {
-        if !hasFailed { logger.warning("transactions from JSON-RPC won't survive a restart: \(why)") }
-        hasFailed = true
+        hasFailed.store(true, ordering: .relaxed)
+        warn("transactions from JSON-RPC can't be stored in \(path), so their submission fails: \(why)")
+    }
+
+    private func warn(_ text: String) {
+        if !exchange(&hasWarned, with: true) { logger.warning("\(text)") }
     }
 }

@@ -31,6 +31,9 @@ package protocol DevelopmentControl: Sendable {
     /// - Parameter sender: an impersonated account; nil for the account that has signed the transaction.
     func submit(_ transaction: PooledTransaction, from sender: Address?) async throws(RPCError) -> Hash32
 
+    /// Submits signed transactions in order. They share the wait for the disk.
+    func submit(all transactions: [PooledTransaction]) async -> [Result<Hash32, RPCError>]
+
     /// Makes an earlier block the head.
     func rewind(to hash: Hash32) async throws(RPCError)
 }

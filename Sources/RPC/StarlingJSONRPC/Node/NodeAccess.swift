@@ -150,11 +150,6 @@ extension NodeAccess {
     package func submit(
         all transactions: [PooledTransaction], budget: InlineBudget?
     ) async -> [Result<Hash32, RPCError>] {
-        await submit(each: transactions)
-    }
-
-    /// Submits one transaction after the other.
-    package func submit(each transactions: [PooledTransaction]) async -> [Result<Hash32, RPCError>] {
         var results: [Result<Hash32, RPCError>] = []
         for transaction in transactions {
             do throws(RPCError) { results.append(.success(try await submit(transaction))) } catch {

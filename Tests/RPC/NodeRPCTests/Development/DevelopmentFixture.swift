@@ -22,7 +22,7 @@ struct DevelopmentFixture {
     static func run(
         store: MemoryStore = MemoryStore(), fork: Fork = TestFork.selected ?? .newest,
         log: (@Sendable (String) -> Void)? = nil,
-        startsAtHead: Bool = false, osakaTime: UInt64? = nil,
+        startsAtHead: Bool = false, osakaTime: UInt64? = nil, journal: TransactionJournal? = nil,
         _ body: (DevelopmentFixture) async throws -> Void
     ) async throws {
         var node = NodeConfiguration(key: DevAccounts.nodeKey(0), clientID: "starling/test", udpPort: 0, tcpPort: 0)
@@ -35,7 +35,7 @@ struct DevelopmentFixture {
         let service = NodeService(
             configuration: configuration, store: store, hosts: [EthConfiguration.development(genesis)])
         try await service.start()
-        let chain = try await DevelopmentChain(service, startsAtHead: startsAtHead, log: log)
+        let chain = try await DevelopmentChain(service, startsAtHead: startsAtHead, journal: journal, log: log)
         await chain.setMining { $0.isInstant = true }
         var options = RPCOptions()
         options.namespaces = RPCMethod.namespaces + RPCMethod.developmentNamespaces
