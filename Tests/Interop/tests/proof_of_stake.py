@@ -20,7 +20,15 @@ from websockets.sync.client import connect
 from clusters import Cluster, temporary_network
 from followers import Followers
 from network_checks import NetworkChecks, finish
-from nodes import SNAP2_DELAY, VECTORS, Network, Node, free_port, metered_bytes, wait_for
+from nodes import (
+    SNAP2_DELAY,
+    VECTORS,
+    Network,
+    Node,
+    free_port,
+    metered_bytes,
+    wait_for,
+)
 
 HOST: str = "10.79.0.1"
 # Deploys a contract that returns 42.
