@@ -104,7 +104,7 @@ package struct ContentProtocol: SocketProtocol {
                 request(.findProviders(infoHash), &context)
             case .metadataReceived(let metainfo) where metainfo.isPrivate: withdraw(metainfo.infoHash, &context)
             case .failed(let infoHash, _): withdraw(infoHash, &context)
-            case .bindFailed, .needsPeers, .metadataReceived, .status, .completed, .peerBanned, .warning, .removedAll:
+            case .bindFailed, .needsPeers, .metadataReceived, .status, .completed, .peerBanned, .removedAll:
                 break
             }
         }
