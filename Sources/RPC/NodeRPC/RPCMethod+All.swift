@@ -241,7 +241,7 @@ private let referenceHead: String = """
     | Duration of a batch | 30 seconds, or twice `--rpc.evmtimeout` if that is longer. Calls that haven't started by then fail with error -32002 |
     | Size of a request | 5 MiB (`--rpc.max-request-size`). A larger request gets HTTP status 413, or WebSocket close code 1009 |
     | Memory of queued calls | 64 MB for each kind of call. Beyond that, calls fail with error -32005 |
-    | Gas per call | 200 million (`--rpc.gascap`) |
+    | Gas per call | 200 million (`--rpc.gascap`), which can occupy about 400 MB |
     | EVM time | 5 seconds per call (`--rpc.evmtimeout`); 5 seconds per transaction in a trace |
     | Logs per `eth_getLogs` call | 20,000, unless the query names one block |
     | Result size for logs, traces and simulations | 25 MB |
