@@ -369,6 +369,7 @@ let cli = layer(
     "CLI",
     [
         .target(name: "CAllocator"),
+        .target(name: "CHostLookups"),
         module(
             "Cluster",
             """
@@ -416,7 +417,8 @@ let cli = layer(
             "Commands",
             """
             Files DevP2P StarlingRuntime Applications Consensus EthService NodeRPC Scenarios CAllocator Cluster \
-            CommandSupport NodeCommands ClusterCommands LabCommands ToolCommands ArgumentParser Logging
+            CHostLookups CResolver CommandSupport NodeCommands ClusterCommands LabCommands ToolCommands ArgumentParser \
+            Logging
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
     ])

@@ -1,6 +1,8 @@
 public import Applications
 import ArgumentParser
 import CAllocator
+import CHostLookups
+import CResolver
 import Cluster
 import CommandSupport
 public import Consensus
@@ -37,6 +39,7 @@ public enum StarlingProgram {
         consensus: [any ConsensusPlugin.Type] = [], capabilities: [any Capability] = [], applications: [any Application]
     ) async {
         allocator_use_arena_per_thread()
+        host_lookups_redirect(starling_resolver_addresses)
         // If the parent process ignored SIGCHLD, the exit statuses of child processes would be lost.
         if SignalTrap.isIgnored(SIGCHLD) { signal(SIGCHLD, SIG_DFL) }
         Program.extend(consensus: consensus, capabilities: capabilities, applications: applications)

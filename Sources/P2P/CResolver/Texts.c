@@ -1,4 +1,5 @@
 #include "CResolver.h"
+#include "Deadline.h"
 
 #include <arpa/inet.h>
 #include <arpa/nameser.h>
@@ -6,6 +7,25 @@
 #include <netinet/in.h>
 #include <resolv.h>
 #include <string.h>
+
+// Enough for two rounds of UDP queries to three name servers.
+enum { TIMEOUT_SECONDS = 10 };
+
+struct query {
+    res_state state;
+    const char *name;
+    uint8_t answer[16384];
+    // The length of the answer; 0 if there are no such records, and -1 if no server answered.
+    int length;
+};
+
+static void *look_up(void *context) {
+    struct query *query = context;
+    int length = res_nquery(query->state, query->name, ns_c_in, ns_t_txt, query->answer, sizeof query->answer);
+    int reason = query->state->res_h_errno;
+    query->length = length < 0 && (reason == HOST_NOT_FOUND || reason == NO_DATA) ? 0 : length;
+    return NULL;
+}
 
 // Appends a record, if it fits. A TXT record is a sequence of strings, each with a length of one byte before it.
 static size_t append(const uint8_t *data, size_t length, uint8_t *records, size_t used, size_t capacity) {
@@ -36,13 +56,12 @@ int starling_resolver_texts(const char *name, uint32_t server, uint16_t port, ui
         state.nsaddr_list[0].sin_addr.s_addr = server;
         state.nsaddr_list[0].sin_port = htons(port);
     }
-    uint8_t answer[16384];
-    int length = res_nquery(&state, name, ns_c_in, ns_t_txt, answer, sizeof answer);
-    int reason = state.res_h_errno;
+    struct query query = {.state = &state, .name = name, .length = -1};
+    starling_resolver_run(look_up, &query, TIMEOUT_SECONDS);
     res_nclose(&state);
-    if (length < 0) return reason == HOST_NOT_FOUND || reason == NO_DATA ? 0 : -1;
+    if (query.length <= 0) return query.length;
     ns_msg message;
-    if ((size_t)length > sizeof answer || ns_initparse(answer, length, &message) != 0) return -1;
+    if ((size_t)query.length > sizeof query.answer || ns_initparse(query.answer, query.length, &message) != 0) return -1;
     size_t used = 0;
     for (int index = 0; index < ns_msg_count(message, ns_s_an); index++) {
         ns_rr record;

@@ -38,6 +38,7 @@ public struct SOCKSProxy: Hashable, Sendable, CustomStringConvertible {
         ClientBootstrap(group: handler.eventLoop)
             .connectTimeout(TimeAmount(handler.setup.limits.connect))
             .channelOption(.tcpOption(.tcp_nodelay), value: 1)
+            .resolver(DialResolver(host: host, on: handler.eventLoop))
             .connect(host: host, port: Int(port))
             .flatMapErrorThrowing { throw Failure.unreachable(reason: Dialer.reason($0)) }
             .flatMap { channel in

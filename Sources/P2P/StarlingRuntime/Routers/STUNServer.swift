@@ -18,7 +18,10 @@ final class STUNServer: Router {
 
     func map(_ ports: Ports) throws(RouterError) -> Lease {
         let id = (0..<12).map { _ in UInt8.random(in: 0...255) }
-        let response = try UDPClient(family, host: host, port: port).request([0, 1, 0, 0] + Self.cookie + id)
+        guard let server = HostResolver.systemAddresses(of: host).first(where: { family.contains($0) }) else {
+            throw .unreachableHost
+        }
+        let response = try UDPClient(family, host: "\(server)", port: port).request([0, 1, 0, 0] + Self.cookie + id)
         guard let ip = Self.address(in: response, id: id), family.contains(ip) else { throw .noResponse }
         return Lease(.stun, ip: ip, ports: ports.all.map(\.port))
     }

@@ -1,3 +1,4 @@
+import CResolver
 import NIOPosix
 package import NodeCore
 package import NodeRecord
@@ -12,7 +13,7 @@ public struct HostResolver: Sendable {
     /// A resolver with another source of addresses, such as a table.
     public init(_ addresses: @escaping @Sendable (_ host: String) async -> [IPAddress]) { self.addresses = addresses }
 
-    /// The operating system's resolver (`getaddrinfo`). Each call blocks a thread, so it has a dedicated pool.
+    /// The operating system's resolver (`getaddrinfo`). A lookup fails after 20 seconds.
     public static let system = HostResolver { host in
         (try? await threads.runIfActive { systemAddresses(of: host) }) ?? []
     }
@@ -25,18 +26,20 @@ public struct HostResolver: Sendable {
         return (try? await thread.runIfActive { systemAddresses(of: host) }) ?? []
     }
 
+    // Each lookup blocks a thread, so lookups have a dedicated pool.
     private static let threads: NIOThreadPool = {
         let threads = NIOThreadPool(numberOfThreads: 8)
         threads.start()
         return threads
     }()
 
-    private static func systemAddresses(of host: String) -> [IPAddress] {
+    /// Blocks for up to 20 seconds.
+    static func systemAddresses(of host: String) -> [IPAddress] {
         var hints = addrinfo()
         hints.ai_family = AF_UNSPEC
         hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
         var list: UnsafeMutablePointer<addrinfo>?
-        guard getaddrinfo(host, nil, &hints, &list) == 0 else { return [] }
+        guard starling_resolver_addresses(host, nil, &hints, &list) == 0 else { return [] }
         defer { freeaddrinfo(list) }
         var addresses: [IPAddress] = []
         var next = list

@@ -11,7 +11,7 @@ public struct TextResolver: Sendable {
     /// A resolver with another source of records, such as a table.
     public init(_ texts: @escaping @Sendable (_ name: String) async -> [String]?) { self.texts = texts }
 
-    /// The name servers of the operating system.
+    /// The name servers of the operating system. A lookup fails after 10 seconds.
     public static let system = TextResolver { name in await lookUp(name, at: nil) }
 
     /// One name server. Its address must be an IPv4 address, because the system's resolver supports no other here.
