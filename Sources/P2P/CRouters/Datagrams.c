@@ -9,11 +9,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-// Calls `bind` or `connect` with the first address of a host.
+// Calls `bind` or `connect` with an IP address.
 static bool attach(int descriptor, int family, const char *host, uint16_t port, bool binds) {
     char service[8];
     snprintf(service, sizeof service, "%u", port);
-    struct addrinfo hints = {.ai_family = family, .ai_socktype = SOCK_DGRAM}, *found;
+    struct addrinfo hints = {.ai_flags = AI_NUMERICHOST, .ai_family = family, .ai_socktype = SOCK_DGRAM}, *found;
     if (getaddrinfo(host, service, &hints, &found) != 0) return false;
     int code = binds ? bind(descriptor, found->ai_addr, found->ai_addrlen) : connect(descriptor, found->ai_addr, found->ai_addrlen);
     freeaddrinfo(found);
@@ -47,9 +47,10 @@ long starling_datagram_ask(int socket, const uint8_t *request, size_t length, ui
 
 void starling_datagram_close(int socket) { close(socket); }
 
-bool starling_datagram_send_from(
+bool starling_datagram_send(
     int socket, const uint8_t *source, size_t source_length, const void *destination, size_t destination_length,
     const uint8_t *bytes, size_t length) {
+    if (source_length == 0) return sendto(socket, bytes, length, MSG_DONTWAIT, destination, (socklen_t)destination_length) >= 0;
     struct in6_pktinfo v6 = {0};
     struct in_pktinfo v4 = {0};
     bool ipv4 = source_length == sizeof v4.ipi_spec_dst;

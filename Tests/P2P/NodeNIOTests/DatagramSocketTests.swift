@@ -21,7 +21,6 @@ struct DatagramSocketTests {
     static func send(_ socket: DatagramSocket, _ loop: any EventLoop, _ batch: [([UInt8], Endpoint)]) async throws {
         try await loop.submit {
             for (bytes, endpoint) in batch { socket.send(bytes, to: endpoint) }
-            socket.flush()
         }.get()
     }
 
@@ -53,15 +52,25 @@ struct DatagramSocketTests {
         try await loop.flatSubmit { socket.close() }.get()
     }
 
-    /// A link-local address without its interface is an invalid argument to the kernel, and NIO closes the socket over it.
+    /// The kernel refuses to send from loopback to another network, and to a broadcast address, with different errors.
+    @Test(arguments: ["192.0.2.1:9", "127.255.255.255:9"])
+    func aSendErrorDropsOnlyItsDatagram(destination: String) async throws {
+        let loop = MultiThreadedEventLoopGroup.singleton.next()
+        let (socket, stream) = try await Self.open(host: "127.0.0.1", on: loop)
+        let own = Endpoint(ip: .loopback, port: socket.port)
+        try await Self.send(socket, loop, [([1], own), ([2], try #require(Endpoint(destination))), ([3], own)])
+        try #require(try await loop.submit { [socket.sent, socket.dropped] }.get() == [2, 1])
+        #expect(await stream.prefix(2).reduce([]) { $0 + $1.bytes } == [1, 3])
+        try await loop.flatSubmit { socket.close() }.get()
+    }
+
     @Test func aSocketThatWasClosedIsBoundAgain() async throws {
         let loop = MultiThreadedEventLoopGroup.singleton.next()
-        guard let (socket, stream) = try? await Self.open(host: "::1", on: loop) else { return }
+        let (socket, stream) = try await Self.open(host: "127.0.0.1", on: loop)
         let port = socket.port
-        let linkLocal = try #require(IPAddress("fe80::1"))
-        try await Self.send(socket, loop, [([1], Endpoint(ip: linkLocal, port: 9))])
-        let (sender, _) = try await Self.open(host: "::1", on: loop)
-        let to = Endpoint(ip: try #require(IPAddress("::1")), port: port)
+        let (sender, _) = try await Self.open(host: "127.0.0.1", on: loop)
+        try await loop.flatSubmit { socket.channel.close() }.get()
+        let to = Endpoint(ip: .loopback, port: port)
         let pings = Task {
             while !Task.isCancelled {
                 try await Self.send(sender, loop, [([2], to)])

@@ -52,24 +52,19 @@ struct FaultyLinkTests {
         _ = try channel.finish()
     }
 
-    @Test func datagramsAreLostAndLate() throws {
-        try channel.pipeline.syncOperations.addHandler(FaultyDatagrams(board))
-        channel.connect(to: SocketAddress(remote), promise: nil)
-        func passing(_ count: Int, to port: UInt16 = 7) throws -> Int {
-            let address = SocketAddress(Endpoint(ip: .loopback, port: port))
-            for _ in 0..<count {
-                channel.writeAndFlush(
-                    AddressedEnvelope(remoteAddress: address, data: ByteBuffer(string: "x")), promise: nil)
-            }
+    @Test func datagramsAreLostAndLate() {
+        let datagrams = FaultyDatagrams(board, on: channel.eventLoop)
+        var passed = 0
+        func passing(_ count: Int, to port: UInt16 = 7) -> Int {
+            passed = 0
+            for _ in 0..<count { datagrams.pass(1, to: Endpoint(ip: .loopback, port: port)) { passed += 1 } }
             wait(milliseconds: 60)
-            var passed = 0
-            while try channel.readOutbound(as: AddressedEnvelope<ByteBuffer>.self) != nil { passed += 1 }
             return passed
         }
         set(outbound: LinkFault(isCut: true))
-        #expect(try [passing(10), passing(10, to: 8)] == [0, 10])
+        #expect([passing(10), passing(10, to: 8)] == [0, 10])
         set(outbound: LinkFault(delay: 0.1, loss: 0.25))
-        #expect(try passing(2000) == 0)
-        #expect((1300...1700).contains(try passing(0)))
+        #expect(passing(2000) == 0)
+        #expect((1300...1700).contains(passing(0)))
     }
 }

@@ -41,14 +41,15 @@ int starling_pmp_map(uint32_t gateway, bool tcp, uint16_t port, uint16_t *_Nonnu
 
 // MARK: Datagrams
 
-// Opens a UDP socket to a host, from the address `source` if there is one. `local` gets its address. Returns it, or -1.
+// Opens a UDP socket to an IP address, from the address `source` if there is one. `local` gets its address. Returns it, or -1.
 int starling_datagram_open(
     bool ipv6, const char *_Nonnull host, uint16_t port, const char *_Nullable source, char *_Nonnull local);
 // Sends a request up to three times within two seconds. Returns the length of the response, or -1.
 long starling_datagram_ask(int socket, const uint8_t *_Nonnull request, size_t length, uint8_t *_Nonnull response, size_t capacity);
 void starling_datagram_close(int socket);
-// Sends a datagram from one of this machine's addresses, which has 4 bytes or 16, like those of the socket. Doesn't block.
-bool starling_datagram_send_from(
+// Sends a datagram without blocking. `source` is one of this machine's addresses, with 4 or 16 bytes like those of the socket. If it
+// is empty, the kernel chooses one.
+bool starling_datagram_send(
     int socket, const uint8_t *_Nonnull source, size_t source_length, const void *_Nonnull destination, size_t destination_length,
     const uint8_t *_Nonnull bytes, size_t length);
 

@@ -170,7 +170,6 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         setup.withhold(core.withheldCapability)
         for effect in recorder?.takeEffects(of: &core) ?? core.takeKernelEffects() { perform(effect) }
         outgoing.flush()
-        socket?.flush()
         guard !isStopping else { return checkIdle() }
         timer.set(core.deadline, on: home, clock: setup.clock, calling: self)
     }

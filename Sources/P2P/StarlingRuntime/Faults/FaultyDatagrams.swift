@@ -4,10 +4,9 @@ import Primitives
 import SansIO
 
 /// Drops and delays outbound datagrams according to their links' faults.
-final class FaultyDatagrams: ChannelOutboundHandler {
-    typealias OutboundIn = AddressedEnvelope<ByteBuffer>
-
+final class FaultyDatagrams {
     private let board: FaultBoard
+    private let loop: any EventLoop
     private let clock = NodeClock()
     private var random = NodeRandom.system()
     /// Keyed by the ports on the board, so there is at most one entry per node.
@@ -16,15 +15,16 @@ final class FaultyDatagrams: ChannelOutboundHandler {
     /// The limit per link.
     private static let maxHeldBytes = 256 << 10
 
-    init(_ board: FaultBoard) { self.board = board }
+    init(_ board: FaultBoard, on loop: any EventLoop) {
+        self.board = board
+        self.loop = loop
+    }
 
-    func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
-        let envelope = unwrapOutboundIn(data)
-        guard let remote = Endpoint(envelope.remoteAddress), case let fault = board.link(to: remote).outbound,
-            fault != .sound
-        else { return context.write(data, promise: promise) }
-        promise?.succeed()
-        let (bytes, now) = (envelope.data.readableBytes, clock.now(on: context.eventLoop))
+    /// Calls `transmit` for a datagram of this size at once, later or never. Called on the event loop.
+    func pass(_ bytes: Int, to remote: Endpoint, transmit: @escaping () -> Void) {
+        let fault = board.link(to: remote).outbound
+        guard fault != .sound else { return transmit() }
+        let now = clock.now(on: loop)
         var link = links[remote.port] ?? (Bottleneck(), 0)
         guard !fault.isCut, !random.chance(fault.loss), link.heldBytes < Self.maxHeldBytes,
             link.bottleneck.fullUntil(fault, now: now) == nil
@@ -32,9 +32,9 @@ final class FaultyDatagrams: ChannelOutboundHandler {
         let arrival = link.bottleneck.pass(bytes, fault, now: now) + fault.drawDelay(using: &random)
         link.heldBytes += bytes
         links[remote.port] = link
-        context.eventLoop.assumeIsolated().scheduleTask(deadline: clock.deadline(arrival)) {
+        loop.assumeIsolated().scheduleTask(deadline: clock.deadline(arrival)) {
             self.links[remote.port]?.heldBytes -= bytes
-            if context.channel.isActive { context.writeAndFlush(data, promise: nil) }
+            transmit()
         }
     }
 }

@@ -118,7 +118,6 @@ final class SurveyDriver: @unchecked Sendable {
             case .notFound: return close()
             }
         }
-        socket.flush()
         guard let deadline = survey.deadline else { return close() }
         timer?.cancel()
         timer = loop.scheduleTask(in: TimeAmount(max(.zero, deadline - clock.now))) {

@@ -85,7 +85,6 @@ public final class DiscoveryNode: NIOScheduledCallbackHandler, @unchecked Sendab
                 }
             }
         }
-        socket.flush()
         timer.set(discovery.deadline, on: loop, clock: clock, calling: self)
     }
 

@@ -108,7 +108,6 @@ final class SocketDriver: ServiceAttachment, @unchecked Sendable {
         home.execute { [self] in
             isFlushScheduled = false
             for id in exchange(&unflushed, with: []) { streams[id]?.flush() }
-            datagrams?.flush()
         }
     }
 

@@ -1,4 +1,3 @@
-import CRouters
 import Logging
 import NIOCore
 import NIOPosix
@@ -6,12 +5,9 @@ import Primitives
 
 /// The UDP port of discovery, on the home loop.
 ///
-/// Datagrams are read in batches, because a busy node would lose most of them otherwise, and sent with one flush. If
-/// the socket's buffer is full, datagrams to send are dropped.
-///
-/// NIO closes a socket after errors that concern a single datagram, such as an address without a route, and peers can
-/// cause datagrams to any address. So datagrams to unusable addresses are dropped here, and a socket that was closed
-/// nevertheless is bound again.
+/// Datagrams are read in batches, because a busy node would lose most of them otherwise. A datagram that the kernel
+/// refuses to send, for its destination or for a full buffer, is dropped. NIO closes a socket after a read error, and it
+/// is then bound again.
 ///
 /// It is `@unchecked Sendable`: its mutable state is confined to `home`.
 final class DatagramSocket: @unchecked Sendable {
@@ -22,9 +18,10 @@ final class DatagramSocket: @unchecked Sendable {
     /// Set before `open`.
     var faults: FaultBoard?
 
-    private var channel: any Channel
+    private(set) var channel: any Channel
     private var isIPv6: Bool
     private var isClosing = false
+    private var faultyDatagrams: FaultyDatagrams?
     fileprivate var sources: ReplySources = .init()
     private var receive: ((_ datagrams: [Datagram]) -> Void)?
     private(set) var received: UInt64 = 0
@@ -41,7 +38,7 @@ final class DatagramSocket: @unchecked Sendable {
     /// The buffer of one datagram, in bytes. Discovery packets have at most 1280 bytes; a longer datagram is
     /// truncated, and then isn't valid.
     private static let datagramBufferBytes = 2048
-    private static let receiveBufferBytes: ChannelOptions.Types.SocketOption.Value = 1 << 20
+    private static let kernelBufferBytes: ChannelOptions.Types.SocketOption.Value = 1 << 20
     private static let rebindDelay = TimeAmount.milliseconds(100)
 
     static func bind(
@@ -61,7 +58,8 @@ final class DatagramSocket: @unchecked Sendable {
             .channelOption(
                 .recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: maxBatchSize * datagramBufferBytes)
             )
-            .channelOption(.socketOption(.so_rcvbuf), value: receiveBufferBytes)
+            .channelOption(.socketOption(.so_rcvbuf), value: kernelBufferBytes)
+            .channelOption(.socketOption(.so_sndbuf), value: kernelBufferBytes)
             .channelOption(.autoRead, value: false)
             .bind(addressOrName: host, port: Int(port))
     }
@@ -78,24 +76,16 @@ final class DatagramSocket: @unchecked Sendable {
     /// Starts reading. Called on the home loop.
     func open(_ receive: @escaping (_ datagrams: [Datagram]) -> Void) {
         self.receive = receive
+        faultyDatagrams = faults.map { FaultyDatagrams($0, on: home) }
         attach()
     }
 
-    /// Sends a datagram with the next `flush`. Called on the home loop.
-    func send(_ bytes: [UInt8], to endpoint: Endpoint) {
-        guard isSendable(endpoint), channel.isWritable else {
-            dropped += 1
-            return
-        }
-        sent += 1
-        let address = isIPv6 ? SocketAddress(forIPv6: endpoint) : SocketAddress(endpoint)
-        if let source = sources.source(for: endpoint), send(bytes, to: address, from: source) { return }
-        channel.write(
-            AddressedEnvelope(remoteAddress: address, data: channel.allocator.buffer(bytes: bytes)), promise: nil)
-    }
-
     /// Called on the home loop.
-    func flush() { channel.flush() }
+    func send(_ bytes: [UInt8], to endpoint: Endpoint) {
+        guard isSendable(endpoint) else { return dropped += 1 }
+        guard let faultyDatagrams else { return transmit(bytes, to: endpoint) }
+        faultyDatagrams.pass(bytes.count, to: endpoint) { self.transmit(bytes, to: endpoint) }
+    }
 
     /// Called on the home loop.
     func close() -> EventLoopFuture<Void> {
@@ -104,16 +94,14 @@ final class DatagramSocket: @unchecked Sendable {
         return channel.close().flatMapError { _ in self.home.makeSucceededVoidFuture() }
     }
 
-    /// Sends at once, because NIO can't set a datagram's source. It fails if the machine has lost the address.
-    private func send(_ bytes: [UInt8], to address: SocketAddress, from ip: IPAddress) -> Bool {
-        let source = (isIPv6 && ip.isV4 ? [UInt8](repeating: 0, count: 10) + [0xff, 0xff] : []) + ip.bytes
-        let isSent = try? channel.pipeline.syncOperations.withUnsafeTransportIfAvailable {
-            (socket: NIOBSDSocket.Handle) in
-            address.withSockAddr {
-                starling_datagram_send_from(socket, source, source.count, $0, $1, bytes, bytes.count)
-            }
+    private func transmit(_ bytes: [UInt8], to endpoint: Endpoint) {
+        let address = isIPv6 ? SocketAddress(forIPv6: endpoint) : SocketAddress(endpoint)
+        if let ip = sources.source(for: endpoint) {
+            let source = (isIPv6 && ip.isV4 ? [UInt8](repeating: 0, count: 10) + [0xff, 0xff] : []) + ip.bytes
+            // This fails if the machine has lost the address.
+            if channel.sendDatagram(bytes, to: address, from: source) { return sent += 1 }
         }
-        return isSent == true
+        if channel.sendDatagram(bytes, to: address) { sent += 1 } else { dropped += 1 }
     }
 
     private func isSendable(_ endpoint: Endpoint) -> Bool {
@@ -128,11 +116,9 @@ final class DatagramSocket: @unchecked Sendable {
 
     private func attach() {
         do {
-            // Replies with a source of their own would bypass the injected faults.
-            if faults == nil, IPAddress(host)?.isUnspecified == true {
+            if IPAddress(host)?.isUnspecified == true {
                 try channel.syncOptions?.setOption(.receivePacketInfo, value: true)
             }
-            if let faults { try channel.pipeline.syncOperations.addHandler(FaultyDatagrams(faults)) }
             try channel.pipeline.syncOperations.addHandler(DatagramHandler(self))
         } catch {
             return handleClose(error)

@@ -8,13 +8,13 @@ import StarlingLibC
 /// The multicast DNS socket, with one channel per interface and address family.
 ///
 /// Other processes may share the port. The channels are bound to the group addresses, so those processes still receive
-/// unicast datagrams. NIO closes a channel when its interface goes down or can't send. Such channels are rebound, and
-/// new interfaces are added, because a laptop may join its network after the node has started.
+/// unicast datagrams. The channels follow the machine's interfaces, because a laptop may join its network after
+/// the node has started. Messages that an interface couldn't send are repeated.
 ///
 /// It is `@unchecked Sendable`: its mutable state is confined to `home`.
 final class MulticastSocket: @unchecked Sendable {
     private static let rebindDelay = TimeAmount.seconds(5)
-    /// The number of recent messages that are resent on a new interface: a query and an announcement.
+    /// The number of recent messages that are resent: a query and an announcement.
     private static let maxRecent = 2
 
     private let host: String
@@ -22,6 +22,8 @@ final class MulticastSocket: @unchecked Sendable {
     private let logger: Logger
     private var channels: [Membership: any Channel]
     private var recent: [[UInt8]] = []
+    /// The memberships that are new, or on which a message couldn't be sent.
+    private var pending: Set<Membership> = []
     private var receive: ((_ datagram: DatagramSocket.Datagram) -> Void)?
 
     /// A multicast group membership: one address family on one interface.
@@ -30,6 +32,8 @@ final class MulticastSocket: @unchecked Sendable {
         let group: Endpoint
         /// The IPv4 address that identifies the interface; nil for IPv6.
         let ip: IPAddress?
+        /// An interface that is recreated with the same address has a new index, and must join the group again.
+        let interfaceIndex: Int
     }
 
     private init(_ channels: [Membership: any Channel], host: String, on home: any EventLoop, logger: Logger) {
@@ -70,7 +74,7 @@ final class MulticastSocket: @unchecked Sendable {
             }
             var group = ip.isV4 ? LocalSearch.groupV4 : LocalSearch.groupV6
             group.ip = group.ip.withZone(UInt32(truncatingIfNeeded: device.interfaceIndex))
-            memberships.insert(Membership(group: group, ip: ip.isV4 ? ip : nil))
+            memberships.insert(Membership(group: group, ip: ip.isV4 ? ip : nil, interfaceIndex: device.interfaceIndex))
         }
         return memberships
     }
@@ -151,17 +155,22 @@ final class MulticastSocket: @unchecked Sendable {
     private func handleClose(_ membership: Membership) {
         guard receive != nil else { return }
         channels[membership] = nil
-        logger.debug("the multicast socket was closed; rebinding it", metadata: ["group": "\(membership.group)"])
+        pending.remove(membership)
+        logger.debug("a multicast socket was closed", metadata: ["group": "\(membership.group)"])
     }
 
     private func scheduleBinding() {
-        home.scheduleTask(in: Self.rebindDelay) { [weak self] in self?.bindMissing() }
+        home.scheduleTask(in: Self.rebindDelay) { [weak self] in self?.followInterfaces() }
     }
 
-    /// Binds the interfaces that have no channel, and resends the recent messages on them.
-    private func bindMissing() {
+    /// Closes the channels of interfaces that are gone, binds the interfaces that have none, and resends the recent messages
+    /// where they are pending.
+    private func followInterfaces() {
         guard receive != nil else { return }
-        let missing = Self.memberships(of: host).subtracting(channels.keys)
+        let current = Self.memberships(of: host)
+        Self.close(channels.filter { !current.contains($0.key) })
+        resendRecent()
+        let missing = current.subtracting(channels.keys)
         guard !missing.isEmpty else { return scheduleBinding() }
         Task {
             let opened = await Self.open(missing, on: self.home, logger: self.logger).channels
@@ -170,7 +179,8 @@ final class MulticastSocket: @unchecked Sendable {
                 if self.channels.isEmpty, !opened.isEmpty { self.logger.info("looking for nodes on the local network") }
                 self.channels.merge(opened) { $1 }
                 self.attach(opened)
-                for bytes in self.recent { Self.send(bytes, to: opened) }
+                self.pending.formUnion(opened.keys)
+                self.resendRecent()
                 self.scheduleBinding()
             }
         }
@@ -179,15 +189,18 @@ final class MulticastSocket: @unchecked Sendable {
     /// Sends a datagram to the groups on each interface. Called on the home loop.
     func send(_ bytes: [UInt8]) {
         recent = [bytes] + recent.filter { $0 != bytes }.prefix(Self.maxRecent - 1)
-        Self.send(bytes, to: channels)
+        for membership in channels.keys { send(bytes, on: membership) }
     }
 
-    private static func send(_ bytes: [UInt8], to channels: [Membership: any Channel]) {
-        for (membership, channel) in channels {
-            let data = channel.allocator.buffer(bytes: bytes)
-            channel.writeAndFlush(
-                AddressedEnvelope(remoteAddress: SocketAddress(membership.group), data: data), promise: nil)
+    private func resendRecent() {
+        for membership in exchange(&pending, with: []) {
+            for bytes in recent { send(bytes, on: membership) }
         }
+    }
+
+    private func send(_ bytes: [UInt8], on membership: Membership) {
+        guard let channel = channels[membership] else { return }
+        if !channel.sendDatagram(bytes, to: SocketAddress(membership.group)) { pending.insert(membership) }
     }
 
     /// Called on the home loop.
