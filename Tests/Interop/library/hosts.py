@@ -1,5 +1,8 @@
 """Ordinary hosts that are hard to reach: the part `hosts` of reach.py."""
 
+import re
+
+from name_server import TruncatingNameServer
 from nodes import Network, wait_for
 from sites import HOME, PORT, FarNode, Site
 
@@ -19,6 +22,49 @@ def blocked_udp(network: Network) -> None:
     node = client.host.node("udp", "--bootnodes", bootnode.at(server.v4))
     wait_for(lambda: node.peer(bootnode), "the bootnode is dialed without discovery", 20)
     network.ok("with UDP blocked, the bootnode becomes a peer")
+
+
+def rejected_udp(network: Network) -> None:
+    server, client = Site(network), Site(network)
+    bootnode = server.host.node("reject-boot")
+    refused = [Site(network).host.node(f"reject-other{index}", "--nodiscover") for index in range(2)]
+    addresses = [f"11.{server.number}.0.8", f"11.{server.number}.0.9"]
+    urls = [other.at(address) for other, address in zip(refused, addresses, strict=True)]
+    rules = f"ip daddr {addresses[0]} reject; ip daddr {addresses[1]} drop; udp dport 5353 reject"
+    client.host.run("nft -f -", f"table inet block {{ chain output {{ type filter hook output priority 0; {rules}; }}; }}\n")
+    node = client.host.node("reject", "--lan", "--bootnodes", ",".join([*urls, bootnode.at(server.v4)]))
+
+    def sockets() -> set[str]:
+        return set(re.findall(r"ino:\d+", client.host.run(f"ss -uane sport = {PORT} or sport = 5353")))
+
+    def dropped() -> int:
+        return int(re.findall(r"^\w*datagrams_dropped\w* (\d+)", node.get("/metrics"), re.MULTILINE)[0])
+
+    before = sockets()
+    assert len(before) == 3, f"the sockets of discovery and of multicast DNS in both families aren't all open: {before}"
+    count = dropped()
+    wait_for(lambda: dropped() > count and live_addresses(node) == [f"{server.v4}:{PORT}"], "discovery works beside refusals", 90)
+    assert sockets() == before, "a send error has closed a socket"
+    network.ok("a firewall that refuses some destinations closes no UDP socket")
+
+
+def silent_name_server(network: Network) -> None:
+    site = Site(network)
+    server = TruncatingNameServer(f"11.{site.number}.0.1")
+    settings = network.write("resolv.conf", f"nameserver {server.address}\n")
+    site.host.prefix += ["unshare", "--mount", "sh", "-c", f'mount --bind {settings} /etc/resolv.conf && exec "$@"', "sh"]
+    other = Site(network).host.node("names-other", "--nodiscover")
+    names = ["--bootnodes", other.at("boot.test"), "--staticnodes", other.at("static.test"), "--nat", "stun:stun.test"]
+    proxy = ["--proxy", "socks5://proxy.test:1080", "--nodiscover", "--addr", "127.0.0.1", "--port", "30304", "--http.port", "8547"]
+    sources = ["--tracker", "http://http.test/announce", "--tracker", "udp://udp.test:6969"]
+    programs = [
+        site.host.node("names", *names).process,
+        site.host.node("names-proxy", *proxy, "--staticnodes", other.at("11.0.0.1")).process,
+        site.host.start("names-seed", network.starling, "torrent", "seed", settings, *sources),
+    ]
+    wait_for(lambda: server.abandoned >= {"boot", "static", "stun", "proxy", "http", "udp"}, "every lookup ends", 90)
+    assert all(program and program.poll() is None for program in programs)
+    network.ok("lookups end if the name server is silent over TCP")
 
 
 def second_address(network: Network) -> None:
@@ -77,5 +123,5 @@ def two_hosts(network: Network) -> None:
 
 
 def hosts(network: Network) -> None:
-    for case in (blocked_udp, second_address, dropped_ipv4, published_port, two_hosts):
+    for case in (blocked_udp, rejected_udp, silent_name_server, second_address, dropped_ipv4, published_port, two_hosts):
         case(network)

@@ -4,7 +4,7 @@
 
     pairs     which nodes behind which kinds of NAT become peers, by which way, how fast
     checks    nodes find out whether they can be reached, and those that can't find each other
-    hosts     blocked UDP, a second address, dropped IPv4, a published container port, a network of two hosts, and bans
+    hosts     blocked and rejected UDP, broken DNS, a second address, dropped IPv4, a published container port, two hosts, and bans
     library   two copies of Examples/GroupChat connect through two NATs
     mapping   UPnP, NAT-PMP and PCP with miniupnpd, STUN with coturn; go-ethereum dials in
     proxy     no packet goes past microsocks or Tor
@@ -31,7 +31,7 @@ from sites import HOME, KINDS, PORT, FarNode, Site, start_geth
 PACKAGES = {
     "pairs": ["iproute2", "nftables", "procps"],
     "checks": ["conntrack", "curl"],
-    "hosts": [],
+    "hosts": ["curl"],
     "library": [],
     "mapping": ["miniupnpd-nftables", "miniupnpd", "libminiupnpc17", "libnatpmp1", "coturn"],
     "proxy": ["tshark", "microsocks", "tor"],
