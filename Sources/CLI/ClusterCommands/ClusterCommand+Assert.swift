@@ -20,7 +20,7 @@ extension ClusterCommand {
                   validators     number of nodes in the validator set
                   synced         number of nodes that have the state of a recent block
                   quorum         number of nodes that reach a quorum of validators
-                  agree          all nodes have the same block at the lowest head
+                  agree          no two nodes have different blocks at one height
 
                 A comparison applies to every node that wasn't deliberately stopped or paused, or to the nodes in \
                 parentheses: height(node1,4-6). Combine conditions with &&, || and !. With 'within', the condition \

@@ -13,8 +13,8 @@ package struct LoadCommand: AsyncParsableCommand {
             The senders are the ten test accounts, unless --key sets others. Each sender uses one node. A \
             transaction is lost if a node acknowledged it, but it isn't mined by the end of --wait.
 
-            Exit codes: 0 if all were mined, 1 if any was lost or failed in the EVM, or none was acknowledged, 2 if \
-            the nodes accepted only some, 130 after Ctrl-C.
+            Exit codes: 0 if all were mined, 1 if any was lost or failed in the EVM, none was acknowledged, or the \
+            chain is still forked at the end, 2 if the nodes accepted only some, 130 after Ctrl-C.
             """)
 
     @Option(help: ArgumentHelp("Transactions per second.", valueName: "rate"))
@@ -145,7 +145,7 @@ package struct LoadCommand: AsyncParsableCommand {
 
     static func status(_ report: LoadReport) -> ExitCode {
         if report.interrupted { return ExitCode.interrupted }
-        if report.lost > 0 || report.failed > 0 || report.acknowledged == 0 { return .failure }
+        if report.lost > 0 || report.failed > 0 || report.acknowledged == 0 || report.forked { return .failure }
         return report.included - report.unchecked < report.planned ? .partial : .success
     }
 
@@ -169,12 +169,10 @@ package struct LoadCommand: AsyncParsableCommand {
                 ("", "\(report.waiting) of them are still in the pool" + (report.agreed ? "; try a longer --wait" : ""))
             )
         }
-        if !report.agreed {
-            rows.append(
-                (
-                    "",
-                    "the nodes disagreed on the chain at the end; the majority's chain was used, or in a tie the longest"
-                ))
+        if report.forked {
+            rows.append(("forked", "the nodes ended on different chains; the figures are for the majority's"))
+        } else if !report.agreed {
+            rows.append(("", "a node was still behind, or none responded at the end"))
         }
         return rows
     }

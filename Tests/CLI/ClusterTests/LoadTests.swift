@@ -145,6 +145,17 @@ struct LoadTests {
         #expect(report.inclusion?.p50 == 2 && report.inclusion?.p99 == 7)
     }
 
+    @Test func aForkFailsTheRunEvenIfNoTransactionIsLost() {
+        var ledger = LoadLedger()
+        ledger.sending([Self.hash("x")], to: 0, at: 1)
+        ledger.received([.accepted], for: [Self.hash("x")])
+        ledger.saw([Self.block("a", "x")], at: 0, time: 2)
+        ledger.saw([Self.block("aaa"), Self.block("aa")], at: 1, time: 3)
+        #expect(ledger.isComplete && LoadCommand.status(ledger.report) == .success)
+        ledger.saw([Self.block("ab")], at: 2, time: 3)
+        #expect(!ledger.isComplete && !ledger.report.agreed && LoadCommand.status(ledger.report) == .failure)
+    }
+
     @Test func onlyFailuresInTheFinalChainCount() {
         var ledger = LoadLedger()
         ledger.needsReceipts = true

@@ -57,6 +57,14 @@ struct AssertionTests {
             try Self.verdict(text, Self.survey([10, 3]), Self.survey([10, 5])).outcome == (holds ? .holds : .fails))
     }
 
+    @Test(arguments: [0, 4] as [UInt64]) func aNodeThatIsBehindCannotHideAFork(lowest: UInt64) throws {
+        var survey = Self.survey([10, 9, lowest])
+        for known in 0...lowest { survey.readings[2]?.hashes[known] = Keccak256.hash([0]) }
+        survey.readings[1]?.hashes[9] = Keccak256.hash([0xff])
+        #expect(try Self.verdict("agree", survey).found == "different blocks 9 at node1 | node2")
+        #expect(try Self.verdict("!agree", survey).outcome == .holds)
+    }
+
     @Test func silenceProvesNothing() throws {
         #expect(try Self.verdict("height > 0", Self.survey(silent: [3])).outcome == .fails)
         #expect(try Self.verdict("agree", Survey()).outcome == .fails)

@@ -145,10 +145,17 @@ struct LoadLedger {
         return ranks.max { $0 < $1 }?.2
     }
 
-    private var isAgreed: Bool { Set(respondingHeads.map { blocks[$0]?.lastLoaded }).count == 1 }
+    /// Whether two responding nodes have different blocks at one height.
+    private var isForked: Bool {
+        let lowest = respondingHeads.compactMap { blocks[$0]?.number }.min() ?? 0
+        let seen = Set(respondingHeads).flatMap { branch($0, downTo: lowest) }
+        return Set(seen.map(\.hash)).count > Set(seen.map(\.block.number)).count
+    }
+
+    private var isAgreed: Bool { Set(respondingHeads.map { blocks[$0]?.lastLoaded }).count == 1 && !isForked }
     private var included: Int { canonicalHead.flatMap { blocks[$0]?.total } ?? 0 }
 
-    /// Whether all responding nodes have all acknowledged transactions, in the same blocks, and their results are known.
+    /// Whether all responding nodes are on one chain with all acknowledged transactions, whose results are known.
     var isComplete: Bool { isAgreed && included >= counts.acknowledged && uncheckedBranch.isEmpty && lost.isEmpty }
 
     /// The acknowledged transactions that aren't in the canonical chain, in the order of sending.
@@ -171,6 +178,7 @@ struct LoadLedger {
         let (chain, lost) = (branch(canonicalHead), lost)
         var report = counts
         (report.sent, report.included, report.lost, report.agreed) = (entries.count, included, lost.count, isAgreed)
+        report.forked = isForked
         report.failed = chain.reduce(0) { $0 + (failures[$1.hash] ?? 0) }
         report.unchecked = uncheckedBranch.reduce(0) { $0 + $1.block.entries.count }
         report.lostHashes = lost.prefix(10).map(\.hash.description)

@@ -44,9 +44,11 @@ package struct LoadReport: Codable, Sendable, Equatable {
     /// The number and hash of the canonical head at the end.
     package var height: UInt64?
     package var head: String?
-    /// Whether all nodes that responded at the end agree on the chain, up to the last block with a transaction of the
+    /// Whether all nodes that responded at the end are on one chain, and have its last block with a transaction of the
     /// load.
     package var agreed = false
+    /// Whether two nodes that responded at the end have different blocks at one height.
+    package var forked: Bool = false
     /// Whether the run was cancelled. The figures are then those of that moment.
     package var interrupted = false
     /// The duration of the run, including the wait for inclusion.

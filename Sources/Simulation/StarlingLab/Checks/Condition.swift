@@ -5,7 +5,7 @@ import Primitives
 indirect enum Condition: Hashable, Sendable {
     /// A comparison that must be true at each of the nodes; nil selects all nodes that should be running.
     case compare(Quantity, of: Set<Int>?, Relation, Int)
-    /// The nodes have the same block at the height of the lowest head among them.
+    /// No two of the nodes have different blocks at a height that both have.
     case agree(Set<Int>?)
     case not(Condition)
     case all([Condition])
@@ -153,16 +153,25 @@ indirect enum Condition: Hashable, Sendable {
             holds: nil, text: missing.isEmpty ? "no node is running" : "no response from " + roster.text(missing))
     }
 
+    /// Compares the nodes at the height of each head, so that a node that is behind can't hide a fork above its head.
     private static func agreement(_ readings: [Int: Survey.Reading], _ roster: Roster) -> Finding {
-        let height = readings.values.map(\.height).min() ?? 0
-        let branches = Dictionary(grouping: readings.keys.sorted()) { readings[$0]?.hashes[height] }
-        if let lacking = branches[nil] {
-            return Finding(holds: nil, text: "no block \(height) from " + roster.text(Set(lacking)))
+        let heights = Set(readings.values.map(\.height)).sorted()
+        var unknown: Finding?
+        for height in heights {
+            let nodes = readings.filter { $0.value.height >= height }.keys.sorted()
+            var branches = Dictionary(grouping: nodes) { readings[$0]?.hashes[height] }
+            if let lacking = branches.removeValue(forKey: nil), nodes.count > 1 {
+                unknown = unknown ?? Finding(holds: nil, text: "no block \(height) from " + roster.text(Set(lacking)))
+            }
+            guard branches.count > 1 else { continue }
+            let sides = branches.values.sorted { $0[0] < $1[0] }.map { roster.text(Set($0)) }
+            return Finding(holds: false, text: "different blocks \(height) at " + sides.joined(separator: " | "))
         }
-        guard height > 0 else { return Finding(holds: nil, text: "only the genesis block to compare") }
-        guard branches.count > 1 else { return Finding(holds: true, text: "the same block \(height)") }
-        let sides = branches.values.sorted { $0[0] < $1[0] }.map { roster.text(Set($0)) }
-        return Finding(holds: false, text: "different blocks \(height) at " + sides.joined(separator: " | "))
+        if let unknown { return unknown }
+        guard let lowest = heights.first, lowest > 0 else {
+            return Finding(holds: nil, text: "only the genesis block to compare")
+        }
+        return Finding(holds: true, text: "the same block \(lowest)")
     }
 
     /// Combines findings in three-valued logic. `decisive` is the value that short-circuits: true for `||`.
