@@ -60,7 +60,7 @@ struct BeaconRoutes: Sendable {
 
     private func block(_ id: Substring) async throws -> BlockSelector {
         guard let number = UInt64(id) else {
-            return try BlockSelector(.string(["head": "latest", "genesis": "earliest"][id] ?? String(id)))
+            return try BlockSelector(.string(["head": "latest", "genesis": "0x0"][id] ?? String(id)))
         }
         guard let slotSeconds else { return .number(number) }
         return try await context.read { (chain) throws(RPCError) in
@@ -81,7 +81,7 @@ struct BeaconRoutes: Sendable {
         let hashes: [Hash32] = try Self.list("versioned_hashes", in: request).map {
             try JSON.string($0).fixedBytes("common.Hash")
         }
-        let (blobs, _, isFinal) = try await context.blobs(in: block(id), matching: Set(hashes))
+        let (blobs, _, isFinal) = try await context.blobs(in: block(id), matching: hashes)
         if Self.quality(of: Self.sszType, in: request) > Self.quality(of: "application/json", in: request) {
             return HTTPResponse(.ok, ["Content-Type": Self.sszType], body: ByteBuffer(bytes: blobs.flatMap(\.blob)))
         }
@@ -91,7 +91,7 @@ struct BeaconRoutes: Sendable {
         return HTTPResponse(json: body.encoded)
     }
 
-    /// There are no beacon blocks, so signatures, roots and inclusion proofs are zero.
+    /// There are no beacon blocks, so the signature and the state root are zero, and the body has only the commitments.
     private func sidecars(in id: Substring, _ request: HTTPRequest, slotSeconds: UInt64) async throws
         -> HTTPResponse
     {
@@ -99,24 +99,24 @@ struct BeaconRoutes: Sendable {
         guard !indices.contains(nil) else { return Self.failure(.badRequest, "invalid index") }
         let (blobs, block, isFinal) = try await context.blobs(in: self.block(id), matching: [])
         let slot: UInt64 = (block.header.timestamp - (try await context.genesisTime())) / slotSeconds
-        let zero: JSON = .data(Hash32.zero)
+        let tree = CommitmentTree(blobs.map(\.commitment))
         let header: JSON = [
             "message": [
                 "slot": .string("\(slot)"), "proposer_index": "0",
-                "parent_root": .data(block.header.parentBeaconBlockRoot ?? .zero), "state_root": zero,
-                "body_root": zero,
+                "parent_root": .data(block.header.parentBeaconBlockRoot ?? .zero), "state_root": .data(Hash32.zero),
+                "body_root": .data(tree.root),
             ],
             "signature": .data([UInt8](repeating: 0, count: 96)),
         ]
-        // From Osaka on, a blob has only the proofs of its cells. The point at infinity stands in for its own.
-        let noProof: ArraySlice<UInt8> = [0xc0] + ArraySlice(repeating: 0, count: 47)
-        let sidecars: [JSON] = blobs.enumerated().filter { indices.isEmpty || indices.contains($0.offset) }.map {
-            [
-                "index": .string("\($0)"), "blob": .data($1.blob), "kzg_commitment": .data($1.commitment),
-                "kzg_proof": .data($1.proofs.count == 1 ? $1.proofs[$1.proofs.startIndex] : noProof),
-                "signed_block_header": header,
-                "kzg_commitment_inclusion_proof": .array([JSON](repeating: zero, count: 17)),
-            ]
+        var sidecars: [JSON] = []
+        for (index, blob) in blobs.enumerated() where indices.isEmpty || indices.contains(index) {
+            let proof: ArraySlice<UInt8>? = try await context.read(.scan) { (_) throws(RPCError) in blob.blobProof }
+            guard let proof else { throw RPCError.internalError("blob \(index) or its commitment is malformed") }
+            sidecars.append([
+                "index": .string("\(index)"), "blob": .data(blob.blob), "kzg_commitment": .data(blob.commitment),
+                "kzg_proof": .data(proof), "signed_block_header": header,
+                "kzg_commitment_inclusion_proof": .array(tree.proofs[index].map { .data($0) }),
+            ])
         }
         // Electra is the last version that defines sidecars.
         let fork: Fork = context.node.profile.config.fork(number: block.header.number, time: block.header.timestamp)

@@ -5,11 +5,13 @@ controls.py PROGRAM [PART]
 """
 
 import functools
+import hashlib
 import json
 import re
 import sys
 import time
 
+import ckzg
 from eth_account import Account
 from eth_account.typed_transactions import base
 from web3 import Web3
@@ -135,6 +137,17 @@ def controls(network, consensus):
     network.ok(f"{consensus}: the time lasts through restart, add and resuming, and nobody is penalized")
 
 
+def check_proofs(sidecar):
+    """The consensus specification's verify_blob_kzg_proof and verify_blob_sidecar_inclusion_proof."""
+    blob, commitment, proof = (bytes.fromhex(sidecar[name][2:]) for name in ("blob", "kzg_commitment", "kzg_proof"))
+    assert ckzg.verify_blob_kzg_proof(blob, commitment, proof, base.load_trusted_setup(base.TRUSTED_SETUP, 0))
+    node, position = hashlib.sha256(commitment + bytes(16)).digest(), 221_184 + int(sidecar["index"])
+    for depth, text in enumerate(sidecar["kzg_commitment_inclusion_proof"]):
+        sibling = bytes.fromhex(text[2:])
+        node = hashlib.sha256(sibling + node if position >> depth & 1 else node + sibling).digest()
+    assert "0x" + node.hex() == sidecar["signed_block_header"]["message"]["body_root"]
+
+
 def rollup(network):
     """Makes op-node's requests: the slot comes from the block's timestamp, the genesis time and the slot time."""
     base.load_trusted_setup = functools.cache(base.load_trusted_setup)
@@ -169,7 +182,13 @@ def rollup(network):
     assert [sidecar["blob"] for sidecar in found] == ["0x" + blob.hex() for blob in blobs]
     for sidecar, transaction in zip(found, signed):
         assert sidecar["kzg_commitment"][2:] in transaction.raw_transaction.hex()
+        check_proofs(sidecar)
     assert http("GET", f"{url}/eth/v1/beacon/blob_sidecars/head")[2]["version"] == "electra"
+    twice = account.sign_transaction(fields | {"nonce": 3}, blobs=[blobs[0]] * 2)
+    mined = eth.wait_for_transaction_receipt(eth.send_raw_transaction(twice.raw_transaction), poll_latency=0.02)
+    route = f"beacon/blobs/{mined['blockHash'].to_0x_hex()}?versioned_hashes="
+    name = eth.get_transaction(twice.hash)["blobVersionedHashes"][0].to_0x_hex()
+    assert [len(get(route + names)) for names in (name, f"{name},{name}")] == [1, 2]
     missed = sorted(set(range(slots[-1])) - set(slots))
     assert len(missed) > 3_000 and {get(f"beacon/blobs/{slot}") for slot in [*missed[:5], missed[-1], 2**64 - 1]} == {404}
     network.ok("a rollup reads every blob through missed slots, a reorganization and an advance of time")

@@ -1,3 +1,5 @@
+import Curves
+
 /// A blob of a sidecar with its proofs.
 public struct ProvenBlob: Sendable {
     /// 131,072 bytes.
@@ -6,6 +8,15 @@ public struct ProvenBlob: Sendable {
     public let proofs: ArraySlice<ArraySlice<UInt8>>
     /// Its KZG commitment; empty if the sidecar lacks it.
     package let commitment: ArraySlice<UInt8>
+}
+
+extension ProvenBlob {
+    /// The proof of the whole blob (EIP-4844); nil if the blob or its commitment is malformed.
+    ///
+    /// - Complexity: from Osaka on, a blob has only the proofs of its cells, so this one costs as much as a commitment.
+    package var blobProof: ArraySlice<UInt8>? {
+        proofs.count == 1 ? proofs.first : CommittedBlob(blob, commitment: commitment)?.proof[...]
+    }
 }
 
 extension BlobSidecar {

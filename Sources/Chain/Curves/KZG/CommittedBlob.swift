@@ -28,6 +28,18 @@ package struct CommittedBlob: Sendable {
 
     // MARK: Proofs
 
+    /// The blob's own proof (`compute_blob_kzg_proof`): the commitment to the quotient of its polynomial by X minus the
+    /// challenge.
+    ///
+    /// - Complexity: as `BlobPolynomial.commitment`.
+    package var proof: [UInt8] {
+        var quotient = [Scalar](repeating: .zero, count: KZG.valuesPerBlob)
+        for index in (1..<quotient.count).reversed() {
+            quotient[index - 1] = polynomial.coefficients[index] + challenge * quotient[index]
+        }
+        return BlobPolynomial(coefficients: quotient).commitment.compressed
+    }
+
     // Proofs are verified in a batch, by checking one random linear combination of their equations. A false proof
     // passes with a probability of about 2^-240. The factors are powers of a hash of all inputs, so a prover can't
     // adapt proofs to them.

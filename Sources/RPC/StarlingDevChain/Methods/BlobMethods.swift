@@ -48,8 +48,8 @@ extension RPCContext {
         try await read { (chain) throws(RPCError) in try chain.header(.number(0)).timestamp }
     }
 
-    /// Returns a block's blobs with these versioned hashes, or all of them if `hashes` is empty.
-    package func blobs(in selector: BlockSelector, matching hashes: Set<Hash32>) async throws(RPCError) -> (
+    /// Returns one blob for each of these versioned hashes, in the block's order, or all blobs if `hashes` is empty.
+    package func blobs(in selector: BlockSelector, matching hashes: [Hash32]) async throws(RPCError) -> (
         blobs: [ProvenBlob], block: Block, isFinal: Bool
     ) {
         let (block, isFinal): (Block, Bool) = try await read { (chain) throws(RPCError) in
@@ -65,12 +65,16 @@ extension RPCContext {
     }
 
     /// - Throws: if a blob is missing, because a shorter list would look like a complete one.
-    fileprivate func blobs(of transactions: [Transaction], matching hashes: Set<Hash32>) async throws(RPCError)
+    fileprivate func blobs(of transactions: [Transaction], matching hashes: [Hash32]) async throws(RPCError)
         -> [ProvenBlob]
     {
+        // A block can have a blob several times, and rollup nodes count the blobs of a response.
+        var open: [Hash32] = hashes
+        let wanted: [Hash32] = transactions.flatMap(\.blobHashes).filter { hash in
+            hashes.isEmpty || open.firstIndex(of: hash).map { open.remove(at: $0) } != nil
+        }
         // Read the pool first: a block is stored just before its transactions move from the pool to
         // `minedWithSidecars`, so the other order could miss them.
-        let wanted = transactions.flatMap(\.blobHashes).filter { hashes.isEmpty || hashes.contains($0) }
         var found: [Hash32: ProvenBlob] = [:]
         for version: UInt8 in [0, 1] {
             found.merge(await node.pooledBlobs(Set(wanted), version: version)) { $1 }

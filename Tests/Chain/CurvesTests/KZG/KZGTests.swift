@@ -56,6 +56,11 @@ struct KZGTests {
         #expect(!KZG.verify(powers[4], isWorth: Scalar(125), at: z, by: proof))
     }
 
+    @Test func aComputedProofVerifies() throws {
+        let blob = try Self.committed([(4_095, 3), (70, 7), (0, 1)])
+        #expect(CommittedBlob.verify([blob], blobProofs: [blob.proof[...]]))
+    }
+
     /// The quotient of ax + b by x - z is a, wherever z is.
     @Test("a proof for each blob")
     func blobProofs() throws {
