@@ -143,6 +143,20 @@ struct SimulatedTopicTests {
         #expect(first.value.number == 4 && first.dropped == 4 && lag(topics[1]) == 4)
     }
 
+    @Test func onlyTheSubscriberThatWasCutOffLagsAfterAnOutage() throws {
+        let nodes = try network(3) { _ in 0 }
+        let topics = try subscribe(nodes)
+        try topics[0].publish(Note(number: 0))
+        simulation.run(for: .seconds(1))
+        try simulation.disrupt([Disruption("outage", .isolate, [[2]])])
+        for number in 1...5 { try topics[0].publish(Note(number: number)) }
+        simulation.run(for: .seconds(70))
+        try simulation.disrupt([])
+        _ = try? simulation.connect(nodes[2], to: nodes[0])
+        simulation.run(for: .seconds(40))
+        #expect(unread(topics[2]) == [0] && topics.map(lag) == [0, 0, 5] && offences.isEmpty)
+    }
+
     @Test func eventsFollowTheNeighbours() throws {
         let nodes = try network(3) { _ in 0 }
         let topics = try subscribe(nodes)

@@ -58,7 +58,7 @@ public struct TopicEvent: Sendable, CustomStringConvertible {
         }
     }
 
-    /// The number of missed messages for `lagged`, otherwise 0. It may be too high, because it relies on peers' reports.
+    /// The number of missed messages for `lagged`, otherwise 0. It relies on peers' reports, so it may be too high, or after a long outage too low.
     public var count: Int { if case .lagged(let count) = change { count } else { 0 } }
 
     public var description: String {

@@ -38,10 +38,12 @@ struct NeighbourFeed: Sendable {
     private var announcedThroughOwn: Int = 0
     private var acknowledged: Int = 0
 
-    init(_ neighbour: Neighbour, cursor: Int, now: Instant) {
+    /// - Parameter missed: the reports of the messages before `cursor`.
+    init(_ neighbour: Neighbour, cursor: Int, missed: [Topics2Message.Item], _ context: RouterContext) {
         self.neighbour = neighbour
         self.cursor = cursor
-        reports = LossReports(lastOmission: cursor > 0 ? now : nil)
+        reports = LossReports(lastOmission: cursor > 0 ? context.now : nil)
+        for item in missed { reports.append(item, context) }
     }
 
     /// Returns the delivery state of the messages that this node has published, which precede position `ownEnd` in the

@@ -22,7 +22,7 @@ struct TopicRouter: Sendable {
     private(set) var legacyPeers: [Peer] = []
     private(set) var pending = PendingVerdicts()
 
-    private let since: Instant
+    let since: Instant
     private let timeoutScale: Int
     private var log = MessageLog()
     private var feeds: [NeighbourFeed] = []
@@ -32,6 +32,7 @@ struct TopicRouter: Sendable {
     /// Rate-limits the covers (`LossReports`) that are forwarded, because they can't be validated.
     private var covers: TokenBucket
     private var forwardedLosses: ForwardedLosses
+    private var outages: OutageReports
     /// Whether a neighbour's omitted reports wait for a gap ID.
     private var needsGap: Bool = false
     /// The log position after the last message that this node has published and no longer holds back.
@@ -52,6 +53,7 @@ struct TopicRouter: Sendable {
         fetcher = MessageFetcher(timeoutScale: timeoutScale)
         covers = TokenBucket(burst: 1_024, perSecond: 256, now: now)
         forwardedLosses = ForwardedLosses(now: now)
+        outages = OutageReports(timeoutScale: timeoutScale)
     }
 
     var storedCost: Int { log.cost + pending.cost }
@@ -65,12 +67,6 @@ struct TopicRouter: Sendable {
     private var logExpiry: Instant? { log.oldest.map { $0 + Self.messageLifetime * timeoutScale } }
     private var verdictExpiry: Instant? { pending.oldest.map { $0 + Self.verdictTimeout * timeoutScale } }
 
-    func subscription(sessionStart: Instant, now: Instant) -> Topics2Message.Subscription {
-        .init(
-            number: number, topic: topic, ageMilliseconds: UInt32(clamping: (now - since).nanoseconds / 1_000_000),
-            sessionMilliseconds: UInt64(clamping: (now - sessionStart).nanoseconds / 1_000_000))
-    }
-
     // MARK: Neighbours
 
     /// - Parameters:
@@ -81,8 +77,10 @@ struct TopicRouter: Sendable {
     ) {
         guard topic.admits(neighbour.peer) else { return }
         emitArrival(of: neighbour.peer, &context)
+        if outages.endIsolation(age: age, now: context.now) { emit(.lagged(1), &context) }
         let start = log.replayStart(age: age, delay: delay, now: context.now)
-        feeds.append(NeighbourFeed(neighbour, cursor: start, now: context.now))
+        let missed = outages.reports(before: start, of: log, age: age + delay, now: context.now)
+        feeds.append(NeighbourFeed(neighbour, cursor: start, missed: missed, context))
         fetcher.add(neighbour)
         pushers.add(neighbour, &context)
         flushFeed(feeds.count - 1, &context)
@@ -91,6 +89,7 @@ struct TopicRouter: Sendable {
     mutating func remove(_ connection: ConnectionID, lost: [Item], _ context: inout RouterContext) {
         guard let index = index(of: connection) else { return }
         emit(.neighbourDown(feeds.remove(at: index).neighbour.peer), &context)
+        if feeds.isEmpty { outages.isolatedSince = context.now }
         pushers.remove(connection)
         forwardedLosses.remove(connection)
         fetcher.remove(connection, &context)
@@ -319,7 +318,6 @@ struct TopicRouter: Sendable {
     }
 
     private mutating func scheduleBatch(now: Instant) { batchDeadline = batchDeadline ?? now + Self.batchDelay }
-
 }
 
 // Losses, timers and events.
@@ -331,6 +329,7 @@ extension TopicRouter {
 
     private mutating func evictLogged(_ context: RouterContext) {
         guard let entry = log.popFirst() else { return }
+        outages.record(expired: entry)
         for index in feeds.indices { feeds[index].abandon(entry.id, at: log.start - 1, context) }
         scheduleBatch(now: context.now)
     }
@@ -348,6 +347,7 @@ extension TopicRouter {
     }
 
     private mutating func forward(losses: [MessageFetcher.Loss], _ context: RouterContext) {
+        outages.record(losses, now: context.now)
         let neighbours = losses.isEmpty ? [] : feeds.map(\.neighbour.connection)
         for loss in losses { forwardedLosses.append(loss, neighbours: neighbours) }
         let (due, omitted) = forwardedLosses.takeDue(now: context.now)
@@ -405,5 +405,14 @@ extension TopicRouter {
 
     private func emit(_ change: TopicEvent.Change, _ context: inout RouterContext) {
         context.events.append(.change(TopicEvent(change, on: topic), owner: owner))
+    }
+}
+
+extension Topics2Message.Subscription {
+    init(_ router: TopicRouter, sessionStart: Instant, now: Instant) {
+        self.init(
+            number: router.number, topic: router.topic,
+            ageMilliseconds: UInt32(clamping: (now - router.since).nanoseconds / 1_000_000),
+            sessionMilliseconds: UInt64(clamping: (now - sessionStart).nanoseconds / 1_000_000))
     }
 }

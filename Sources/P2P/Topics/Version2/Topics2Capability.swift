@@ -80,7 +80,8 @@ package struct Topics2Capability: Capability {
         for peer in node.peers where topic.admits(peer) {
             guard let session = sessions[peer.connection] else { continue }
             context.send(
-                .subscribe([router.subscription(sessionStart: session.start, now: node.now)]), to: peer.connection)
+                .subscribe([Message.Subscription(router, sessionStart: session.start, now: node.now)]),
+                to: peer.connection)
             guard let number = session.subscriptions[topic] else { continue }
             router.add(Neighbour(peer: peer, number: number), &context)
         }
@@ -181,7 +182,7 @@ package struct Topics2Capability: Capability {
         sessions[peer.connection] = Session(peer: peer, start: node.now)
         context.credits[peer.connection] = ConnectionCredit(peer, now: node.now)
         let subscriptions = routers.filter { $0.topic.admits(peer) }.map { [now = node.now] in
-            $0.subscription(sessionStart: now, now: now)
+            Message.Subscription($0, sessionStart: now, now: now)
         }
         if !subscriptions.isEmpty { node.send(.subscribe(subscriptions), to: peer) }
     }

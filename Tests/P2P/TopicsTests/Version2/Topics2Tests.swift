@@ -271,6 +271,37 @@ struct Topics2Tests {
         #expect(node.receivers(of: .have([Item(id, 1)])) == [2])
     }
 
+    @Test(arguments: [20.0, 90]) func aNewNeighbourIsToldOfOlderMessagesSinceItSubscribed(seconds: Double) {
+        var node = Node(neighbours: 1)
+        node.publish([1])
+        node.wait(seconds)
+        node.join(2, age: 500_000)
+        node.join(3, age: 15_000)
+        #expect(node.reports(to: 2) == [Item(id, 1)] && node.reports(to: 3).isEmpty)
+        // By now, a neighbour may have forgotten that it has seen the message.
+        node.wait(140)
+        node.join(4, age: 500_000)
+        #expect(node.reports(to: 4).isEmpty)
+    }
+
+    @Test func aNewNeighbourIsToldOfRecentLosses() {
+        var node = Node(neighbours: 1)
+        node.receive(.lost([Item(id, 1)]), from: 1)
+        node.wait(20)
+        node.join(2, age: 500_000)
+        #expect(node.reports(to: 2) == [Item(id, 1)])
+    }
+
+    @Test(arguments: [(90.0, 500_000, 0), (300, 500_000, 1), (300, 1_000, 0)] as [(Double, UInt32, Int)])
+    func anOutageThatReportsCannotCoverLags(seconds: Double, age: UInt32, lag: Int) {
+        var node = Node(neighbours: 1)
+        node.receive(message: .unsubscribe(0, lost: []), from: 1)
+        node.wait(seconds)
+        node.join(2, age: age)
+        node.join(3, age: age)
+        #expect(node.lag == lag)
+    }
+
     @Test func requestsThatCannotBeHonouredAreRefused() {
         var node = Node(neighbours: 1)
         node.publish(Array(repeating: 0, count: 1 << 20 + 1))
