@@ -97,7 +97,7 @@ async def read_starling(node: Node, forwarder: Forwarder) -> None:
             await node.write(JUDGE, body[:16] + ACCEPT)
             forwarder.received(body[25 + body[24] :], Side.STARLING, trio.current_time())
         elif kind == LOST:
-            log(f"dropped: the node's queue for the bridge overflowed by {int.from_bytes(body, 'big')} messages")
+            log(f"dropped: the bridge has missed {int.from_bytes(body, 'big')} messages")
 
 
 async def read_libp2p(subscription: ISubscriptionAPI, forwarder: Forwarder) -> None:

@@ -38,13 +38,14 @@ struct RelayTests {
         #expect(host.descriptors[0].messageCount == 5)
     }
 
-    @Test("it keeps quiet until somebody attaches, who is told of the peers that are there")
+    @Test("it reports only messages until somebody attaches, who is told of the peers that are there")
     func attaching() throws {
         var host = CapabilityHost(Relay<RawMessage>(descriptor), index: 7)
         var node = HostContext<RelayEvent<RawMessage>>(now: Fixture.start, random: NodeRandom(seed: 1))
         host.take(.joined(alice, index: 7), &node)
         host.take(.received(alice.connection, index: 0, id: 0, payload: [0x05]), &node)
-        #expect(node.effects.isEmpty)
+        #expect(node.effects.count == 1)
+        node.effects = []
         let attach = RelayCommand<RawMessage>.attach(4)
         host.take(.commandReceived(attach), &node)
         guard case .event(.attached(4, let peers))? = node.effects.first else {
@@ -186,7 +187,7 @@ struct RelayTests {
         #expect(drain(&queue) == ["received 1 from #1"])
     }
 
-    @Test("peers that come and go before anybody looks leave nothing behind")
+    @Test("peers that come and go before anybody looks leave only the number of their messages behind")
     func churn() throws {
         var queue = RelayQueue<RawMessage>(maxMessages: 10, maxBytes: 1000)
         queue.append(.joined(alice))
@@ -195,8 +196,8 @@ struct RelayTests {
             queue.append(.received(try message(), from: bob))
             queue.append(.left(bob))
         }
-        #expect(queue.count == 1)
-        #expect(drain(&queue) == ["joined #1"])
+        #expect(queue.count == 2 && queue.undeliveredCount == 1000)
+        #expect(drain(&queue) == ["joined #1", "lost 1000"])
         queue.append(.left(alice))
         #expect(drain(&queue) == ["left #1"])
     }

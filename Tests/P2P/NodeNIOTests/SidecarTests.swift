@@ -104,6 +104,7 @@ struct SidecarTests {
         let sent = try await first.snapshot.capabilities.first { $0.name == Chat.name }?.metrics
         #expect(sent?.messagesSent == 4 && sent?.messagesReceived == 3 && sent?.malformed == 0)
         await first.stop()
+        while try restarted.line() != "1 messages lost" {}
         // It has seen the end of the stream.
         #expect(try await restarted.exitStatus() == 0)
         #expect(!FileManager.default.fileExists(atPath: path))

@@ -38,7 +38,8 @@ public struct Relay<Content: CapabilityMessage>: Capability {
     }
 
     public mutating func received(_ message: Message, from peer: Peer, _ node: inout CapabilityContext<Self>) {
-        if attachment != nil { node.emit(.received(message, from: peer)) }
+        // Also while no program is attached, so that the next one can be told how many messages it has missed.
+        node.emit(.received(message, from: peer))
     }
 
     public mutating func peerLeft(_ peer: Peer, _ node: inout CapabilityContext<Self>) {

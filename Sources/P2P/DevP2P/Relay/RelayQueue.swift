@@ -3,7 +3,7 @@ import DequeModule
 /// The bounded queue of events from a `Relay` to its program, which may be slow.
 ///
 /// Messages beyond the bounds are dropped, and the program learns how many. Joins and leaves are never dropped, but a
-/// peer that joins and leaves before the program reads the queue disappears from it.
+/// peer that joins and leaves before the program reads the queue disappears from it, and its messages count as dropped.
 public struct RelayQueue<Content: CapabilityMessage>: Sendable {
     /// An entry of the queue.
     public enum Item: Sendable {
@@ -41,6 +41,11 @@ public struct RelayQueue<Content: CapabilityMessage>: Sendable {
 
     /// The number of waiting items.
     public var count: Int { items.count }
+
+    /// The number of waiting messages, and of dropped ones that the program hasn't been told of.
+    package var undeliveredCount: UInt64 {
+        items.reduce(UInt64(messages)) { if case .lost(let count) = $1.item { $0 &+ count } else { $0 } }
+    }
 
     /// Adds an event, or counts it as lost if the queue is full.
     ///
@@ -93,18 +98,20 @@ public struct RelayQueue<Content: CapabilityMessage>: Sendable {
         }
     }
 
-    /// Removes a peer's `joined` item and its direct messages from the queue.
+    /// Removes a peer's `joined` item from the queue, and drops its direct messages.
     private mutating func forget(_ peer: Peer) {
-        var kept = Deque<(item: Item, bytes: Int)>()
-        for (item, size) in items {
+        let all = items
+        items = []
+        for (item, size) in all {
             switch item {
             case .joined(peer): break
             case .received(_, from: peer):
                 messages -= 1
                 bytes -= size
-            default: kept.append((item, size))
+                lose(1)
+            case .lost(let count): lose(count)
+            default: items.append((item, size))
             }
         }
-        items = kept
     }
 }

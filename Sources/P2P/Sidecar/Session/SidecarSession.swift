@@ -38,6 +38,8 @@ public struct SidecarSession: Sendable {
     private var frames: SidecarFrames
     private var queue: RelayQueue<RawMessage>
     private var output: [UInt8] = []
+    /// The queue's `undeliveredCount` when the session was refused.
+    private var discardedCount: UInt64 = 0
 
     /// The session of a new connection.
     ///
@@ -121,6 +123,7 @@ public struct SidecarSession: Sendable {
     public mutating func refuse(_ error: SidecarError) {
         guard !hasEnded else { return }
         stage = .ended
+        discardedCount = queue.undeliveredCount
         queue = RelayQueue(maxMessages: 0, maxBytes: 0)
         SidecarNotice.refused(error.description).write(to: &output)
     }
@@ -139,8 +142,14 @@ public struct SidecarSession: Sendable {
         }
     }
 
-    /// Notifies the plugin that one of its topics has missed `count` messages.
-    package mutating func relayLoss(of count: UInt64) { if case .serving = stage { queue.lose(count) } }
+    /// Whether the relay's events go to this plugin.
+    package var isServing: Bool { if case .serving = stage { true } else { false } }
+
+    /// The number of messages that the plugin has neither been sent nor told of.
+    package var undeliveredCount: UInt64 { discardedCount &+ queue.undeliveredCount }
+
+    /// Notifies the plugin that it has missed `count` messages.
+    package mutating func relayLoss(of count: UInt64) { if isServing, count > 0 { queue.lose(count) } }
 
     /// Whether there are bytes to write.
     public var hasBytes: Bool { !output.isEmpty || !queue.isEmpty }

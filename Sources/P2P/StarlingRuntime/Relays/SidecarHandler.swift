@@ -9,7 +9,7 @@ final class SidecarHandler: ChannelInboundHandler, @unchecked Sendable {
     typealias InboundIn = ByteBuffer
     typealias OutboundOut = ByteBuffer
 
-    private var session: SidecarSession
+    private(set) var session: SidecarSession
     private let socket: SidecarSocket
     private var context: ChannelHandlerContext?
     private var isWriteScheduled = false

@@ -18,6 +18,8 @@ final class SidecarSocket: ServiceAttachment, @unchecked Sendable {
     private var plugins: [ObjectIdentifier: SidecarHandler] = [:]
     private var attached: SidecarHandler?
     private var attachments: UInt64 = 0
+    /// The number of messages that no plugin has been sent, of which the next one is told.
+    private var missedCount: UInt64 = 0
 
     /// The maximum number of connected plugins; all but the first are refused with a reason.
     private static let maxPlugins = 4
@@ -55,7 +57,7 @@ final class SidecarSocket: ServiceAttachment, @unchecked Sendable {
                 self.driver = driver
                 self.channel = channel
                 driver.relays[self.name] = EventRelay { [weak self] (event: RelayEvent<RawMessage>) in
-                    self?.attached?.relay(event)
+                    self?.relay(event)
                 } lagged: { [weak self] count in
                     self?.attached?.relayLoss(of: count)
                 }
@@ -76,6 +78,16 @@ final class SidecarSocket: ServiceAttachment, @unchecked Sendable {
             return channel.close()
         }
         try? await closed.get()
+    }
+
+    private func relay(_ event: RelayEvent<RawMessage>) {
+        attached?.relay(event)
+        guard let attached, attached.session.isServing else {
+            if case .received = event { missedCount &+= 1 }
+            return
+        }
+        attached.relayLoss(of: missedCount)
+        missedCount = 0
     }
 
     // MARK: From the handlers, on the home loop
@@ -104,6 +116,7 @@ final class SidecarSocket: ServiceAttachment, @unchecked Sendable {
     func detach(_ plugin: SidecarHandler) {
         guard attached === plugin else { return }
         attached = nil
+        missedCount &+= plugin.session.undeliveredCount
         logger.debug("the plugin has disconnected", metadata: ["capability": "\(name)"])
         driver?.events.emit(.sidecar(name, isAttached: false))
     }
