@@ -72,16 +72,10 @@ extension RPCMethod {
         },
         RPCMethod(
             "debug_storageRangeAt", ["block", "index", "address", "start", "count"],
-            "Returns a contract's storage after a block, ordered by key hash from `start`. "
-                + "`index` is ignored. Pass `nextKey` as `start` for the next page."
-        ) { (chain, arguments) throws(RPCError) in
-            _ = try arguments.count(1)
-            let (account, start) = (Keccak256.hash(try arguments.address(2)), try arguments.bytes(3).prefix(32))
-            let count = Int(min(try arguments.count(4), 1024))
-            let first = Hash32(start + [UInt8](repeating: 0, count: 32 - start.count)) ?? .zero
-            return try chain.reader(at: try arguments.block(0)) { (reader) throws(StateError) in
-                try .slots(of: account, from: first, count: count, in: reader)
-            }
+            "Returns a contract's storage before transaction `index`, ordered by key hash from `start`. "
+                + "Pass `nextKey` as `start` for the next page."
+        ) { (context, arguments) async throws(RPCError) in
+            try await context.including(try arguments.block(0)).storageRange(arguments)
         },
     ]
 
@@ -168,26 +162,37 @@ extension CallSite {
     }
 }
 
-extension JSON {
+extension RPCContext {
     /// The result of debug_storageRangeAt. Each `key` is null, because only the hashes of slot keys are stored.
-    fileprivate static func slots(
-        of account: Hash32, from first: Hash32, count: Int, in reader: StateReader
-    ) throws(StateError) -> JSON {
-        var stored: [(key: Hash32, value: [UInt8])] = []
-        do throws(StorageError) {
-            try reader.forEachSlot(of: account, from: first) { key, value in
-                stored.append((key, value))
-                return stored.count <= count
+    ///
+    /// The index after the last transaction selects the state after the block, which needs no execution.
+    fileprivate func storageRange(_ arguments: RPCArguments) async throws(RPCError) -> JSON {
+        let selector: BlockSelector = try arguments.block(0)
+        let index = Int(clamping: try arguments.count(1))
+        let (address, start) = (try arguments.address(2), try arguments.bytes(3).prefix(32))
+        let count = Int(min(try arguments.count(4), 1024))
+        let first = Hash32(start + [UInt8](repeating: 0, count: 32 - start.count)) ?? .zero
+        @Sendable func range(in state: WorldState) throws(RPCError) -> JSON {
+            let slots: [(hash: Hash32, value: UInt256)]
+            do throws(ExecutionError) {
+                slots = try SlotRange(of: address, from: first, count: count + 1, in: state).slots
+            } catch {
+                throw .internalError("\(error)")
             }
-        } catch { throw .storage(error) }
-        var slots: [Member] = []
-        for (key, value) in stored.prefix(count) {
-            var word = RLPReader(value)
-            do throws(RLPError) {
-                slots.append(key.description, ["key": nil, "value": .data(try word.read(UInt256.self).bigEndian)])
-            } catch { throw .storage(.malformedRecord(.slots, key: account.bytes + key.bytes, error)) }
+            let members: [JSON.Member] = slots.prefix(count).map {
+                JSON.Member($0.hash.description, ["key": nil, "value": .data($0.value.bigEndian)])
+            }
+            return ["storage": .object(members), "nextKey": .optional(slots.dropFirst(count).first) { .data($0.hash) }]
         }
-        let next = JSON.optional(stored.dropFirst(count).first) { .data($0.key) }
-        return ["storage": .object(slots), "nextKey": next]
+        let block: Block = try await read { (chain) throws(RPCError) in try chain.tracedBlock(selector) }
+        guard index <= block.transactions.count else {
+            throw .failed("transaction index \(index) out of range for block \(block.hash)")
+        }
+        guard index < block.transactions.count else {
+            return try await read { (chain) throws(RPCError) in try range(in: try chain.state(after: block.header)) }
+        }
+        return try await compute { (chain, limits) throws(RPCError) in
+            try range(in: try Replay(block, before: index, chain, limits, replayCache).site.state)
+        }
     }
 }

@@ -109,7 +109,7 @@ struct ChainMethodTests {
             let given = try await client.result("debug_traceBlock", #""0x\#(Hex.encode(block.rlp))""#)
             #expect(given == (try await client.result("debug_traceBlockByHash", #""\#(head.hash)""#)))
 
-            let counter = #""latest",0,"\#(TestContract.counter.address)""#
+            let counter = #""latest",2,"\#(TestContract.counter.address)""#
             let range = try await client.result("debug_storageRangeAt", counter + #","0x",10"#)
             // Keccak-256 of 32 zeros.
             let key = "0x290decd9548b62a8d60345a988386fc84ba6bc95484008f6362f93160ef3e563"
@@ -117,6 +117,12 @@ struct ChainMethodTests {
             #expect(range["storage"] == .object([key: .object(["key": .null, "value": .string(two)])]))
             #expect(range["nextKey"] == .null)
             #expect(try await client.result("debug_storageRangeAt", counter + #","0x",0"#)["nextKey"]?.string == key)
+            let rest = #","\#(TestContract.counter.address)","0x",10"#
+            #expect(try await client.result("debug_storageRangeAt", #""latest",0"# + rest)["storage"]?[key] == nil)
+            let between = try await client.result("debug_storageRangeAt", #""latest",1"# + rest)
+            #expect(between["storage"]?[key]?["value"]?.string == UInt256(1).bigEndian.description)
+            #expect(
+                try await client.error("debug_storageRangeAt", #""latest",3"# + rest).message.contains("out of range"))
         }
     }
 
