@@ -174,7 +174,7 @@ class Follow(Network):
             tx = self.traffic.transfer(node)
             wait_for(lambda: geth.call("eth_getTransactionByHash", tx), f"go-ethereum has a transaction of {node.name}", 20)
             tx = self.traffic.transfer(geth)
-            wait_for(lambda: node.call("eth_getTransactionByHash", tx), f"{node.name} has a transaction of go-ethereum", 20)
+            wait_for(lambda: tx in str(node.call("txpool_content")), f"{node.name} has a transaction of go-ethereum", 20)
             self.beacon.add_block(2, wait=0.3)
         self.ok("transactions go both ways")
 

@@ -116,8 +116,8 @@ private let referenceHead: String = """
     - Blocks include `totalDifficulty` only on chains that never switch to proof of stake, because total difficulty determines the fork choice
       only there.
     - A request for a pruned block returns error 4444. Its `data` gives the stored range, as `oldestBlock` and `newestBlock`.
-    - During a backfill, `eth_getTransactionReceipt` fails with `the receipt isn't available yet` if the node has the transaction's block, or
-      if it is a local transaction whose nonce is used. For other transactions in missing blocks it returns null.
+    - During a backfill, looking up an unknown transaction fails with `transaction indexing is in progress`, unless it is pooled.
+      History that the node is configured to omit is ignored, and `earliest` follows it.
 
     ### State
 

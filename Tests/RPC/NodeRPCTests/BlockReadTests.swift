@@ -256,7 +256,6 @@ struct BlockReadTests {
         try await withServer(node) { (client) async throws in
             let error = try await client.error("eth_getTransactionReceipt", #""\#(block.transactions[0].hash)""#)
             #expect(error.message.hasPrefix("the receipt isn't available yet"))
-            #expect(try await client.result("eth_getTransactionReceipt", #""\#(block.hash)""#) == .null)
         }
     }
 }

@@ -1,4 +1,4 @@
-import Primitives
+package import Primitives
 
 /// The window of blocks that keep their bodies, receipts and access lists.
 struct History: Sendable {
@@ -30,5 +30,12 @@ struct History: Sendable {
         case Hash32(hex: "25a5cc106eea7138acab33231d7160d69cb777ee0c2c553fcddf5138993e6dd9"): 1_450_409  // Sepolia
         default: 0
         }
+    }
+}
+
+extension EthConfiguration {
+    /// The block below which backfill downloads nothing.
+    package func backfillFloor(ofGenesis hash: Hash32) -> UInt64 {
+        history == .max ? 0 : History.mergeBlock(ofGenesis: hash)
     }
 }

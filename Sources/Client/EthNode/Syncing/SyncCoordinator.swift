@@ -52,7 +52,7 @@ struct SyncCoordinator: Sendable {
         }
         let mayHaveGaps = configuration.trust != nil || configuration.executor == nil || history.start > 0
         gaps = mayHaveGaps ? try ChainHistory(store).adopt(head: head) : try ChainHistory(store).gaps() ?? HistoryGaps()
-        mergeBlock = configuration.history == .max ? 0 : History.mergeBlock(ofGenesis: genesis)
+        mergeBlock = configuration.backfillFloor(ofGenesis: genesis)
     }
 
     /// When to plan again without any other input.

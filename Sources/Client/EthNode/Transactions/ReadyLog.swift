@@ -44,6 +44,9 @@ package struct ReadyTransactions: Sendable {
 
     package init(count: UInt64, hashes: [Hash32] = []) { (self.count, self.hashes) = (count, hashes) }
 
+    /// Whether `hashes` has all transactions after the first `known` ones. The node retains only the newest.
+    package func isComplete(after known: UInt64) -> Bool { count <= known + UInt64(hashes.count) }
+
     /// Reads a chain's entries after the first `count` ones; none if `count` is nil.
     package init(of chain: EthNode, after count: UInt64?) { self = chain.transactions.readyLog.after(count) }
 }

@@ -15,6 +15,14 @@ package enum TransactionStatus: Hashable, Sendable {
     /// The node has discarded it, and won't try again.
     case dropped(reason: String)
 
+    /// Whether it rules out that the transaction is in a block whose body the node lacks.
+    package var isUnmined: Bool {
+        switch self {
+        case .pending, .queued, .parked, .replaced(by: .some): true
+        case .mined, .replaced(by: nil), .dropped: false
+        }
+    }
+
     /// The name in JSON-RPC and in the journal.
     package var name: String {
         switch self {

@@ -1,4 +1,5 @@
 import Chain
+import Gossip
 import Primitives
 import RLP
 package import StarlingJSONRPC
@@ -34,9 +35,19 @@ extension RPCMethod {
             }, work: .lookup),
         RPCMethod(
             "eth_getTransactionReceipt", ["hash"], "Returns a transaction's receipt, or null if it isn't mined.",
-            readText: { (chain, arguments) throws(RPCError) in
-                try chain.receiptText(try arguments.hash(0)) ?? JSON.null.encoded
-            }, work: .point),
+            .readThenAsk(
+                .point,
+                { (chain, arguments) throws(RPCError) in
+                    try chain.receiptText(try arguments.hash(0), isUnmined: false) ?? JSON.null.encoded
+                },
+                { (context, arguments) async throws(RPCError) in
+                    // During a backfill, a wallet that waits for a pooled transaction must still get null.
+                    let hash: Hash32 = try arguments.hash(0)
+                    let isUnmined: Bool = await context.node.status(of: hash)?.isUnmined ?? false
+                    return try await context.read { (chain) throws(RPCError) in
+                        try chain.receiptText(hash, isUnmined: isUnmined) ?? JSON.null.encoded
+                    }
+                })),
         encoded("eth_getRawTransactionByHash"),
         RPCMethod(
             "eth_getRawTransactionByBlockNumberAndIndex", ["block", "index"],
@@ -70,7 +81,9 @@ extension RPCMethod {
         // it.
         let pooled: Transaction? = await context.node.pooledTransaction(hash)
         return try await context.read { (chain) throws(RPCError) in
-            if let mined: MinedTransaction = try chain.minedTransaction(hash) { return chain.transactionText(mined) }
+            if let mined: MinedTransaction = try chain.minedTransaction(hash, isUnmined: pooled != nil) {
+                return chain.transactionText(mined)
+            }
             guard let pooled else { return JSON.null.encoded }
             let sender: Address? = pooled.recoverSender(in: nil, config: chain.config)
             return JSONWriter.text { $0.transaction(pooled, in: nil, sender: sender) }
@@ -84,7 +97,9 @@ extension RPCMethod {
         let end = ContinuousClock.now + wait
         let hash = try await context.node.submit(try transaction(arguments, context))
         while true {
-            let receipt: [UInt8]? = try await context.read { (chain) throws(RPCError) in try chain.receiptText(hash) }
+            let receipt: [UInt8]? = try await context.read { (chain) throws(RPCError) in
+                try chain.receiptText(hash, isUnmined: true)
+            }
             if let receipt { return receipt }
             let pause = min(Duration.milliseconds(100), ContinuousClock.now.duration(to: end))
             guard pause > .zero, (try? await Task.sleep(for: pause)) != nil else { throw .notMined(hash, wait) }
@@ -138,15 +153,8 @@ extension ChainReader {
     }
 
     /// Returns nil if the transaction isn't in the chain.
-    fileprivate func receiptText(_ hash: Hash32) throws(RPCError) -> [UInt8]? {
-        guard let mined: MinedTransaction = try minedTransaction(hash) else {
-            guard hasUnknownOutcome(hash),
-                try load({ () throws(StorageError) in try ChainHistory(store).gaps()?.ranges.isEmpty == false })
-            else { return nil }
-            throw .failed(
-                "the receipt isn't available yet: the transaction's nonce is used, but the node still lacks older blocks"
-            )
-        }
+    fileprivate func receiptText(_ hash: Hash32, isUnmined: Bool) throws(RPCError) -> [UInt8]? {
+        guard let mined: MinedTransaction = try minedTransaction(hash, isUnmined: isUnmined) else { return nil }
         let (receipt, sender): (IndexedReceipt, Address?) = (try receipt(of: mined), sender(of: mined))
         return JSONWriter.text { $0.receipt(receipt, at: TransactionPosition(mined), sender: sender, config: config) }
     }

@@ -5,9 +5,6 @@ import Primitives
 package import StarlingJSONRPC
 
 extension RPCMethod {
-    /// Maximum number of transactions of each kind in a response, which is about 4 MiB of text.
-    private static let maxPoolTransactions = 4096
-
     package static let txpool: [RPCMethod] = [
         RPCMethod(
             "txpool_status", [],
@@ -21,7 +18,7 @@ extension RPCMethod {
         },
         RPCMethod(
             "txpool_content", [],
-            "Returns the pending, queued and parked transactions by sender and nonce, at most 4,096 of each kind.",
+            "Returns the pending, queued and parked transactions by sender and nonce.",
             .write { (context, _) async throws(RPCError) in
                 try await text(context) { json, transaction, sender in
                     json.transaction(transaction, in: nil, sender: sender)
@@ -54,10 +51,13 @@ extension RPCMethod {
     private static func text(
         _ context: RPCContext, _ write: @escaping @Sendable (inout JSONWriter, Transaction, Address) -> Void
     ) async throws(RPCError) -> [UInt8] {
-        let pool: PoolContent = await context.node.pool(limit: maxPoolTransactions)
+        let pool: PoolContent = await context.node.pool()
+        let maxBytes: Int = BlockLimits.maxResultBytes
         return try await context.read(.scan) { (_) throws(RPCError) in
-            text(of: pool) { json, entries in
+            var isComplete: Bool = true
+            let result: [UInt8] = text(of: pool) { json, entries in
                 for entry in entries {
+                    guard json.bytes.count <= maxBytes else { return isComplete = false }
                     json.key(escaping: entry.sender.checksummed)
                     json.beginObject()
                     for transaction in entry.transactions {
@@ -67,6 +67,11 @@ extension RPCMethod {
                     json.endObject()
                 }
             }
+            guard isComplete else {
+                throw .failed(
+                    "the pool's content has more than \(maxBytes) bytes: use txpool_contentFrom or txpool_inspect")
+            }
+            return result
         }
     }
 

@@ -45,7 +45,8 @@ public struct RunningNode: Sendable {
         profile.databaseFolder = databaseFolder
         profile.servesBlobs = configuration.pool.retainsBlobs
         profile.database = service.store as? any MonitoredStore
-        profile.hasUnknownOutcome = { journal?.outcome(of: $0) == .replaced(by: nil) }
+        profile.backfillFloor =
+            configuration.sync == .headers ? .max : configuration.backfillFloor(ofGenesis: profile.genesisHash)
         profile.accounts = KnownAccounts(in: configuration.genesis)
         (profile.producer, profile.history) = (configuration.producer, configuration.history)
         let rules = configuration.rules
@@ -167,8 +168,8 @@ extension RunningNode: NodeAccess {
         (try? await service.chain { PoolView(of: $0).nextNonce(of: address) }) ?? nil
     }
 
-    package func pool(limit: Int) async -> PoolContent {
-        let content = try? await service.chain { PoolContent(PoolView(of: $0), limit: limit) }
+    package func pool() async -> PoolContent {
+        let content = try? await service.chain { PoolContent(PoolView(of: $0)) }
         return content ?? PoolContent(pending: [], queued: [])
     }
 

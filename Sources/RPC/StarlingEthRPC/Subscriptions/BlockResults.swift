@@ -45,9 +45,10 @@ struct BlockResults {
         }
     }
 
-    /// Whether a block's missing logs are still worth waiting for.
-    static func areExpected(of header: Header, _ chain: ChainReader) throws(RPCError) -> Bool {
-        try chain.head().number < header.number + maxBlocksToWait
+    /// Returns nil while a block's missing logs are worth waiting for, and then the explanation for the client.
+    static func failure(of header: Header, _ chain: ChainReader) throws(RPCError) -> String? {
+        guard try chain.head().number >= header.number + maxBlocksToWait else { return nil }
+        return "the receipts of block \(header.number) are pruned, or not downloaded yet"
     }
 
     /// Returns the matching logs in the format of `eth_getLogs`. If the block has left the chain, they are marked

@@ -15,8 +15,10 @@ struct ChainNews: Sendable {
     private static let rewindPause: Duration = .milliseconds(10)
 
     private let chain: ChainReader
-    private let topics: [String: Topic]
+    /// The topics that haven't failed.
+    private var topics: [String: Topic]
     private var results: [String: [[UInt8]]] = [:]
+    private var failures: [String: String] = [:]
     private var bytes = 0
 
     /// Returns the notifications for the blocks after `trail`. It may block.
@@ -26,28 +28,39 @@ struct ChainNews: Sendable {
         after trail: ChainTrail, for topics: [String: Topic], _ chain: ChainReader, _ rewinds: RewindLog?
     ) throws(RPCError) -> News {
         var (trail, news) = (trail, ChainNews(chain: chain, topics: topics))
+        let isHeads: Bool = topics.first?.value.key.subject == .newHeads
         // Don't skip blocks for logs on a development chain, where one call can mine any number of blocks after a log.
-        if rewinds == nil || topics.first?.value.key.subject == .newHeads {
-            try chain.load { () throws(StorageError) in try trail.catchUp(chain.store, rewinds) }
+        if rewinds == nil || isHeads {
+            let hasSkipped = try chain.load { () throws(StorageError) in try trail.catchUp(chain.store, rewinds) }
+            // The numbers of headers show a gap, but logs and receipts don't.
+            if hasSkipped, !isHeads { news.fail(Array(topics.keys), "a sync has skipped too many blocks") }
         }
         for _ in 0..<maxBlocks where news.bytes < maxBytes {
             var next = trail
             switch try chain.load({ () throws(StorageError) in try next.move(chain.store, rewinds) }) {
-            case .atHead: return News(place: .block(next), results: news.results)
-            case .blocked: return News(place: .block(next), results: news.results, again: rewindPause)
+            case .atHead: return news.batch(upTo: next, again: nil)
+            case .blocked: return news.batch(upTo: next, again: rewindPause)
             case .removed(let block):
-                for (id, filter) in topics.compactMapValues(\.filter) {
+                for (id, filter) in news.topics.compactMapValues(\.filter) {
                     news.add(block.texts(matching: filter), to: id)
                 }
             case .step(let step):
-                guard try news.add(step) else { return News(place: .block(trail), results: news.results, again: pause) }
+                guard try news.add(step) else { return news.batch(upTo: trail, again: pause) }
             }
             trail = next
         }
-        return News(place: .block(trail), results: news.results, again: .zero)
+        return news.batch(upTo: trail, again: .zero)
     }
 
     private init(chain: ChainReader, topics: [String: Topic]) { (self.chain, self.topics) = (chain, topics) }
+
+    private func batch(upTo trail: ChainTrail, again: Duration?) -> News {
+        News(place: .block(trail), results: results, failures: failures, again: again)
+    }
+
+    private mutating func fail(_ ids: [String], _ reason: String) {
+        for id in ids where topics.removeValue(forKey: id) != nil { failures[id] = reason }
+    }
 
     /// Adds a block's notifications. Returns false if its receipts are missing, and still worth waiting for.
     private mutating func add(_ step: ChainTrail.Step) throws(RPCError) -> Bool {
@@ -60,7 +73,11 @@ struct ChainNews: Sendable {
         let filters = topics.compactMapValues(\.filter).filter { $0.value.concerns(header) }
         let receivers = receivers(of: step)
         guard !filters.isEmpty || !receivers.isEmpty else { return true }
-        guard var block = try BlockResults(step, chain) else { return try !BlockResults.areExpected(of: header, chain) }
+        guard var block = try BlockResults(step, chain) else {
+            guard let failure = try BlockResults.failure(of: header, chain) else { return false }
+            fail(Array(filters.keys) + receivers.keys, failure)
+            return true
+        }
         for (id, filter) in filters { add(block.texts(matching: filter), to: id) }
         for (id, hashes) in receivers {
             if let receipts = block.text(of: hashes, config: chain.config) { add([receipts], to: id) }

@@ -23,7 +23,7 @@ package struct ChainTrail: Hashable, Sendable {
         case blocked
     }
 
-    /// The maximum lag in blocks; see `catchUp`. Without it, a full sync would be reported block by block.
+    /// The maximum lag of subscriptions, in blocks. Without it, a full sync would be reported block by block.
     private static let maxDistance: UInt64 = 10_000
 
     /// The cursor's position: the last block that the subscriber knows.
@@ -101,13 +101,14 @@ package struct ChainTrail: Hashable, Sendable {
         }
     }
 
-    /// Skips ahead to `maxDistance` blocks before the head, if the cursor is further behind.
-    mutating func catchUp(_ store: ChainStore, _ rewinds: RewindLog?) throws(StorageError) {
+    /// Skips ahead to `maxDistance` blocks before the head if the cursor is further behind, and returns whether it was.
+    mutating func catchUp(_ store: ChainStore, _ rewinds: RewindLog?) throws(StorageError) -> Bool {
         guard case .nothing = rewinds?.next(after: followedRewinds) ?? .nothing,
             let head = try store.head()?.number, head > number, head - number > Self.maxDistance,
             let next = try store.canonicalHash(head - Self.maxDistance)
-        else { return }
+        else { return false }
         (number, hash) = (head - Self.maxDistance, next)
+        return true
     }
 }
 

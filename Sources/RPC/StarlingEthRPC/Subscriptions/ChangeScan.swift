@@ -25,12 +25,6 @@ struct ChangeScan: Scan {
     var heldBytes: Int { text.count }
 
     mutating func advance(on chain: ChainReader) throws(RPCError) -> Bool {
-        // A cursor that is far behind skips ahead at the start of a poll. The exception is a log filter on a
-        // development chain (which has `rewinds`): one call there can mine any number of blocks after a log, which
-        // would be lost.
-        if steps == 0, rewinds == nil || filter == nil {
-            try chain.load { () throws(StorageError) in try trail.catchUp(chain.store, rewinds) }
-        }
         steps += 1
         // Finish in the step that reaches a limit: one block's logs may be too large to hold in the queue for another
         // turn.
@@ -53,12 +47,15 @@ struct ChangeScan: Scan {
         return true
     }
 
-    /// Adds a block's results. Returns false if its receipts are missing, and still worth waiting for.
+    /// Adds a block's results. Returns false if its receipts are missing.
+    ///
+    /// - Throws: if they have been missing for long, and there are no earlier results. The filter stays before the block.
     private mutating func add(_ step: ChainTrail.Step, _ chain: ChainReader) throws(RPCError) -> Bool {
         if let filter {
             guard filter.concerns(step.header) else { return true }
             guard var block = try BlockResults(step, chain) else {
-                return try !BlockResults.areExpected(of: step.header, chain)
+                guard count == 0, let failure = try BlockResults.failure(of: step.header, chain) else { return false }
+                throw .failed("\(failure): poll again later, or create a new filter")
             }
             for log in block.texts(matching: filter) { add(log) }
         } else if case .joined(let header) = step {

@@ -12,6 +12,8 @@ struct News: Sendable {
     var place: Place
     /// The JSON text of each notification's result, by subscription ID.
     var results: [String: [[UInt8]]] = [:]
+    /// The subscriptions that miss notifications after `results`, with the reason, by ID.
+    var failures: [String: String] = [:]
     /// The delay until the feed is read again; nil to wait for the next change.
     var again: Duration?
 }

@@ -84,6 +84,9 @@ extension RPCContext {
             return (scan.text, .block(scan.trail))
         case .transaction(let count):
             let ready = await node.readyTransactions(after: count)
+            guard ready.isComplete(after: count) else {
+                throw .failed("the filter has missed transactions: create a new one, and poll it more often")
+            }
             let isFull = filter.subject == .newPendingTransactions(isFull: true)
             let texts =
                 isFull

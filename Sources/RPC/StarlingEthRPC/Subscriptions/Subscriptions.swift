@@ -160,6 +160,7 @@ package final class Subscriptions: SubscriptionSource {
                 }
                 let bytes = news.results.values.joined().reduce(0) { $0 + Notices.envelopeBytes + $1.count }
                 for (id, results) in news.results { tell(Notices(results, for: id, burstBytes: bytes), to: id) }
+                for (id, reason) in news.failures { disconnectSubscribers(of: id, reason) }
                 guard news.again == .zero else { return news.again }
             } catch {
                 return Self.pause
@@ -171,6 +172,16 @@ package final class Subscriptions: SubscriptionSource {
     private func tell(_ notices: Notices, to id: String) {
         let subscribers = state.withLock { $0.book.topics[id].map { Array($0.subscribers.values) } ?? [] }
         for subscriber in subscribers { subscriber.deliver(notices) }
+    }
+
+    /// The protocol can't end a single subscription, or report a gap in it.
+    private func disconnectSubscribers(of id: String, _ reason: String) {
+        let subscribers: [Subscriber] = state.withLock { state in
+            let all: [Subscriber] = state.book.topics[id].map { Array($0.subscribers.values) } ?? []
+            for subscriber in all { _ = state.book.end(id, of: subscriber.id) }
+            return all
+        }
+        for subscriber in subscribers { subscriber.end(.missedNotifications(reason)) }
     }
 
     private func news(after place: Place, for topics: [String: Topic]) async throws(RPCError) -> News {
@@ -194,6 +205,10 @@ package final class Subscriptions: SubscriptionSource {
         let ready = await node.readyTransactions(after: count)
         var news = News(place: .transaction(ready.count))
         guard !ready.hashes.isEmpty else { return news }
+        guard ready.isComplete(after: count) else {
+            news.failures = topics.mapValues { _ in "too many new transactions" }
+            return news
+        }
         for (id, topic) in topics where topic.key.subject == .newPendingTransactions(isFull: false) {
             news.results[id] = ready.hashes.map { JSON.data($0).encoded }
         }
@@ -214,7 +229,7 @@ package final class Subscriptions: SubscriptionSource {
         return try await threads.run(for: Caller()) { (_) throws(RPCError) in
             var texts: [[UInt8]] = []
             for hash in mined {
-                guard let found: MinedTransaction = try chain.minedTransaction(hash) else { continue }
+                guard let found: MinedTransaction = try chain.minedTransaction(hash, isUnmined: true) else { continue }
                 let sender: Address? = chain.sender(of: found)
                 texts.append(JSONWriter.text { $0.transaction(found.transaction, in: nil, sender: sender) })
             }

@@ -117,7 +117,9 @@ final class CallStream: ChannelDuplexHandler {
 
     private func subscriber(_ loop: any EventLoop) -> Subscriber {
         let stream = NIOLoopBound(self, eventLoop: loop)
-        return Subscriber(id: load.id) { notices in loop.execute { stream.value.deliver(notices) } }
+        return Subscriber(
+            id: load.id, deliver: { notices in loop.execute { stream.value.deliver(notices) } },
+            end: { reason in loop.execute { stream.value.end(reason) } })
     }
 
     private func deliver(_ notices: Notices) {

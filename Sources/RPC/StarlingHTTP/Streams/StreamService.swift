@@ -59,6 +59,8 @@ package enum StreamEnd: Error, Hashable {
     case messageTooLarge(maxBytes: Int)
     /// The client reads more slowly than the node sends, or not at all.
     case slowReader
+    /// A subscription can't continue without a gap. The string is the cause.
+    case missedNotifications(String)
     case tokenExpired
 
     /// The message for the client.
@@ -68,6 +70,7 @@ package enum StreamEnd: Error, Hashable {
         case .broken(let why): why
         case .messageTooLarge(let maxBytes): "message too large (more than \(maxBytes) bytes)"
         case .tokenExpired: "token is expired"
+        case .missedNotifications(let why): "notifications are missing: \(why)"
         case .slowReader: "the client reads too slowly"
         }
     }

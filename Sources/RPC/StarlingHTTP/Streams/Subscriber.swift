@@ -4,6 +4,8 @@ package struct Subscriber: Sendable {
     package let id: UInt64
     /// Sends notifications to the connection. It can be called on any thread, and doesn't block.
     package let deliver: @Sendable (Notices) -> Void
+    /// Closes the connection, after the notifications that were delivered before.
+    package let end: @Sendable (StreamEnd) -> Void
 }
 
 /// The source of the notifications that persistent connections subscribe to.

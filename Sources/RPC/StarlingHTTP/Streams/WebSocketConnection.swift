@@ -146,6 +146,7 @@ extension StreamEnd {
         case .broken: .protocolError
         case .messageTooLarge: .messageTooLarge
         case .slowReader, .tokenExpired: .policyViolation
+        case .missedNotifications: .unexpectedServerError
         }
     }
 }

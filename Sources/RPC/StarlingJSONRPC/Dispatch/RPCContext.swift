@@ -35,7 +35,7 @@ package struct RPCContext: Sendable {
         chain = ChainReader(
             store: node.chain, config: node.profile.config, isExecuted: node.profile.executor != nil,
             author: node.profile.author, applications: node.profile.executor as? ApplicationExecutor)
-        chain.hasUnknownOutcome = node.profile.hasUnknownOutcome
+        chain.wantedHistory = WantedHistory(floor: node.profile.backfillFloor, length: node.profile.history)
     }
 
     /// Returns the context for one request.

@@ -86,6 +86,9 @@ public struct RPCError: Error, Hashable, Sendable {
         return error
     }
 
+    /// go-ethereum's error for an unknown transaction hash during a backfill. web3.py matches it, and keeps waiting.
+    static let indexingInProgress: RPCError = .failed("transaction indexing is in progress")
+
     /// The requested item doesn't exist (EIP-1474, "resource not found").
     package static func notFound(_ why: String) -> RPCError { RPCError(code: -32001, message: why) }
 

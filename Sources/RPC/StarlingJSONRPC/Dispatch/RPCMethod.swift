@@ -36,6 +36,10 @@ public struct RPCMethod: Sendable {
         case readOrAsk(
             @Sendable (RPCContext, RPCArguments) -> BlockingCall?,
             @Sendable (RPCContext, RPCArguments) async throws(RPCError) -> JSON)
+        /// Like `read`, and if that fails, like `write`.
+        case readThenAsk(
+            Work, @Sendable (ChainReader, RPCArguments) throws(RPCError) -> [UInt8],
+            @Sendable (RPCContext, RPCArguments) async throws(RPCError) -> [UInt8])
         /// Like `ask`, but returns JSON text, so that a large result can be encoded on the thread that has read it.
         case write(@Sendable (RPCContext, RPCArguments) async throws(RPCError) -> [UInt8])
         /// Handles consecutive calls of this method in a batch as one group, and returns a short result or error for
@@ -127,13 +131,17 @@ public struct RPCMethod: Sendable {
     /// Returns the call in the form that a worker thread can run alone; nil if it needs the running node.
     func blockingCall(_ arguments: RPCArguments, _ context: RPCContext) -> BlockingCall? {
         switch body {
-        case .read where context.node.development != nil && isForPendingBlock(arguments): nil
+        case .read where context.node.development != nil && isForPendingBlock(arguments): return nil
         case .read(let work, let body):
-            BlockingCall(self.work(work, for: arguments)) { (chain, _) throws(RPCError) in
+            return BlockingCall(self.work(work, for: arguments)) { (chain, _) throws(RPCError) in
                 try body(chain, arguments)
             }
-        case .readOrAsk(let read, _): read(context, arguments)
-        case .ask, .write, .together: nil
+        case .readThenAsk(let work, let read, let ask):
+            var call = BlockingCall(work) { (chain, _) throws(RPCError) in try read(chain, arguments) }
+            call.fallback = { () async throws(RPCError) in try await ask(context, arguments) }
+            return call
+        case .readOrAsk(let read, _): return read(context, arguments)
+        case .ask, .write, .together: return nil
         }
     }
 
@@ -162,7 +170,7 @@ public struct RPCMethod: Sendable {
         case .ask(let body), .readOrAsk(_, let body):
             return try await ServerLoop.leave { () async throws(RPCError) in try await body(context, arguments).encoded
             }
-        case .write(let body):
+        case .write(let body), .readThenAsk(_, _, let body):
             return try await ServerLoop.leave { () async throws(RPCError) in try await body(context, arguments) }
         case .together(let body): return try await body(context, [arguments])[0].get().encoded
         }

@@ -9,6 +9,7 @@ extension StreamEnd {
             case .stopping: nil
             case .broken: .parseError
             case .messageTooLarge, .tokenExpired: .invalidRequest(text)
+            case .missedNotifications: .failed(text)
             case .slowReader: RPCError(code: -32005, message: "limit exceeded: \(text)")
             }
         return error.map { Array(buffer: RPCResponse($0).text) }

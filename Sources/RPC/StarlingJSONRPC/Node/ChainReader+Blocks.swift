@@ -37,7 +37,7 @@ extension ChainReader {
     package func senders(of block: Block) -> [Address?] {
         guard !block.transactions.isEmpty else { return [] }
         if let cached: [Address?] = recentBlocks[block.hash]?.senders { return cached }
-        let senders: [Address?] = storedSenders(of: block) ?? recoverSenders(of: block)
+        let senders: [Address?] = SenderTable(store).readOrRecover(of: block, config: config)
         recentBlocks.update(block.hash) { $0.senders = senders }
         return senders
     }
@@ -114,18 +114,18 @@ extension ChainReader {
         try checkStored(number)
         return .failed("header found, but block body is missing")
     }
+}
 
-    /// Returns the stored senders. An unreadable record counts as missing, because they can be recovered instead.
-    private func storedSenders(of block: Block) -> [Address?]? {
-        guard let stored: [Address] = try? SenderTable(store).senders(of: block.id) else { return nil }
-        return stored.count == block.transactions.count ? stored : nil
-    }
-
-    private func recoverSenders(of block: Block) -> [Address?] {
+extension SenderTable {
+    /// Returns a block's stored senders, or else recovers and stores them. An unreadable record counts as missing.
+    fileprivate func readOrRecover(of block: Block, config: ChainConfig) -> [Address?] {
+        if let stored: [Address] = try? self.senders(of: block.id), stored.count == block.transactions.count {
+            return stored
+        }
         let senders: [Address?] = block.transactions.map { $0.recoverSender(in: block.header, config: config) }
         let valid: [Address] = senders.compactMap { $0 }
         // The response doesn't depend on this write, and the store reports a full or failing disk itself.
-        if valid.count == senders.count { try? SenderTable(store).backfill(senders: valid, of: block.id) }
+        if valid.count == senders.count { try? backfill(senders: valid, of: block.id) }
         return senders
     }
 }

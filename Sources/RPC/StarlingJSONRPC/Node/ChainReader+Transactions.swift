@@ -19,15 +19,26 @@ extension ChainReader {
     /// will request the rest.
     private static let prefetchedDepth: UInt64 = 8
 
-    /// A transaction of the canonical chain with its whole block; nil if it isn't there.
+    /// Like `minedTransaction(_:isUnmined:)`, with the transaction's whole block.
     package func transaction(_ hash: Hash32) throws(RPCError) -> (block: Block, index: Int)? {
         guard let mined: MinedTransaction = try minedTransaction(hash) else { return nil }
         if let block: Block = mined.decoded { return (block, mined.index) }
         return try storedBlock(mined.block).map { ($0, mined.index) }
     }
 
-    /// A transaction of the canonical chain; nil if it isn't there.
-    package func minedTransaction(_ hash: Hash32) throws(RPCError) -> MinedTransaction? {
+    /// A transaction of the canonical chain; nil if it isn't in the history that the node is configured to keep.
+    ///
+    /// - Parameter isUnmined: whether the caller knows that the transaction isn't in an old block, as for a pooled one.
+    /// - Throws: `indexingInProgress` if it may be in a block that backfill has yet to store.
+    package func minedTransaction(_ hash: Hash32, isUnmined: Bool = false) throws(RPCError) -> MinedTransaction? {
+        if let mined: MinedTransaction = try indexedTransaction(hash) { return mined }
+        guard !isUnmined else { return nil }
+        guard try wantedHistory.status(in: self).isComplete else { throw .indexingInProgress }
+        // The last gap may have closed since the first lookup.
+        return try indexedTransaction(hash)
+    }
+
+    private func indexedTransaction(_ hash: Hash32) throws(RPCError) -> MinedTransaction? {
         guard let location = try load({ () throws(StorageError) in try store.transactionLocation(hash) }) else {
             return nil
         }

@@ -7,8 +7,7 @@ package import Storage
 
 /// Reads the chain database for the RPC methods. Every read may block; see `BlockingCall`.
 package struct ChainReader: Sendable {
-    /// See `NodeProfile.hasUnknownOutcome`.
-    package var hasUnknownOutcome: @Sendable (Hash32) -> Bool = { _ in false }
+    var wantedHistory: WantedHistory = .init()
     package let store: ChainStore
     package let config: ChainConfig
     /// Whether the node has an executor, and so executes blocks itself.
@@ -58,8 +57,8 @@ package struct ChainReader: Sendable {
             if let pinnedHead { return pinnedHead.block }
             guard let head = try load({ () throws(StorageError) in try store.headBlock() }) else { throw Self.noChain }
             return head
-        // The oldest block with complete history, as in go-ethereum.
-        case .earliest: return try id(.number(min(try firstCompleteBlock(), try head().number)))
+        // As in go-ethereum. A backfill doesn't move it, or a range from `earliest` would silently omit blocks.
+        case .earliest: return try id(.number(min(try wantedHistory.status(in: self).start, try head().number)))
         case .number(let number):
             return try load { () throws(StorageError) in try store.canonicalHash(number) }
                 .map { BlockID(number: number, hash: $0) }

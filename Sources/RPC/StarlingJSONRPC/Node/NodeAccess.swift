@@ -54,8 +54,8 @@ package protocol NodeAccess: Sendable {
     /// Returns the nonce after the account's last executable transaction, pooled or parked; nil if there is none.
     func nextNonce(of address: Address) async -> UInt64?
 
-    /// The transactions in the pool, at most `limit` executable and `limit` queued ones.
-    func pool(limit: Int) async -> PoolContent
+    /// All transactions in the pool.
+    func pool() async -> PoolContent
 
     /// Calls `changed` when the chain may have a new head, and when a sync starts or ends.
     ///
@@ -111,7 +111,7 @@ package protocol NodeAccess: Sendable {
 
 // Default implementations for test nodes, which have a small pool, no peers and no bad blocks.
 extension NodeAccess {
-    package func candidates() async -> [Transaction] { await pool(limit: .max).pending.flatMap(\.transactions) }
+    package func candidates() async -> [Transaction] { await pool().pending.flatMap(\.transactions) }
     package func minedWithSidecars() async -> [PooledTransaction] { [] }
 
     package func badBlocks() async -> [Block] { [] }
@@ -137,7 +137,7 @@ extension NodeAccess {
     package func pooledTransactions(_ hashes: [Hash32]) async -> [RecoveredTransaction] { [] }
 
     package func pool(of sender: Address) async -> PoolContent {
-        let all = await pool(limit: .max)
+        let all = await pool()
         return PoolContent(
             pending: all.pending.filter { $0.sender == sender }, queued: all.queued.filter { $0.sender == sender })
     }

@@ -46,9 +46,8 @@ package struct NodeProfile: Sendable {
     package var databaseFolder: String?
     /// Nil if the chain is in memory.
     package var database: (any MonitoredStore)?
-    /// Returns whether a local transaction's nonce was used in a block that the node hasn't seen. The node then can't
-    /// tell whether that transaction was mined or replaced.
-    package var hasUnknownOutcome: @Sendable (Hash32) -> Bool = { _ in false }
+    /// The oldest block whose body and receipts the node downloads, whatever `history` is; `.max` if it downloads none.
+    package var backfillFloor: UInt64 = 0
 
     package init(
         clientID: String, config: ChainConfig, networkID: UInt64, genesisHash: Hash32, executor: (any BlockExecutor)?,

@@ -30,31 +30,24 @@ package struct PoolContent: Sendable {
 }
 
 extension PoolContent {
-    /// The content of a pool by sender, at most `limit` transactions of each kind.
-    package init(_ view: PoolView, limit: Int) {
-        self.init(view, senders: Set(view.pool.unsortedSenders + view.parked.addresses).sorted(), limit: limit)
+    /// The content of a pool by sender.
+    package init(_ view: PoolView) {
+        self.init(view, senders: Set(view.pool.unsortedSenders + view.parked.addresses).sorted())
     }
 
     /// The transactions of one account.
-    package init(_ view: PoolView, of sender: Address) { self.init(view, senders: [sender], limit: .max) }
+    package init(_ view: PoolView, of sender: Address) { self.init(view, senders: [sender]) }
 
-    private init(_ view: PoolView, senders: [Address], limit: Int) {
+    private init(_ view: PoolView, senders: [Address]) {
         self.init(pending: [], queued: [])
-        var left: (pending: Int, queued: Int, parked: Int) = (limit, limit, min(limit, view.parked.count))
-        for sender in senders where left != (0, 0, 0) {
-            let (ready, queued) = view.pool.transactions(of: sender)
-            Self.add(ready.lazy.map(\.transaction), of: sender, to: &pending, left: &left.pending)
-            Self.add(queued.lazy.map(\.transaction), of: sender, to: &self.queued, left: &left.queued)
-            Self.add(view.parked.transactions(of: sender), of: sender, to: &parked, left: &left.parked)
+        for sender in senders {
+            func entry(_ all: [Transaction]) -> [Entry] {
+                all.isEmpty ? [] : [Entry(sender: sender, transactions: all)]
+            }
+            let (ready, waiting) = view.pool.transactions(of: sender)
+            pending += entry(ready.map(\.transaction))
+            queued += entry(waiting.map(\.transaction))
+            parked += entry(Array(view.parked.transactions(of: sender)))
         }
-    }
-
-    private static func add(
-        _ transactions: some Collection<Transaction>, of sender: Address, to entries: inout [Entry], left: inout Int
-    ) {
-        let taken: [Transaction] = Array(transactions.prefix(left))
-        guard !taken.isEmpty else { return }
-        left -= taken.count
-        entries.append(Entry(sender: sender, transactions: taken))
     }
 }

@@ -15,6 +15,8 @@ package struct BlockingCall: Sendable {
     let body: Body
     /// Returns the same result from memory, without blocking; nil if it isn't cached. It is tried on the event loop.
     package var cached: (@Sendable (ChainReader) -> [UInt8]?)?
+    /// Gives the result if `body` fails. It may ask the running node.
+    var fallback: (@Sendable () async throws(RPCError) -> [UInt8])?
 
     package init(_ work: Work, contract: Address? = nil, isShort: Bool = false, _ body: @escaping Body) {
         self.isShort = isShort || work == .point
@@ -32,7 +34,16 @@ extension RPCContext {
     /// Runs one call.
     func run(_ call: BlockingCall) async throws(RPCError) -> [UInt8] {
         if let result = runInline(call) { return try result.get() }
-        return try await withState { () async throws(RPCError) in
+        do throws(RPCError) {
+            return try await runOnWorker(call)
+        } catch {
+            guard let fallback = call.fallback else { throw error }
+            return try await fallback()
+        }
+    }
+
+    private func runOnWorker(_ call: BlockingCall) async throws(RPCError) -> [UInt8] {
+        try await withState { () async throws(RPCError) in
             try await workers[call.work].run(for: caller, contract: call.contract) {
                 [chain] (isOver) throws(RPCError) in
                 try call.body(chain, isOver)
@@ -76,6 +87,7 @@ extension RPCContext {
                         Result { () throws(RPCError) in try call.body(chain, isOver) }, since: last)
                     // Stop if a new block's state isn't available yet, so that later calls don't overtake this one.
                     if case .failure(let error) = result.result, error.isTransient || isOver() { return }
+                    if case .failure = result.result, call.fallback != nil { return }
                     done.all.withLock { $0.append(result) }
                     capacity -= (try? result.result.get())?.count ?? 0
                     last = result.end

@@ -77,7 +77,8 @@ extension RPCMethod {
             // The pool is read first, because a transaction leaves the pool only after its block is in the chain.
             let unmined: TransactionStatus? = await context.node.status(of: hash)
             return try await context.read { (chain) throws(RPCError) in
-                .transactionStatus(try chain.transaction(hash).map { .mined(block: $0.block.number) } ?? unmined)
+                let mined: MinedTransaction? = try chain.minedTransaction(hash, isUnmined: unmined != nil)
+                return .transactionStatus(mined.map { .mined(block: $0.block.number) } ?? unmined)
             }
         },
         RPCMethod(

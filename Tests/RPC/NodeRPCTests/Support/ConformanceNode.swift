@@ -62,7 +62,7 @@ struct ConformanceNode: NodeAccess {
 
     func pooledBlobs(_ hashes: Set<Hash32>, version: UInt8) async -> [Hash32: ProvenBlob] { [:] }
     func nextNonce(of address: Address) async -> UInt64? { nil }
-    func pool(limit: Int) async -> PoolContent { PoolContent(pending: [], queued: []) }
+    func pool() async -> PoolContent { PoolContent(pending: [], queued: []) }
     func addPeer(_ node: NodeReference) async throws(RPCError) {}
     func removePeer(_ id: NodeID) async throws(RPCError) {}
 }

@@ -81,7 +81,8 @@ final class TestNode: NodeAccess {
     /// - Parameter change: what differs from the devnet's genesis. On the EVM, `fork` overrides its forks.
     init(
         store: any KeyValueStore = MemoryStore(), executor: (any BlockExecutor)? = TestFork.executor,
-        author: Address? = nil, fork: Fork? = TestFork.selected, _ change: (inout Genesis) -> Void = { _ in }
+        author: Address? = nil, fork: Fork? = TestFork.selected, backfillFloor: UInt64 = 0, history: UInt64? = nil,
+        _ change: (inout Genesis) -> Void = { _ in }
     ) throws {
         var genesis = Genesis.devnet(timestamp: 1_700_000_000)
         change(&genesis)
@@ -96,6 +97,8 @@ final class TestNode: NodeAccess {
             clientID: "starling/test", config: genesis.config, networkID: 4242, genesisHash: first.hash,
             executor: executor, isSealing: true, period: genesis.config.clique?.period)
         if let author { profile.author = { _ in author } }
+        profile.backfillFloor = backfillFloor
+        profile.history = history
         self.profile = profile
         let poolHead = PoolHead(after: first.header, config: genesis.config, nextTime: genesis.timestamp + 2)
         let head = try #require(try chain.head())
@@ -212,7 +215,11 @@ final class TestNode: NodeAccess {
 
     func nextNonce(of address: Address) async -> UInt64? { look { $0.pool.nextNonce(of: address) } }
 
-    func pool(limit: Int) async -> PoolContent {
+    func status(of hash: Hash32) async -> TransactionStatus? {
+        look { $0.pool[hash] == nil ? nil : .pending(reason: nil) }
+    }
+
+    func pool() async -> PoolContent {
         look { state in
             var content = PoolContent(pending: [], queued: [])
             for sender in state.pool.senders {

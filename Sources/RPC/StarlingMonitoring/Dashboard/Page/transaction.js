@@ -6,7 +6,7 @@ import { account, block } from "./links.js";
 import { calls } from "./calls.js";
 import { logs } from "./logs.js";
 import { facts, folded, note, section } from "./parts.js";
-import { given } from "./rpc.js";
+import { given, Refusal } from "./rpc.js";
 import { functionName } from "./signatures.js";
 
 const kinds = ["legacy", "access list (EIP-2930)", "dynamic fee (EIP-1559)", "blob (EIP-4844)", "set code (EIP-7702)"];
@@ -38,6 +38,7 @@ export async function open({ connection, name }) {
   const [found, receiptFound] = await connection.batch([["eth_getTransactionByHash", name], ["eth_getTransactionReceipt", name]]);
   const [item, receipt] = [given(found), given(receiptFound)];
   document.title = `Transaction ${brief(name)}`;
+  if (found instanceof Refusal) return { element: make("article", {}, make("h1", {}, "Transaction unavailable"), note(found.message)) };
   if (!item) return { element: make("article", {}, make("h1", {}, "Transaction not found"), note(`${name} is neither in the chain nor in the pool.`)) };
   const [trace, head] = receipt
     ? (await connection.batch([["debug_traceTransaction", name, { tracer: "callTracer" }], ["eth_getBlockByHash", receipt.blockHash, false]])).map((answer) => given(answer))
