@@ -73,13 +73,17 @@ struct GenesisField {
         return GenesisField(source: source, key: path(name), json: member, offset: member?.offset ?? offset)
     }
 
-    /// As `allMembers`, for an object that is read whole. Only a key such as `comment`, `_note` or `//` may be repeated.
+    /// Whether a key can't be a setting of any client or consensus engine, such as `comment`, `_note` or `//`.
+    static func isComment(_ key: String) -> Bool {
+        key.lowercased() == "comment" || key.first.map { !$0.isLetter && !$0.isNumber } ?? true
+    }
+
+    /// As `allMembers`, for an object that is read whole. Only a comment may be repeated.
     func members() throws(GenesisFileError) -> [(name: String, field: GenesisField)] {
         let members = try allMembers()
         var indices: [String: Int] = [:]
-        for (index, (name, field)) in members.enumerated() {
+        for (index, (name, field)) in members.enumerated() where !Self.isComment(name) {
             let key = name.lowercased()
-            guard key != "comment", let initial = key.first, initial.isLetter || initial.isNumber else { continue }
             if let first = indices.updateValue(index, forKey: key) { throw field.duplicate(of: members[first].field) }
         }
         return members

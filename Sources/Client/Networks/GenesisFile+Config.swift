@@ -26,7 +26,7 @@ extension GenesisFile {
         try parseBlobSchedule(try field.member("blobSchedule"), into: &config)
         try checkSettings(field, notes: &notes)
         config.sections = try sections(field)
-        notes += GenesisTransitions.notes(on: config) + unsupportedForkNotes(config)
+        notes += GenesisTransitions.notes(on: config) + UnsupportedForks.notes(on: config)
         return config
     }
 
@@ -48,16 +48,6 @@ extension GenesisFile {
         let limit = try field.member("eip170Block")
         guard limit.isPresent, try limit.uint64() != config.eip158Block else { return }
         throw limit.invalid("the same as config.eip158Block, or absent; Starling activates both together")
-    }
-
-    /// Returns a warning for each scheduled fork that counts for the fork ID, but whose rules are missing.
-    static func unsupportedForkNotes(_ config: ChainConfig) -> [String] {
-        [("bogotaTime", config.bogotaTime), ("ubtTime", config.ubtTime)].compactMap { key, time in
-            time.map {
-                "\(key) is \($0), but this version lacks that fork's rules, and only changes its fork ID then: upgrade "
-                    + "Starling before that time, or the node may reject the network's blocks"
-            }
-        }
     }
 
     private static func parseOthers(_ field: GenesisField, into config: inout ChainConfig) throws(GenesisFileError) {
@@ -96,7 +86,7 @@ extension GenesisFile {
         _ schedule: GenesisField, into config: inout ChainConfig
     ) throws(GenesisFileError) {
         guard schedule.isPresent else { return }
-        for (name, entry) in try schedule.members() where entry.isPresent {
+        for (name, entry) in try schedule.members() where entry.isPresent && !GenesisField.isComment(name) {
             config.blobSchedule[name] = BlobParameters(
                 target: try entry.member("target").uint64(), max: try entry.member("max").uint64(),
                 baseFeeUpdateFraction: try entry.member("baseFeeUpdateFraction").uint64())

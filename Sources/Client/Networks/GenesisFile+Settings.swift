@@ -16,7 +16,7 @@ extension GenesisFile {
     private static let withoutEffect: Set<String> = [
         "eip150hash", "terminaltotaldifficultypassed", "terminalblockhash", "terminalblocknumber", "mergeforkblock",
         "premergeforkblock", "parisblock", "builderdepositrequestcontractaddress", "builderexitrequestcontractaddress",
-        "txnsizelimit", "comment", "ethstats",
+        "txnsizelimit", "ethstats",
     ]
 
     private static let quorum = "absent; Starling doesn't support GoQuorum's extensions, and can't join its chains"
@@ -54,7 +54,9 @@ extension GenesisFile {
                 guard isDefault || !isFork(key) && value.isOff else {
                     throw try config.member(name).invalid(expected)
                 }
-            } else if !forks.contains(key), !used.contains(key), !withoutEffect.contains(key) {
+            } else if !forks.contains(key), !used.contains(key), !withoutEffect.contains(key),
+                !GenesisField.isComment(key)
+            {
                 notes.append(
                     "\(value.position): config.\(name) "
                         + (isFork(key)
@@ -68,7 +70,7 @@ extension GenesisFile {
     /// engines.
     static func sections(_ config: GenesisField) throws(GenesisFileError) -> [String: ConfigSection] {
         var sections = try GenesisTransitions.sections(in: config)
-        for (name, section) in try config.allMembers() where section.isObject {
+        for (name, section) in try config.allMembers() where section.isObject && !GenesisField.isComment(name) {
             switch name.lowercased() {
             case "clique", "ethash", "fixeddifficulty", "blobschedule", "discovery", "checkpoint", "ethstats": break
             case "transitions": break

@@ -60,8 +60,8 @@ extension NetworkDefinition {
             return
                 "a fork that isn't active at genesis must be scheduled after the genesis timestamp, \(genesis.timestamp)"
         }
-        let outdated = GenesisFile.unsupportedForkNotes(genesis.config)
-        notes = notes.filter { !outdated.contains($0) } + changes + GenesisFile.unsupportedForkNotes(moved.config)
+        let outdated = UnsupportedForks.notes(on: genesis.config)
+        notes = notes.filter { !outdated.contains($0) } + changes + UnsupportedForks.notes(on: moved.config)
         genesis = moved
         expected = expected.map { ExpectedGenesis(genesis: genesis, stateRoot: $0.stateRoot) }
         return nil

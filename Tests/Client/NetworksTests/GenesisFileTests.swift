@@ -264,6 +264,15 @@ import Testing
         #expect(try genesis(#""\#(key)": "one", "\#(key)": "two", "#) == genesis(#""\#(key)": "two", "#))
     }
 
+    @Test(arguments: [
+        #""_c": "x", "_c": "y""#, #""_c": {"a": 1, "a": 2}, "_c": {}"#, #""@N": "x", "@N": {"a": 1}"#,
+        #""blobSchedule": {"_c": "x", "_c": "y"}"#,
+    ])
+    func aCommentIsNeitherASettingNorASection(_ comment: String) throws {
+        let (genesis, notes) = try parse(Self.document(config: #""chainId": 5, "# + comment))
+        #expect(try notes.isEmpty && genesis == parse(Self.document()).genesis)
+    }
+
     @Test func theCodeSizeLimitComesWithSpuriousDragon() throws {
         let forks = #""chainId": 5, "homesteadBlock": 0, "eip150Block": 0, "eip155Block": 7, "eip158Block": 7"#
         let (genesis, notes) = try parse(Self.document(config: forks + #", "eip170Block": 7"#))
