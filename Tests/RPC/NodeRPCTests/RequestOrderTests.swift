@@ -15,12 +15,21 @@ struct RequestOrderTests {
                 group.addTask {
                     defer { order.leave(ticket) }
                     guard !ticket.isMultiple(of: 3) else { return order.leave(ticket) }
-                    await order.waitForTurn(ticket)
+                    #expect(await order.waitForTurn(ticket))
                     await Task.yield()
                     log.tickets.withLock { $0.append(ticket) }
                 }
             }
         }
         #expect(log.tickets.withLock { $0 } == tickets.filter { !$0.isMultiple(of: 3) })
+    }
+
+    @Test(.timeLimit(.minutes(1))) func aCancelledRequestStopsWaiting() async {
+        let order = RequestOrder()
+        let tickets = [order.enter(), order.enter()]
+        let waiting = Task { await order.waitForTurn(tickets[1]) }
+        await Task.yield()
+        waiting.cancel()
+        #expect(await !waiting.value)
     }
 }

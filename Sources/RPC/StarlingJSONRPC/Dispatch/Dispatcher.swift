@@ -67,19 +67,19 @@ package final class Dispatcher: Sendable {
     }
 
     /// Waits for the earlier requests if this one calls an ordered method. Otherwise no later request waits for it.
-    private func takeTurn(_ ticket: RequestOrder.Ticket, of request: JSON) async {
+    ///
+    /// - Returns: false if the client has disconnected meanwhile.
+    private func takeTurn(_ ticket: RequestOrder.Ticket, of request: JSON) async -> Bool {
         let names = (request.array ?? [request]).lazy.compactMap { $0["method"]?.string }
-        if names.contains(where: { methods[$0]?.isOrdered == true }) {
-            await order?.waitForTurn(ticket)
-        } else {
-            order?.leave(ticket)
-        }
+        if names.contains(where: { methods[$0]?.isOrdered == true }) { return await order?.waitForTurn(ticket) ?? true }
+        order?.leave(ticket)
+        return true
     }
 
     private func answer(
         _ request: JSON, ticket: RequestOrder.Ticket?, _ context: RPCContext
     ) async throws(RPCError) -> RPCResponse? {
-        if let ticket { await takeTurn(ticket, of: request) }
+        if let ticket, await !takeTurn(ticket, of: request) { return nil }
         var response: RPCResponse = RPCResponse(isBatch: request.array != nil)
         guard let calls = request.array else {
             await answer(call: request, context, into: &response)

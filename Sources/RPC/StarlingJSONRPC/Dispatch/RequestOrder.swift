@@ -2,7 +2,7 @@ import Synchronization
 
 /// The requests of all connections in the order of their arrival, so that one can wait for those before it.
 ///
-/// The server's limits on connections and on concurrent requests bound its size.
+/// A request stops waiting if its client disconnects, so the server's limit on connections bounds the queue.
 final class RequestOrder: Sendable {
     typealias Ticket = UInt64
 
@@ -10,7 +10,7 @@ final class RequestOrder: Sendable {
         var next: Ticket = 0
         /// In ascending order.
         var open: [Ticket] = []
-        var waiting: [Ticket: CheckedContinuation<Void, Never>] = [:]
+        var waiting: [Ticket: CheckedContinuation<Bool, Never>] = [:]
     }
 
     private let state: Mutex<State> = .init(State())
@@ -24,12 +24,20 @@ final class RequestOrder: Sendable {
         }
     }
 
-    /// Returns once all earlier requests have left.
-    func waitForTurn(_ ticket: Ticket) async {
-        await withCheckedContinuation { continuation in
-            state.withLock { state in
-                if state.open.first == ticket { continuation.resume() } else { state.waiting[ticket] = continuation }
+    /// Returns true once all earlier requests have left, or false if the task is cancelled before that.
+    func waitForTurn(_ ticket: Ticket) async -> Bool {
+        await withTaskCancellationHandler {
+            await withCheckedContinuation { continuation in
+                let result: Bool? = state.withLock { state in
+                    if state.open.first == ticket { return true }
+                    if Task.isCancelled { return false }
+                    state.waiting[ticket] = continuation
+                    return nil
+                }
+                if let result { continuation.resume(returning: result) }
             }
+        } onCancel: {
+            state.withLock { $0.waiting.removeValue(forKey: ticket) }?.resume(returning: false)
         }
     }
 
@@ -38,6 +46,6 @@ final class RequestOrder: Sendable {
         state.withLock { state in
             state.open.removeAll { $0 == ticket }
             return state.open.first.flatMap { state.waiting.removeValue(forKey: $0) }
-        }?.resume()
+        }?.resume(returning: true)
     }
 }
