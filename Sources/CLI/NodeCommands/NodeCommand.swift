@@ -223,7 +223,8 @@ struct SealingOptions: ParsableArguments {
     @Option(
         "miner.gaslimit", value: "gas",
         help:
-            "Target gas limit of this node's blocks. Default: the network's current limit, or 30000000 if that is more."
+            "Target gas limit of this node's blocks. Default: the network's current limit, or 30000000 if that is more. "
+            + "From Amsterdam on, a consensus client sets the target instead."
     )
     var gasLimit: UInt64?
 

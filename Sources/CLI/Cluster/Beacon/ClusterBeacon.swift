@@ -37,9 +37,12 @@ struct ClusterBeacon {
                 + "attach your own client to '\(ProgramName.invoked) node' instead")
     }
 
-    init(_ layout: ClusterLayout) {
+    /// - Parameter nodeOptions: their `--miner.gaslimit` is the target that a consensus client must send from Amsterdam on.
+    init(_ layout: ClusterLayout, nodeOptions: [String]) {
+        let words = nodeOptions.flatMap { $0.split(separator: "=", maxSplits: 1) }
+        let gasLimit = zip(words, words.dropFirst()).filter { $0.0 == "--miner.gaslimit" }.last.flatMap { UInt64($0.1) }
         let schedule = SlotSchedule(
-            layout.network.genesis, seconds: layout.record.blockTime, seed: layout.record.seed ?? 1)
+            layout.network.genesis, seconds: layout.record.blockTime, seed: layout.record.seed ?? 1, gasLimit: gasLimit)
         driver = BeaconDriver(
             schedule, clockOffset: layout.record.clockOffset ?? 0, logPath: layout.root + "/beacon.log")
         secretPath = layout.root + "/jwtsecret"

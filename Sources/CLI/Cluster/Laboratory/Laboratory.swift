@@ -49,7 +49,7 @@ struct Laboratory {
             return network
         }
         for node in layout.nodes { unlink(FaultReceiver.blamePath(in: node.datadir)) }
-        if layout.record.isProofOfStake { beacon = ClusterBeacon(layout) }
+        if layout.record.isProofOfStake { beacon = ClusterBeacon(layout, nodeOptions: options.nodeOptions) }
         adopt(layout)
     }
 

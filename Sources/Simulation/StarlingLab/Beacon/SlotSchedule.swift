@@ -19,11 +19,13 @@ package struct SlotSchedule: Sendable {
     private let seconds: UInt64
     private let seed: UInt64
 
-    /// - Parameter seconds: the slot time; at least 1.
-    package init(_ genesis: Genesis, seconds: UInt64, seed: UInt64) {
+    /// - Parameters:
+    ///   - seconds: the slot time; at least 1.
+    ///   - gasLimit: the proposers' target from Amsterdam on; nil to keep the genesis block's.
+    package init(_ genesis: Genesis, seconds: UInt64, seed: UInt64, gasLimit: UInt64? = nil) {
         config = genesis.config
         genesisTime = genesis.timestamp
-        gasLimit = genesis.header(stateRoot: .zero).gasLimit
+        self.gasLimit = gasLimit ?? genesis.header(stateRoot: .zero).gasLimit
         self.seconds = seconds
         self.seed = seed
     }
