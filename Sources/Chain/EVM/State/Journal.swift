@@ -185,7 +185,7 @@ package final class Journal {
     }
 
     func transientSlot(_ key: UInt256, _ account: Int) -> UInt256 {
-        let index = tables.pointee.transientStorage.index(key, of: account)
+        guard let index = tables.pointee.transientStorage.find(key, of: account) else { return .zero }
         return tables.pointee.transientStorage.slots[index].pointee.current
     }
 

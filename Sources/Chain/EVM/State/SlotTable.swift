@@ -25,13 +25,17 @@ struct SlotTable {
     @inline(__always)
     mutating func index(_ key: UInt256, of account: Int) -> Int {
         let hashed = hash(key, account)
+        return find(key, of: account, hashed) ?? add(key, of: account, hashed)
+    }
+
+    /// Returns the index of a slot; nil if it was never added.
+    @inline(__always)
+    func find(_ key: UInt256, of account: Int) -> Int? { find(key, of: account, hash(key, account)) }
+
+    @inline(__always)
+    private func find(_ key: UInt256, of account: Int, _ hashed: UInt64) -> Int? {
         let slots = slots
-        if let index = lookup.find(
-            hashed, where: { slots[$0].pointee.key == key && slots[$0].pointee.account == account })
-        {
-            return index
-        }
-        return add(key, of: account, hashed)
+        return lookup.find(hashed, where: { slots[$0].pointee.key == key && slots[$0].pointee.account == account })
     }
 
     @inline(never)
