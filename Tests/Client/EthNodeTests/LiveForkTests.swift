@@ -41,10 +41,12 @@ struct LiveForkTests {
         #expect(snapVersions(try stage(amsterdam: nil, genesisTime: time)) == [1])
     }
 
-    @Test func headAnnouncementsFollowTheBlockPeriod() {
-        var announcements = HeadAnnouncements(head: 0, period: 1, now: Stage.start)
-        announcements.reset(period: 30, now: Stage.start)
-        #expect(!announcements.isStale(now: Stage.start + .seconds(59)))
-        #expect(announcements.isStale(now: Stage.start + .seconds(60)))
+    @Test func headAnnouncementsFollowTheBlockPeriod() throws {
+        var genesis = try Forge.genesis()
+        genesis.config.sections["clique@3"] = ["blockperiodseconds": 30]
+        var stage = try Stage(genesis, signer: try Forge.signer())
+        stage.run(for: .seconds(20))
+        #expect(stage.head == 2 && !stage.node.ethNode.relay.isStale(now: stage.now))
+        #expect(stage.node.ethNode.relay.isStale(now: stage.now + .seconds(60)))
     }
 }
