@@ -61,6 +61,7 @@ package struct NodeCommand: AsyncParsableCommand {
         try sentry.validate(self)
         try webSocket.validate(beside: http)
         try transports.validate(self)
+        try admission.validate(self)
         guard !usesTorrents || reach.proxy == nil else {
             throw ValidationError("--proxy can't be used with BitTorrent, which would bypass it")
         }

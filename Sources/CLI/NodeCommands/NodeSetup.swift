@@ -49,10 +49,6 @@ package struct NodeSetup {
     /// The keys of Besu's permissions file that the node enforces.
     let allowlistKeys: [String]
 
-    private static let openTorrentPortWarning: String =
-        "the admission policy applies only to devp2p, so any host can download what this node shares over BitTorrent; "
-        + "restrict --torrent.port with --netrestrict or a firewall"
-
     init(_ command: NodeCommand) throws {
         network = try Self.network(command.network, updatesCache: true)
         folder = command.network.folder
@@ -107,8 +103,6 @@ package struct NodeSetup {
             [
                 keyWarning, merge, Self.bootnodeWarning(peers, configuration.node),
                 command.programs.warning(for: choice.consensus), command.history.warning(on: command.network),
-                command.usesTorrents && admission?.summary != nil && admission?.rules.networks == nil
-                    ? Self.openTorrentPortWarning : nil,
             ]
             .compactMap(\.self) + fileWarnings
         reservations = try peers.capability.map(Self.reservation)

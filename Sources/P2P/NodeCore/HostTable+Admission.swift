@@ -1,4 +1,5 @@
 import DevP2P
+import Discovery
 import Primitives
 import StarlingAdmission
 
@@ -16,6 +17,18 @@ extension HostTable {
 
     func mayTalk(to id: NodeID, at address: IPAddress, _ isConfigured: Bool, _ time: NodeTime) -> Bool {
         gate?.capability.mayTalk(to: id, at: address, isConfigured: isConfigured, unixTime: time.unixTime) ?? true
+    }
+
+    /// Discovery's filter, for the gate's present state.
+    func memberFilter(_ time: NodeTime) -> MemberFilter {
+        guard let gate = gate?.capability else { return MemberFilter() }
+        return MemberFilter { [unixTime = time.unixTime] in gate.isMember($0, at: $1, unixTime: unixTime) }
+    }
+
+    /// Whether the gate has yet to recognize a node as a member. Such a node may present its credential even if all
+    /// slots are taken, so that discovery can then name other members to it.
+    func isStranger(_ id: NodeID, at address: IPAddress, _ time: NodeTime) -> Bool {
+        gate?.capability.isMember(id, at: address, unixTime: time.unixTime) == false
     }
 
     /// Passes a peer to the gate, which emits `admitted` or disconnects it.

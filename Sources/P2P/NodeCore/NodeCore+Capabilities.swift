@@ -110,7 +110,10 @@ extension NodeCore {
         case .topics(.message(let message, _)): withHosts { $0.withTopics2(&$1) { $0.receive(message, &$1) } }
         case .topics(.contacts(let contacts, let peer)): addUnverified(contacts.map(NodeContact.init), from: peer)
         case .pieces(let event): withHosts { $0.deliver(event, &$1) }
-        case .admission(.admitted(let id)): admitted(id)
+        case .admission(.admitted(let id)):
+            admitted(id)
+            // The peer may have ignored this node's lookups until now.
+            if configuration.discoveryEnabled { discovery.requestNodes(now: now) }
         case .admission(.mayRetry(let ids)):
             dialing?.allow(ids)
             for id in ids { peers.retry(id, now: now) }

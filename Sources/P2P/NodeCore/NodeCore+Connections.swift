@@ -76,7 +76,8 @@ extension NodeCore {
     private mutating func identified(_ id: ConnectionID, _ key: PublicKey) {
         guard let connection = connections[id], !connection.isClosing else { return }
         connections[id]?.key = key
-        if let reason = peers.identified(id, as: key, now: now) { refuse(id, connection, reason) }
+        let isNew = connection.isInbound && hosts.isStranger(key.nodeID, at: connection.endpoint.ip, time)
+        if let reason = peers.identified(id, as: key, defersSlot: isNew, now: now) { refuse(id, connection, reason) }
     }
 
     /// Called after the exchange of Hello, which is the first proof that the key exchange wasn't a replay.

@@ -14,6 +14,7 @@ extension NodeCore {
 
     mutating func handleDatagram(_ bytes: [UInt8], from: Endpoint) {
         guard configuration.discoveryEnabled, hosts.allows(from.ip) else { return }
+        discovery.members = hosts.memberFilter(time)
         discovery.receive(bytes[...], from: from, now: now)
     }
 

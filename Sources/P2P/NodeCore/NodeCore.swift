@@ -3,6 +3,7 @@ public import DevP2P
 package import Discovery
 import EthCrypto
 public import KeyValue
+import NodeLists
 import NodeRecord
 public import PeerBook
 import Primitives
@@ -218,11 +219,13 @@ public struct NodeCore: Sendable {
 
     private mutating func deadlineReached() {
         if configuration.discoveryEnabled, discovery.deadline ?? .distantFuture <= now {
+            discovery.members = hosts.memberFilter(time)
             discovery.deadlineReached(now: now)
         }
         resolveNames()
         crawlLists()
-        searchLocalNetwork()
+        let datagrams = dns.local?.datagrams(announcing: discovery.localRecord, now: time.now)
+        for datagram in datagrams ?? [] { append(.sendMulticast(datagram)) }
         peers.deadlineReached(now: now)
         if !transfers.isEmpty { transfers = transfers.filter { [now] in now - $0.value < TransferProgress.grace } }
         if reach?.deadline ?? .distantFuture <= now { withReach { $0.deadlineReached($1, now: $2) } }

@@ -7,13 +7,13 @@ package import SansIO
 extension PeerBook {
     private var duplicates: DuplicateRule { DuplicateRule(limits: limits, localID: localID) }
 
-    /// Handles a completed key exchange.
+    /// Handles a completed key exchange. With `defersSlot`, a lack of slots refuses the node only in `connected`.
     ///
     /// If two nodes have dialed each other, both keep the connection that the lower node ID dialed.
     ///
     /// - Returns: the disconnect reason; nil to continue.
     package mutating func identified(
-        _ connection: ConnectionID, as key: PublicKey, now: Instant
+        _ connection: ConnectionID, as key: PublicKey, defersSlot: Bool = false, now: Instant
     ) -> DisconnectReason? {
         guard let link = connections[connection] else { return .requested }
         let id = key.nodeID
@@ -28,7 +28,8 @@ extension PeerBook {
             return refuse(connection, id, refusal, now: now)
         }
         // Whether the node is behind is known only once its session is open.
-        if let refusal = slotRefusal(of: id, link), !hasReplacement(for: link, as: id, isBehind: true, now: now) {
+        let refusal: PeerRefusal? = defersSlot ? nil : slotRefusal(of: id, link)
+        if let refusal, !hasReplacement(for: link, as: id, isBehind: true, now: now) {
             return refuse(connection, id, refusal, now: now)
         }
         connections.identify(connection, as: id, now: now)

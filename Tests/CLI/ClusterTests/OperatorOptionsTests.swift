@@ -71,15 +71,6 @@ struct OperatorOptionsTests {
         #expect { try NodeCommand.parse(["--sentries", "enode", "--history-seed"]) } throws: {
             NodeCommand.message(for: $0).contains("BitTorrent can't be used with --sentries")
         }
-        try withDirectory { root in
-            let (torrent, restriction) = ("--torrent.port 6881", "--stake-per-slot 1")
-            let both = torrent + " " + restriction
-            // --netrestrict applies to the BitTorrent port too.
-            let warned = try [torrent, restriction, both, both + " --netrestrict 10.0.0.0/8"].map { options in
-                try NodeSetup(node("--datadir \(root) \(options)")).warnings.contains { $0.contains("BitTorrent") }
-            }
-            #expect(warned == [false, false, true, false])
-        }
     }
 
     @Test func aPublicNetworkHasItsOwnDirectoryUnlessItIsStoredInTheOldOne() throws {

@@ -58,4 +58,11 @@ struct MulticastSocketTests {
             } throws: { "\($0)".contains("no interface") && "\($0)".contains(host) }
         }
     }
+
+    @Test func anInterfaceOutsideTheAllowedRangesIsNotUsed() async throws {
+        await #expect(throws: (any Error).self) {
+            _ = try await MulticastSocket.bind(
+                host: "127.0.0.1", allows: { _ in false }, on: Self.loop, logger: Self.logger)
+        }
+    }
 }

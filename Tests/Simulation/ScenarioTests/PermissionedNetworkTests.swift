@@ -310,4 +310,59 @@ struct PermissionedNetworkTests {
         #expect(nodes[0].peerIDs == [nodes[1].id] && nodes[2].peerIDs == [])
         #expect(world.refusal(of: nodes[2], at: nodes[0]) == "it has the wrong token")
     }
+
+    /// The stranger knows the first member, which is also the only bootnode.
+    @Test(arguments: ["allowlist", "invitations", "stake", "custom"])
+    func aStrangerLearnsNoOtherAddress(mode: String) throws {
+        var staked = AdmissionRules()
+        staked.stakePerSlot = 1
+        let policies: [String: any AdmissionPolicy] = [
+            "allowlist": world.allowlist(0..<5), "invitations": invitedOnly, "stake": staked, "custom": TokenPolicy(),
+        ]
+        let members = try (0..<5).map { index in
+            let voucher = StakeVoucher(
+                for: world.address(index), network: .zero, expiry: .max, by: world.network.accounts[0])
+            let credentials: [String: Credential] = [
+                "invitations": try world.invitation(index), "stake": .voucher(voucher),
+                "custom": .custom(world.network.keys[index].publicKey.nodeID.bytes),
+            ]
+            return try world.add(index, policies[mode], credentials[mode], useFirstBootnode)
+        }
+        let stranger = try world.add(5, nil, nil, useFirstBootnode)
+        var contacts: Set<IPAddress> = []
+        simulation.inputObserver = { node, input, _ in
+            if node === stranger, case .datagram(_, let from) = input { contacts.insert(from.ip) }
+            if node === stranger, case .accepted(_, let from) = input { contacts.insert(from.ip) }
+        }
+        defer { simulation.inputObserver = nil }
+        simulation.run(for: .seconds(90))
+        #expect(contacts == [members[0].endpoint.ip])
+        #expect(members.dropFirst().allSatisfy { stranger.core.knownContacts(of: $0.id).isEmpty })
+        #expect(members.map(\.peerIDs.count) == [4, 4, 4, 4, 4])
+    }
+
+    @Test(arguments: [0, 1])
+    func aNewcomerJoinsThroughABootnodeWithoutFreeSlots(slots: Int) throws {
+        try world.add(0, invitedOnly, world.invitation(0)) { $0.maxPeers = slots }
+        let nodes = try (1...4).map { index in
+            defer { simulation.run(for: .seconds(20)) }
+            return try world.add(index, invitedOnly, world.invitation(index), useFirstBootnode)
+        }
+        #expect(nodes.dropLast().allSatisfy { nodes[3].peerIDs.contains($0.id) })
+    }
+
+    @Test func aRevokedMemberLearnsOfNoNewcomer() throws {
+        let members = try addMembers(3)
+        simulation.run(for: .seconds(20))
+        simulation.handle(
+            .revoke(Revocation(of: world.address(2), network: .zero, by: PermissionedNetwork.founder)), at: members[0])
+        simulation.run(for: .seconds(5))
+        let newcomer = try world.add(3, invitedOnly, world.invitation(3), useFirstBootnode)
+        simulation.run(for: .seconds(90))
+        #expect(newcomer.peerIDs.count == 2 && members[2].core.knownContacts(of: newcomer.id).isEmpty)
+    }
+
+    private func useFirstBootnode(_ node: inout NodeConfiguration) {
+        node.bootnodes = [.contact(world.network.contact(0))]
+    }
 }

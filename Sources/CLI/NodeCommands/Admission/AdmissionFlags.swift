@@ -63,6 +63,20 @@ struct AdmissionFlags: ParsableArguments {
         guard stakePerSlot != 0 else { throw ValidationError("--stake-per-slot must be 1 or more") }
     }
 
+    /// Refuses the protocols that can't check a node's key, unless `--netrestrict` says who may use them.
+    func validate(_ node: NodeCommand) throws {
+        guard netrestrict == nil, allowlist != nil || founders != nil || stakePerSlot != nil else { return }
+        let remedy: String = "list the address ranges that you trust in --netrestrict, or 0.0.0.0/0,::/0 for all"
+        guard !node.usesTorrents else {
+            throw ValidationError(
+                "BitTorrent can't check admission, so any host could get this network's blocks and addresses; \(remedy)"
+            )
+        }
+        guard !node.hearsay.lan else {
+            throw ValidationError("--lan can't check admission, so any local host would learn of this node; \(remedy)")
+        }
+    }
+
     /// Returns the rules without the allowlist.
     private func rules() throws -> AdmissionRules {
         var rules: AdmissionRules = AdmissionRules()

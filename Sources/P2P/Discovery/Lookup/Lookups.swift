@@ -144,9 +144,17 @@ struct Lookups: Sendable {
     }
 
     /// The next query of a lookup: the node to send it to, the target and the version; nil if none is to be sent now.
-    mutating func nextQuery() -> (contact: NodeContact, kind: QueryKind, version: DiscoveryVersion)? {
+    ///
+    /// Strangers other than entry points are skipped, because they could replay a signed discv4 query to other members.
+    mutating func nextQuery(among members: MemberFilter) -> (
+        contact: NodeContact, kind: QueryKind, version: DiscoveryVersion
+    )? {
         for index in current.indices {
-            if let contact = current[index].lookup.next() {
+            while let contact = current[index].lookup.next() {
+                guard members.allows(contact.id, at: contact.ip) || isEntryPoint(contact.udpEndpoint) else {
+                    current[index].lookup.ended(contact.id)
+                    continue
+                }
                 return (contact, .nodes(target: current[index].target, exactID: searchedID), current[index].version)
             }
         }

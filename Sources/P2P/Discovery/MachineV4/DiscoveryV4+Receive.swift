@@ -63,7 +63,8 @@ extension DiscoveryV4 {
         case .pong(let pong): received(pong, from: sender, as: local, now: now)
         case .findNode(let query):
             guard checkProof(of: sender, now) else { return }
-            outcomes.append(.nodesRequested(near: query.target.nodeID, by: sender.endpoint))
+            let request = NodesRequest(target: query.target.nodeID, sender: sender.id, endpoint: sender.endpoint)
+            outcomes.append(.nodesRequested(request))
         case .neighbors(let neighbors): received(neighbors, from: sender, now: now)
         case .enrRequest:
             guard checkProof(of: sender, now) else { return }

@@ -29,13 +29,20 @@ enum DiscoveryOutcome: Sendable {
     /// A node has reported this as our external endpoint, in a pong. `isInbound` is as in `verified`.
     case endpointStated(Endpoint, by: NodeContact, isInbound: Bool)
     /// A peer with a proved endpoint requests the nodes nearest to a target (discv4).
-    case nodesRequested(near: NodeID, by: Endpoint)
+    case nodesRequested(NodesRequest)
     /// A peer requests the records of nodes at some distances (discv5).
     case recordsRequested(RecordRequest)
     /// A peer has sent a TALKREQ (discv5).
     case talkRequested(TalkRequestV5)
     /// A TALKREQ from this node has ended; `response` is nil if none arrived.
     case talkEnded(ticket: UInt64, response: [UInt8]?)
+}
+
+/// A FINDNODE request of discv4.
+struct NodesRequest: Sendable {
+    let target: NodeID
+    let sender: NodeID
+    let endpoint: Endpoint
 }
 
 /// Why a datagram or a packet was ignored. `DiscoveryCounters` describes each reason.

@@ -46,7 +46,7 @@ extension NodeDiscovery {
 
     /// Sends the queries that the lookups may send now, and ends them if they are finished.
     mutating func advanceLookup(_ now: Instant) {
-        while let (contact, kind, version) = lookups.nextQuery() {
+        while let (contact, kind, version) = lookups.nextQuery(among: members) {
             sides.query(contact, for: kind, by: version, as: local, now: now)
             handleOutcomes(now)
         }

@@ -40,13 +40,11 @@ extension NodeDiscovery {
         case .endpointStated(let endpoint, let contact, let isInbound):
             let change = local.endpointStated(endpoint, by: contact, isInbound: isInbound, now: now)
             if let change { outbox.append(change) }
-        case .nodesRequested(let target, let peer):
-            let nodes = table.closestLive(to: target, count: KademliaTable.bucketSize)
-                .filter { RelayRules.mayRelay($0.ip, from: peer.ip) }
-            sides.v4.respond(to: peer, with: nodes, as: local, now: now)
+        case .nodesRequested(let request):
+            sides.v4.respond(to: request.endpoint, with: members.nodes(for: request, in: table), as: local, now: now)
             handleOutcomes(now)
         case .recordsRequested(let request):
-            let records: [NodeRecord] = table.records(for: request, own: local.record, random: &random)
+            let records: [NodeRecord] = members.records(for: request, in: table, own: local.record, &random)
             sides.v5?.respond(to: request, with: records, as: local)
             handleOutcomes(now)
         case .talkRequested(let request): outbox.append(.talkRequested(request))

@@ -42,6 +42,7 @@ package struct NodeDiscovery: Sendable {
     package var sample: CandidateSample?
     /// Decides from a relayed discv5 record whether the owner wants the node. It applies only together with `sample`.
     package var isWanted: (@Sendable (NodeRecord) -> Bool)?
+    package var members: MemberFilter = .init()
     var recordSearch: RecordSearch
 
     /// A node without known peers.

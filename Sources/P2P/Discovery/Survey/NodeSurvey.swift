@@ -173,7 +173,7 @@ package struct NodeSurvey: Sendable {
         case .nodeQueryEnded(let contact, _):
             search?.lookup.ended(contact.id)
             askForNodes(contact, now: now)
-        case .nodesRequested(_, let peer): sides.v4.respond(to: peer, with: [], as: local, now: now)
+        case .nodesRequested(let request): sides.v4.respond(to: request.endpoint, with: [], as: local, now: now)
         case .recordsRequested(let request):
             sides.v5?.respond(to: request, with: request.distances.contains(0) ? [local.record] : [], as: local)
         case .talkRequested(let request): sides.v5?.respond(to: request, with: [], as: local)

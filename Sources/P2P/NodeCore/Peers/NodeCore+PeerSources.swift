@@ -88,18 +88,10 @@ extension NodeCore {
 
     // MARK: The local network
 
-    /// Sends the multicast DNS queries and announcements that are due.
-    mutating func searchLocalNetwork() {
-        guard let due = dns.local?.deadline, due <= now else { return }
-        let (record, now) = (discovery.localRecord, now)
-        let datagrams = dns.local?.datagrams(announcing: record, now: now) ?? []
-        for datagram in datagrams { append(.sendMulticast(datagram)) }
-    }
-
     mutating func handleMulticast(_ bytes: [UInt8], from source: Endpoint) {
-        let now = now
-        let contacts = dns.local?.received(bytes, from: source, now: now, using: &random) ?? []
-        for contact in contacts where contact.id != discovery.id && hosts.allows(source.ip) {
+        guard hosts.allows(source.ip) else { return }
+        let contacts = dns.local?.received(bytes, from: source, now: time.now, using: &random) ?? []
+        for contact in contacts where contact.id != discovery.id {
             if addUnverified(contact, from: .localNetwork, at: source.ip) == nil {
                 seedDiscovery(with: [contact], from: source.ip)
             }

@@ -52,6 +52,7 @@ package struct AdmissionGate: Capability {
     private(set) var options: AdmissionOptions
     /// The connections, oldest first, so that a sponsor's oldest peers stay when it loses slots.
     var applicants: [Applicant] = []
+    private var known: KnownMembers = .init()
     var revocations: RevocationStore = RevocationStore()
     package private(set) var refusals: RefusalLog = RefusalLog()
     /// The stakes as last read. The value is nil for an account whose state isn't available.
@@ -89,6 +90,14 @@ package struct AdmissionGate: Capability {
     package func mayTalk(to id: NodeID, at address: IPAddress, isConfigured: Bool, unixTime: Instant) -> Bool {
         applicants.contains { $0.peer.id == id && $0.isAdmitted }
             || options.policy.decide(request(id, at: address, isConfigured: isConfigured, unixTime)) == .admit(nil)
+    }
+
+    /// Whether the node is known to pass the policy. Discovery exchanges addresses only with and about such nodes.
+    package func isMember(_ id: NodeID, at address: IPAddress, unixTime: Instant) -> Bool {
+        if applicants.contains(where: { $0.peer.id == id && $0.isAdmitted }) { return true }
+        let request: AdmissionRequest = known.completing(request(id, at: address, isConfigured: false, unixTime))
+        if case .admit = options.policy.decide(request) { return true }
+        return false
     }
 
     // MARK: Sessions
@@ -192,7 +201,13 @@ package struct AdmissionGate: Capability {
         request.stake = applicant.account.flatMap { stakes[$0] ?? nil }
         let mayWait: Bool = if case .pending(let end) = applicant.state { node.now < end } else { false }
         if mayWait, isStakeUnread(applicant) { return applicant.state }
-        switch options.policy.decide(request) {
+        let decision: AdmissionDecision = options.policy.decide(request)
+        switch decision {
+        case .admit: if !applicant.isAdmitted { known.add(request) }
+        case .requireCredential: break
+        case .refuse: known.remove(request.id)
+        }
+        switch decision {
         case .admit where applicant.peer.traits.isConfigured: return .admitted(nil)
         case .admit(let sponsor?) where slotsInUse(of: sponsor, before: index) >= sponsor.slots:
             let reason: String = "all \(sponsor.slots) slots of its sponsor \(sponsor.id.checksummed) are in use"

@@ -32,8 +32,10 @@ extension NodeServiceConfiguration {
 
     func bindMulticast(on loop: any EventLoop) async throws(NodeServiceError) -> MulticastSocket? {
         guard node.peerSources.localNetwork else { return nil }
+        let policy = node.admission?.policy
         do throws(BindError) {
-            return try await MulticastSocket.bind(host: bindHost, on: loop, logger: logger)
+            return try await MulticastSocket.bind(
+                host: bindHost, allows: { policy?.allows($0) ?? true }, on: loop, logger: logger)
         } catch {
             throw .bind(error)
         }

@@ -18,6 +18,7 @@ final class MulticastSocket: @unchecked Sendable {
     private static let maxRecent = 2
 
     private let host: String
+    private let allows: @Sendable (IPAddress) -> Bool
     private let home: any EventLoop
     private let logger: Logger
     private var channels: [Membership: any Channel]
@@ -36,7 +37,11 @@ final class MulticastSocket: @unchecked Sendable {
         let interfaceIndex: Int
     }
 
-    private init(_ channels: [Membership: any Channel], host: String, on home: any EventLoop, logger: Logger) {
+    private init(
+        _ channels: [Membership: any Channel], host: String, allows: @escaping @Sendable (IPAddress) -> Bool,
+        on home: any EventLoop, logger: Logger
+    ) {
+        self.allows = allows
         self.channels = channels
         self.host = host
         self.home = home
@@ -45,9 +50,13 @@ final class MulticastSocket: @unchecked Sendable {
 
     /// - Parameter host: the address that the node listens on. With a single address, only its interface and its family are
     ///   used. The loopback interface has multicast for IPv4 only.
+    /// - Parameter allows: whether the admission policy allows an interface's address.
     /// - Throws: the last error, if no interface is usable. If none is up yet and any would do, it only logs a warning.
-    static func bind(host: String, on home: any EventLoop, logger: Logger) async throws(BindError) -> MulticastSocket {
-        let (channels, failure) = await open(memberships(of: host), on: home, logger: logger)
+    static func bind(
+        host: String, allows: @escaping @Sendable (IPAddress) -> Bool = { _ in true }, on home: any EventLoop,
+        logger: Logger
+    ) async throws(BindError) -> MulticastSocket {
+        let (channels, failure) = await open(memberships(of: host, allows), on: home, logger: logger)
         if channels.isEmpty, failure == nil, IPAddress(host)?.isUnspecified ?? true {
             logger.warning("no network interface for local discovery (--lan); it will start when one is up")
         } else if channels.isEmpty {
@@ -56,15 +65,15 @@ final class MulticastSocket: @unchecked Sendable {
                     .udp, host: host, port: LocalSearch.port,
                     reason: "no interface with that address supports multicast")
         }
-        return MulticastSocket(channels, host: host, on: home, logger: logger)
+        return MulticastSocket(channels, host: host, allows: allows, on: home, logger: logger)
     }
 
     /// The memberships for a node that listens on `host`.
-    private static func memberships(of host: String) -> Set<Membership> {
+    private static func memberships(of host: String, _ allows: (IPAddress) -> Bool) -> Set<Membership> {
         let address = IPAddress(host)
         var memberships: Set<Membership> = []
         for device in (try? System.enumerateDevices()) ?? [] {
-            guard let ip = device.address.flatMap({ Endpoint($0)?.ip }) else { continue }
+            guard let ip = device.address.flatMap({ Endpoint($0)?.ip }), allows(ip) else { continue }
             if let address, !address.isUnspecified {
                 // The address alone identifies the interface, so the zone is ignored.
                 guard ip.withZone(0) == address.withZone(0), ip.isV4 || !ip.isLoopback else { continue }
@@ -167,7 +176,7 @@ final class MulticastSocket: @unchecked Sendable {
     /// where they are pending.
     private func followInterfaces() {
         guard receive != nil else { return }
-        let current = Self.memberships(of: host)
+        let current = Self.memberships(of: host, allows)
         Self.close(channels.filter { !current.contains($0.key) })
         resendRecent()
         let missing = current.subtracting(channels.keys)
