@@ -204,7 +204,7 @@ let client = layer(
         module(
             "BlockFiles", "CLibCrypto CSnappy Primitives RLP EthCrypto Chain Trie Storage Consensus Files StarlingLibC"),
         module("StarlingSnapshots", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EthWire Sync Files"),
-        .target(name: "CEmbedded", cSettings: commit),
+        .target(name: "CEmbedded", exclude: ["WordLists"], cSettings: commit),
         module("StarlingAssets", "CEmbedded"),
         module(
             "Networks",

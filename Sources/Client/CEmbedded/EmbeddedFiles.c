@@ -391,6 +391,36 @@ static const uint8_t tests_greeting[] = {
 static const uint8_t tests_turns[] = {
 #embed "../../../Tests/Products/OwnChainTests/TurnsTests.swift"
 };
+static const uint8_t words_chinese_simplified[] = {
+#embed "WordLists/chinese_simplified.txt"
+};
+static const uint8_t words_chinese_traditional[] = {
+#embed "WordLists/chinese_traditional.txt"
+};
+static const uint8_t words_czech[] = {
+#embed "WordLists/czech.txt"
+};
+static const uint8_t words_english[] = {
+#embed "WordLists/english.txt"
+};
+static const uint8_t words_french[] = {
+#embed "WordLists/french.txt"
+};
+static const uint8_t words_italian[] = {
+#embed "WordLists/italian.txt"
+};
+static const uint8_t words_japanese[] = {
+#embed "WordLists/japanese.txt"
+};
+static const uint8_t words_korean[] = {
+#embed "WordLists/korean.txt"
+};
+static const uint8_t words_portuguese[] = {
+#embed "WordLists/portuguese.txt"
+};
+static const uint8_t words_spanish[] = {
+#embed "WordLists/spanish.txt"
+};
 
 #define FILE_AT(path, content) {path, content, sizeof content}
 
@@ -522,6 +552,16 @@ static const starling_embedded_file files[] = {
     FILE_AT("Testnet/scenarios/withheld.json5", scenario_withheld_json5),
     FILE_AT("Tests/Products/OwnChainTests/GreetingTests.swift", tests_greeting),
     FILE_AT("Tests/Products/OwnChainTests/TurnsTests.swift", tests_turns),
+    FILE_AT("WordLists/chinese_simplified.txt", words_chinese_simplified),
+    FILE_AT("WordLists/chinese_traditional.txt", words_chinese_traditional),
+    FILE_AT("WordLists/czech.txt", words_czech),
+    FILE_AT("WordLists/english.txt", words_english),
+    FILE_AT("WordLists/french.txt", words_french),
+    FILE_AT("WordLists/italian.txt", words_italian),
+    FILE_AT("WordLists/japanese.txt", words_japanese),
+    FILE_AT("WordLists/korean.txt", words_korean),
+    FILE_AT("WordLists/portuguese.txt", words_portuguese),
+    FILE_AT("WordLists/spanish.txt", words_spanish),
 };
 
 size_t starling_embedded_file_count(void) { return sizeof files / sizeof files[0]; }

@@ -100,7 +100,11 @@ package struct DevelopmentSetup: Sendable {
             return try literal.keys(count: options.accountCount ?? defaultCount)
         }
         let mnemonic: Mnemonic = if let phrase = options.mnemonic { try Mnemonic(phrase) } else { .standard }
-        return try mnemonic.keys(count: options.accountCount ?? defaultCount, below: options.derivationPath)
+        let keys: [PrivateKey] = try mnemonic.keys(
+            count: options.accountCount ?? defaultCount, below: options.derivationPath)
+        // An existing chain may fund the accounts of an invalid phrase.
+        if options.mnemonic != nil, keys.first?.publicKey.address != storedFirst { try mnemonic.verify() }
+        return keys
     }
 }
 

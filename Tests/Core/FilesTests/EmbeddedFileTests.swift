@@ -8,10 +8,11 @@ import Testing
 struct EmbeddedFileTests {
     private static let root = TestVectors.repository
 
-    /// Web files are named relative to the code that serves them, and all others relative to the repository.
+    /// Web files and word lists are named relative to their module, and all others relative to the repository.
     private static func location(of path: String) -> String {
         let parents = [
             "Page/": "Sources/RPC/StarlingMonitoring/Dashboard/", "Browser/": "Sources/RPC/StarlingBrowserPeers/",
+            "WordLists/": "Sources/Client/CEmbedded/",
         ]
         return root.path + "/" + (parents.first { path.hasPrefix($0.key) }?.value ?? "") + path
     }
@@ -23,6 +24,8 @@ struct EmbeddedFileTests {
         let scenarios = try FileManager.default.contentsOfDirectory(atPath: Self.root.path + "/Testnet/scenarios")
         let page = try FileManager.default.contentsOfDirectory(atPath: Self.location(of: "Page/"))
         let browser = try FileManager.default.contentsOfDirectory(atPath: Self.location(of: "Browser/"))
+        let lists = try FileManager.default.contentsOfDirectory(atPath: Self.location(of: "WordLists/"))
+        let words: [String] = lists.filter { $0 != "NOTICE" }.map { "WordLists/\($0)" }
         let example =
             ["Examples/OwnChain/main.swift"]
             + ["Greeting", "Turns"].map { "Tests/Products/OwnChainTests/\($0)Tests.swift" }
@@ -32,7 +35,7 @@ struct EmbeddedFileTests {
             + playbooks.map { "Testnet/playbooks/\($0)" }
             + scenarios.map { "Testnet/scenarios/\($0)" } + page.map { "Page/\($0)" }
             + browser.map { "Browser/\($0)" }
-        #expect(EmbeddedFiles.paths == onDisk.sorted())
+        #expect(EmbeddedFiles.paths == (onDisk + words).sorted())
         for path in EmbeddedFiles.paths {
             let content = FileManager.default.contents(atPath: Self.location(of: path)).map { [UInt8]($0) }
             #expect(EmbeddedFiles.content(of: path) == content, "\(path)")

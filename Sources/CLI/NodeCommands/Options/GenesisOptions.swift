@@ -26,7 +26,7 @@ package struct GenesisOptions: ParsableArguments {
 
     @Option(
         "mnemonic", value: "phrase",
-        help: "BIP-39 phrase whose accounts at m/44'/60'/0'/0/i get 10,000 ether each. Its checksum isn't verified. "
+        help: "BIP-39 phrase whose accounts at m/44'/60'/0'/0/i get 10,000 ether each. "
             + "Default: anvil's and Hardhat's phrase, 'test test … junk'.")
     package var mnemonic: String?
 

@@ -158,4 +158,29 @@ struct DevelopmentSetupTests {
             .publicKey.address
         #expect(try recipe.mnemonicKeys(storedFirst: stored)[0].publicKey.address == stored)
     }
+
+    @Test(
+        arguments: [
+            ("legal winner thank year wave sausage worth useful legal winner thank yellow", nil),
+            (String(repeating: "zoo ", count: 17) + "when", nil), (String(repeating: "zoo ", count: 23) + "vote", nil),
+            (String(repeating: "あいこくしん\u{3000}", count: 11) + "あおぞら", nil),
+            (String(repeating: "ábaco ", count: 11) + "abierto", nil), ("一 的 的 的 的 的 的 的 的 的 的 上", nil),
+            (String(repeating: "test ", count: 12), "checksum"), (String(repeating: "zoo ", count: 24), "checksum"),
+            ("legal winner thank year wave sausage worth useful legal winner yellow thank", "checksum"),
+            (String(repeating: "test ", count: 10) + "tset junk", "word 11"),
+        ] as [(String, String?)])
+    func aNewChainNeedsAValidMnemonicAndAStoredOneDoesNot(phrase: String, problem: String?) throws {
+        var recipe = GenesisRecipe()
+        recipe.mnemonic = phrase
+        guard let problem else { return #expect(try recipe.mnemonicKeys().count == 10) }
+        let error = #expect(throws: DevelopmentSetupError.self) { try recipe.mnemonicKeys() }
+        #expect(error?.description.contains(problem) == true)
+        let path = [ExtendedKey.hardened + 44, ExtendedKey.hardened + 60, ExtendedKey.hardened, 0, 0]
+        let seed = ExtendedKey.seed(mnemonic: phrase.split(separator: " ").joined(separator: " "))
+        let stored = try ExtendedKey(seed: seed).descendant(at: path).key.publicKey.address
+        for typed in [phrase, phrase.capitalized] {
+            recipe.mnemonic = typed
+            #expect(try recipe.mnemonicKeys(storedFirst: stored)[0].publicKey.address == stored)
+        }
+    }
 }
