@@ -34,6 +34,11 @@ import Testing
         #expect(NetworkDefinition.devnet().listenAddress == "127.0.0.1")
         #expect(NetworkDefinition.devnet(signers: (0..<9).map { DevAccounts.signer($0) }).hasPublicSigners)
         #expect(NetworkDefinition.devnet(signers: [own, DevAccounts.signer(63)]).hasPublicSigners)
+        // The first account of anvil, the last one of Hardhat, and a funded one of the devnet.
+        let others = ["f39fd6e51aad88f6f4ce6ab8827279cfffb92266", "8626f6940e2eb28930efb4cef49b2d1f2c9c1199"]
+        for signer in others.map({ Address(hex: $0) ?? own }) + [DevAccounts.address(9)] {
+            #expect(NetworkDefinition.devnet(signers: [own, signer]).listenAddress == "127.0.0.1")
+        }
         #expect(NetworkDefinition.devnet(signers: [own]).listenAddress == "::")
         var network = NetworkDefinition.devnet()
         for bytes in [[], [UInt8](repeating: 0, count: 40), [UInt8](repeating: 0, count: 98)] {

@@ -33,6 +33,8 @@ package struct ExportedNetwork {
     private let neighbours: [[Int]]?
     private let sentryPlan: SentryPlan?
     private let declaredQuorum: Int?
+    /// The number of funded accounts whose keys everyone has.
+    private let publicAccountCount: Int
 
     /// - Parameter given: the cluster options. If `datadir` holds a cluster, its stored parameters are used.
     package init(_ given: ClusterOptions, _ export: ExportOptions) throws(ClusterError) {
@@ -68,6 +70,7 @@ package struct ExportedNetwork {
         genesis.setAlloc(genesis.alloc.filter { !omitted.contains($0.address) })
         genesis.setAlloc(
             genesis.alloc.map { GenesisAllocation(address: owners[$0.address] ?? $0.address, account: $0.account) })
+        publicAccountCount = genesis.alloc.count { NetworkDefinition.isPublic($0.address) }
         declaredQuorum = plugin.flatMap { Self.quorum(of: $0, in: genesis) }
         self.genesis = NetworkDefinition(name: export.name, genesis: genesis).genesisJSON
         try check()
@@ -90,8 +93,9 @@ package struct ExportedNetwork {
             throw .options(
                 "--consensus pos can't be exported, because its beacon chain is simulated; use clique or qbft")
         }
-        guard export.hasTestKeys || options.recipe.accountCount == nil || options.recipe.mnemonic != nil else {
-            throw .options("--accounts: anvil's keys are public; add --mnemonic or --test-keys")
+        let choosesAccounts: Bool = options.recipe.accountCount != nil || options.recipe.mnemonic != nil
+        guard export.hasTestKeys || !choosesAccounts || record.mnemonicAccounts.first?.key == nil else {
+            throw .options("anvil's keys are public; pass a --mnemonic of your own, or --test-keys")
         }
         let programs = [External.title, QuorumSealing.title, AuthorSealing.title, DynamicSealing.title]
         guard options.sidecars.isEmpty, !programs.contains(record.consensusName),
@@ -234,6 +238,9 @@ package struct ExportedNetwork {
         var warnings: [String] = []
         if export.hasTestKeys {
             warnings.append("the keys are public: anyone who can reach this network can control it")
+        } else if publicAccountCount > 0 {
+            warnings.append(
+                "the keys of \(publicAccountCount) of the funded accounts are public, so anyone can spend their ether")
         }
         if !shared.partial.isEmpty {
             warnings.append("the nodes differ in \(shared.partial.joined(separator: ", ")), which isn't exported")

@@ -30,6 +30,7 @@ struct DevIntroduction {
         let ether: String = setup.settings.ether?.description ?? "10,000"
         let heading: String =
             command.setupOptions.mnemonic == nil
+                || setup.mnemonicKeys.prefix(1).map(\.publicKey.address).contains(where: NetworkDefinition.isPublic)
             ? "Accounts of anvil's and Hardhat's mnemonic, with \(ether) test ether each. \(warning)"
             : "Accounts of --mnemonic, with \(ether) test ether each. Anyone who can connect can sign with these keys."
         lines += ["", heading] + setup.mnemonicKeys.prefix(Self.maxAccounts).map(Self.line)

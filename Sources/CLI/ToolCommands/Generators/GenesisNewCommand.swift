@@ -103,10 +103,10 @@ extension GenesisCommand {
             new.timestamp = UInt64(max(0, Date().timeIntervalSince1970))
             new.applications = application + Program.applications.map(\.name)
             if chain.mnemonic != nil || chain.accounts != nil {
-                if chain.mnemonic == nil {
-                    warn("--accounts without --mnemonic funds anvil's accounts, whose keys are public")
-                }
                 new.accounts = try recipe.mnemonicKeys().map { GenesisRecipe.testAllocation($0.publicKey.address) }
+                if new.accounts.contains(where: { NetworkDefinition.isPublic($0.address) }) {
+                    warn("the genesis funds anvil's accounts, whose keys are public; pass a --mnemonic of your own")
+                }
             }
             do throws(ClusterError) { return try new.build() } catch { throw ValidationError("\(error)") }
         }
