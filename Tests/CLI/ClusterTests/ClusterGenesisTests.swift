@@ -152,4 +152,18 @@ struct ClusterGenesisTests {
         #expect(laboratory.reachability.isCut(0, 3) && !laboratory.reachability.isCut(0, 2))
         await laboratory.close(within: 0)
     }
+
+    @Test func anExportHasItsOwnChainIDUnlessOneWasChosen() throws {
+        func chainID(_ line: String, config: String? = nil) throws -> UInt64 {
+            try ExportedNetwork(Self.options(line, config: config), ExportOptions(engine: .compose, name: "net"))
+                .chainID
+        }
+        try ClusterLayoutTests.inFolder { folder in
+            let layout = try Self.options("--datadir \(folder)").layout()
+            #expect(layout.network.genesis.config.chainID == 13_370)
+            #expect(try Set([13_370, chainID(""), chainID(""), chainID("--datadir \(folder)")]).count == 4)
+        }
+        #expect(try chainID("--chain-id 13370") == 13_370)
+        #expect(try chainID("--consensus clique", config: Self.merged) == 77)
+    }
 }

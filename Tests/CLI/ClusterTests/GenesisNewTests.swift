@@ -108,4 +108,17 @@ struct GenesisNewTests {
         let answer = try starling(["genesis", "new"] + options)
         #expect(answer.status != 0 && answer.output.contains(expected), "\(answer.output)")
     }
+
+    @Test func theDefaultChainIDBelongsToTheValidators() throws {
+        func chainID(_ words: String...) throws -> Int {
+            let output = try starling(["genesis", "new"] + words).output
+            return try #require(output.firstMatch(of: /"chainId": (\d+)/).flatMap { Int($0.1) })
+        }
+        let both = try chainID("--validators", "\(Self.signer),\(Self.other)")
+        #expect(try chainID("--validators", "\(Self.other),\(Self.signer)") == both)
+        let ids = try [
+            both, chainID("--validators", Self.signer), chainID("--consensus", "pos"), chainID("--consensus", "pos"),
+        ]
+        #expect(Set(ids).count == 4 && ids.allSatisfy { $0 >= 1_000_000_000 && 2 * $0 + 36 <= UInt32.max })
+    }
 }

@@ -39,7 +39,8 @@ class Chain:
         self.network = network
         self.genesis = os.path.join(network.folder, "genesis.json")
         alloc = f"{SIGNER.address}={10**24}"
-        self.run("genesis", "new", "--validators", SIGNER.address, "--block-time", "0", "--alloc", alloc, "--output", self.genesis)
+        chain = ["--validators", SIGNER.address, "--block-time", "0", "--chain-id", str(CHAIN_ID)]
+        self.run("genesis", "new", *chain, "--alloc", alloc, "--output", self.genesis)
         self.torrent_ports: dict[str, int] = {}
 
     def run(self, *arguments: str) -> str:

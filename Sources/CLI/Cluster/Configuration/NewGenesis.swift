@@ -1,6 +1,7 @@
 import Applications
 package import Chain
 package import Consensus
+import EthCrypto
 import Foundation
 package import Networks
 package import Primitives
@@ -44,6 +45,17 @@ package struct NewGenesis {
                 "--genesis: this binary doesn't support config.\(name); choose a replacement with --consensus")
         }
         return config.terminalTotalDifficulty == nil ? Clique.title : proofOfStake
+    }
+
+    /// The default chain ID of a network for deployment. Its own ID keeps its transactions from being replayed elsewhere.
+    ///
+    /// It is derived from the validators, so that each operator can generate the same one, and is random without any. The
+    /// range is far above the IDs of nearly all public networks, and keeps `v` of EIP-155 within the 32 bits of some wallets.
+    package static func chainID(of validators: [Address]) -> UInt64 {
+        let range: Range<UInt64> = 1_000_000_000..<2_000_000_000
+        guard !validators.isEmpty else { return UInt64.random(in: range) }
+        let hash: Hash32 = Keccak256.hash(Array("starling chain id".utf8) + validators.sorted().flatMap(\.bytes))
+        return range.lowerBound + hash.prefix64 % UInt64(range.count)
     }
 
     /// - Throws: if a node would refuse the genesis.

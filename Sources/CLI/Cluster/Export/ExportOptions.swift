@@ -13,7 +13,7 @@ package struct ExportOptions: Sendable {
     package var image = "starling"
     /// The hosts of a systemd export, to which nodes are assigned round-robin.
     package var hosts = ["127.0.0.1"]
-    /// Whether to use the publicly known test keys of local clusters, and so the same genesis, instead of random keys.
+    /// Whether to use the publicly known test keys of local clusters instead of random keys.
     package var hasTestKeys = false
 
     package init(engine: Engine, name: String) { (self.engine, self.name) = (engine, name) }

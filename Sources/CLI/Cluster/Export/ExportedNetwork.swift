@@ -27,6 +27,7 @@ package struct ExportedNetwork {
     let export: ExportOptions
     let nodes: [Node]
     let genesis: String
+    let chainID: UInt64
     private let record: ClusterRecord
     private let shared: SharedSettings
     private let accounts: [PrivateKey]
@@ -63,7 +64,14 @@ package struct ExportedNetwork {
         let owners = Dictionary(
             uniqueKeysWithValues: zip(DevAccounts.funded, accounts).map { ($0.publicKey.address, $1.publicKey.address) }
         )
-        var genesis = try record.genesis(options, signers: nodes.compactMap(\.signerKey?.publicKey.address))
+        let validators: [Address] = nodes.compactMap(\.signerKey?.publicKey.address)
+        var genesis = try record.genesis(options, signers: validators)
+        let isChosen: Bool =
+            given.recipe.chainID != nil || ["--chain-id", "--genesis"].contains { record.genesisOptions?[$0] != nil }
+        if !isChosen, genesis.config.chainID == Genesis.devnetChainID {
+            genesis.config.chainID = NewGenesis.chainID(of: validators)
+        }
+        chainID = genesis.config.chainID
         let publicAccounts = Set(record.mnemonicAccounts.filter { $0.key != nil }.map(\.address))
         let requested = Set((given.recipe.template?.alloc ?? []).map(\.address) + given.recipe.balances.keys)
         let omitted = export.hasTestKeys ? [] : publicAccounts.subtracting(requested)
@@ -256,7 +264,7 @@ package struct ExportedNetwork {
     /// Returns a summary of the export, with the commands that start it.
     package func instructions(folder: String) -> String {
         """
-        Wrote \(folder). Nodes: \(nodes.count); consensus: \(record.consensusName); signers that must run: \(quorum) of \(record.signerCount).
+        Wrote \(folder). Chain ID: \(chainID); nodes: \(nodes.count); consensus: \(record.consensusName); signers that must run: \(quorum) of \(record.signerCount).
         The folder has private keys; those of the funded accounts are in accounts/. To start the network, in that folder:
 
         """ + format.commands.map { "  " + $0 }.joined(separator: "\n")

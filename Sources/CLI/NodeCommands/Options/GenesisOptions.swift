@@ -16,7 +16,9 @@ package struct GenesisOptions: ParsableArguments {
 
     @Option(
         "chain-id", value: "id",
-        help: "Chain ID and network ID. Default: that of --genesis, or \(Genesis.devnetChainID).")
+        help:
+            "Chain ID and network ID. Default: that of --genesis, or else \(Genesis.devnetChainID) for 'cluster' and 'dev'. "
+            + "'genesis new' and exports derive it from the validators, or without any choose it at random.")
     var chainID: UInt64?
 
     @Option(

@@ -96,6 +96,7 @@ extension GenesisCommand {
             guard let plugin = Program.plugins.first(where: { $0.title == name }) else {
                 throw ValidationError("this binary doesn't support the consensus \(name); set --consensus")
             }
+            recipe.chainID = recipe.chainID ?? recipe.template?.config.chainID ?? NewGenesis.chainID(of: validators)
             var new = NewGenesis(
                 recipe, plugin: plugin, validators: validators, period: blockTime ?? recipe.period ?? 5)
             new.weights = weights?.values
@@ -120,6 +121,7 @@ extension GenesisCommand {
             } catch {
                 throw CleanExit.failure("genesis: \(error)")
             }
+            print("chain id    \(genesis.config.chainID)")
             print("hash        \(try GenesisState.block(of: genesis).hash)")
         }
 
