@@ -1,4 +1,5 @@
 import ArgumentParser
+import Cluster
 import ClusterCommands
 import CommandSupport
 import Files
@@ -59,7 +60,7 @@ extension RootCommand {
                 try command.run()
             }
         } catch  where error is SettingErrors || error is UnknownCommand {
-            OutputDescriptor.standardError.writeLine("\(error)")
+            OutputDescriptor.standardError.writeLine(redactingURLs(in: "\(error)"))
             // As for a wrong option on the command line.
             Foundation.exit(ExitCode.validationFailure.rawValue)
         } catch let error as ValidationError {
@@ -75,9 +76,15 @@ extension RootCommand {
             let status = exitCode(for: error)
             if !text.isEmpty {
                 let output = status.isSuccess ? OutputDescriptor.standardOutput : .standardError
-                output.writeLine(text)
+                output.writeLine(status == .validationFailure ? redactingURLs(in: text) : text)
             }
             Foundation.exit(status.rawValue)
         }
+    }
+
+    /// The parser quotes a misplaced argument, which may be an RPC URL with an API key.
+    private static func redactingURLs(in message: String) -> String {
+        let urls: [Substring] = CommandLine.arguments.compactMap { $0.firstMatch(of: /(?:http|ws)s?:\/\/.+/)?.output }
+        return urls.sorted { $0.count > $1.count }.reduce(message) { $0.replacing($1, with: URL.redacting(String($1))) }
     }
 }

@@ -59,13 +59,14 @@ package struct RPCClient: Sendable {
         let request = Self.request(method, parameters, id: 1)
         let body = try await post(request.encoded, headers: headers, timeout: timeout)
         guard let answer = try? JSONReader.read(body), case .object = answer else {
-            let start = String(decoding: body.prefix(80).prefix { $0 != 10 }, as: UTF8.self)
+            let line = String(decoding: body.prefix(4096).prefix { $0 != 10 }, as: UTF8.self)
+            let start = String(url.redactingSecrets(in: line).prefix(80))
             if JWTRejection(rawValue: start) != nil, headers.isEmpty {
                 throw Failure(description: "\(start); pass a valid --token-file, or the data directory with --rpc")
             }
             throw Failure(description: "\(method): the response is not a JSON object: \(start)")
         }
-        if let message = Self.error(in: answer) {
+        if let message = error(in: answer) {
             throw Failure(description: "\(method): \(message)", code: answer["error"]?["code"] ?? .null)
         }
         return Reply(data: Data(body), json: answer["result"] ?? .null)
@@ -78,12 +79,12 @@ package struct RPCClient: Sendable {
         let request = JSON.array(calls.enumerated().map { Self.request(method, $1, id: $0) })
         let response = try JSONReader.read(try await post(request.encoded))
         var results = [Result<JSON, Failure>?](
-            repeating: Self.error(in: response).map { .failure(Failure(description: $0)) }, count: calls.count)
+            repeating: error(in: response).map { .failure(Failure(description: $0)) }, count: calls.count)
         for answer in response.array ?? [] {
             guard case .number(let text)? = answer["id"], let id = Int(text), calls.indices.contains(id) else {
                 continue
             }
-            if let message = Self.error(in: answer) {
+            if let message = error(in: answer) {
                 results[id] = .failure(Failure(description: message))
             } else if let result = answer["result"] {
                 results[id] = .success(result)
@@ -120,9 +121,9 @@ package struct RPCClient: Sendable {
         ["jsonrpc": "2.0", "id": .number(String(id)), "method": .string(method), "params": .array(parameters)]
     }
 
-    private static func error(in answer: JSON) -> String? {
+    private func error(in answer: JSON) -> String? {
         guard let error = answer["error"], case .object = error else { return nil }
-        return error["message"]?.string ?? "unknown error"
+        return url.redactingSecrets(in: error["message"]?.string ?? "unknown error")
     }
 
     /// A successful JSON-RPC response.

@@ -57,11 +57,12 @@ extension LoadChain {
         let (surveys, failure) = await Self.survey(clients, senders)
         guard let best = surveys.max(by: { $0.height < $1.height }) else {
             throw .control(
-                "no node responds at \(plan.nodes[0]): \(failure ?? "check the address, and that the node is running")")
+                "no node responds at \(plan.nodes[0].redacted): \(failure ?? "check the address, and that the node is running")"
+            )
         }
         if let other = surveys.first(where: { $0.id != best.id }) {
             throw .options(
-                "\(best.client.url) has chain id \(best.id), \(other.client.url) has \(other.id); all nodes must be on the same chain"
+                "\(best.client.url.redacted) has chain id \(best.id), \(other.client.url.redacted) has \(other.id); all nodes must be on the same chain"
             )
         }
         self.init(id: best.id, baseFee: best.head["baseFeePerGas"]?.string.flatMap { UInt256($0) })
@@ -130,7 +131,7 @@ extension LoadChain {
             reason.hasPrefix("transaction type not supported")
         {
             throw .options(
-                "\(node.client.url) doesn't accept blob transactions; start every node with --miner.blobs, or remove blob from the mix"
+                "\(node.client.url.redacted) doesn't accept blob transactions; start every node with --miner.blobs, or remove blob from the mix"
             )
         }
     }

@@ -14,9 +14,12 @@ package struct RPCEndpoint: ParsableArguments {
 
     @OptionGroup var token: TokenOption
 
+    /// `rpc` without its secrets, for messages.
+    package var name: String { URL.redacting(rpc) }
+
     /// The message for a node that doesn't respond.
     package var silence: String {
-        "no response from \(rpc); check that the node runs, and that --rpc is its URL, its --ipcpath, or a directory with starling.ipc"
+        "no response from \(name); check that the node runs, and that --rpc is its URL, its --ipcpath, or a directory with starling.ipc"
     }
 
     package init() {}
@@ -32,7 +35,8 @@ package struct RPCEndpoint: ParsableArguments {
         var isDirectory: ObjCBool = false
         guard FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory) else {
             throw ValidationError(
-                "--rpc \(text): use http://<host>:<port>, or the data directory or IPC socket of a running node")
+                "--rpc \(URL.redacting(text)): use http://<host>:<port>, or the data directory or IPC socket of a running node"
+            )
         }
         return URL(fileURLWithPath: isDirectory.boolValue ? path + "/starling.ipc" : path)
     }

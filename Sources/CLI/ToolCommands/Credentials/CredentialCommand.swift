@@ -145,7 +145,7 @@ extension RPCTarget {
         _ = try await call("starling_submitRevocation", ["0x" + Hex.encode(revocation.encoded)])
         let subject: String = revocation.subject.checksummed
         if json { return printJSON("{\"revoked\":\"\(subject)\"}") }
-        print("Revoked \(subject). The node at \(rpc) forwards the revocation to its peers.")
+        print("Revoked \(subject). The node at \(endpoint.name) forwards the revocation to its peers.")
     }
 }
 

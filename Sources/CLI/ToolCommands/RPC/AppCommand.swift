@@ -39,7 +39,7 @@ package struct AppCommand: AsyncParsableCommand {
             do {
                 guard
                     try await node.call("eth_getCode", ["\(address)", "latest"]).json == .data(Genesis.applicationCode)
-                else { throw SetupError("the chain at \(endpoint.rpc) has no application \(application)") }
+                else { throw SetupError("the chain at \(endpoint.name) has no application \(application)") }
                 try await body(node, address, bytes)
             } catch  where error is RPCClient.Failure || error is SetupError {
                 throw CleanExit.failure("app: \(error)".visible)

@@ -11,8 +11,6 @@ struct RPCTarget: ParsableArguments {
     @Flag(help: "Print JSON, for scripts.")
     var json = false
 
-    var rpc: String { endpoint.rpc }
-
     /// Calls a method. Failures become messages with a remedy.
     func call(_ method: String, _ parameters: [String] = []) async throws -> RPCClient.Reply {
         try await withClient { try await $0.call(method, parameters) }

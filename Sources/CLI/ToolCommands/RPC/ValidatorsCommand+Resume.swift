@@ -34,12 +34,13 @@ extension ValidatorsCommand {
 
         func run() async throws {
             var target = target
-            target.endpoint.rpc = datadir ?? target.rpc
-            let directory = UserPath.expandingTilde(target.rpc)
+            target.endpoint.rpc = datadir ?? target.endpoint.rpc
+            let directory = UserPath.expandingTilde(target.endpoint.rpc)
             var isDirectory: ObjCBool = false
             _ = FileManager.default.fileExists(atPath: directory, isDirectory: &isDirectory)
             guard isDirectory.boolValue || datadir == nil else {
-                throw CleanExit.failure("starling: there is no directory \(target.rpc); pass the node's --datadir")
+                throw CleanExit.failure(
+                    "starling: there is no directory \(target.endpoint.rpc); pass the node's --datadir")
             }
             if isDirectory.boolValue, (try? await target.endpoint.client().call("web3_clientVersion", [])) == nil {
                 do { return show(try Self.resume(stopped: directory)) } catch {

@@ -43,7 +43,7 @@ struct VotingAPI {
                 }
             }
             throw CleanExit.failure(
-                "starling: the node at \(target.rpc) serves no validator API. If its chain uses Clique, QBFT or IBFT 2, add "
+                "starling: the node at \(target.endpoint.name) serves no validator API. If its chain uses Clique, QBFT or IBFT 2, add "
                     + "clique, qbft or ibft to the node's --http.api, or pass its data directory with --rpc")
         }
     }

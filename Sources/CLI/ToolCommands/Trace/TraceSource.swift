@@ -89,6 +89,6 @@ struct TraceSource: Sendable {
 
     private func problem(_ error: any Error) -> String {
         (error as? RPCClient.Failure)?.description
-            ?? "no response from \(client.url.isFileURL ? client.url.path : client.url.absoluteString); check that the node runs"
+            ?? "no response from \(client.url.redacted); check that the node runs"
     }
 }
