@@ -51,6 +51,25 @@ extension ClusterControlTests {
         #expect(await cluster.end() == nil)
     }
 
+    @Test func withoutItsKeyTheDashboardServesOnlyWhatTheNodeDoes() async throws {
+        let cluster = try await Running(1) { $0.nodeOptions = ["--http.api", "eth", "--rpc.readonly"] }
+        let manifest = try String(contentsOfFile: cluster.folder + "/manifest.json", encoding: .utf8)
+        let page = try #require(manifest.firstMatch(of: /(127\.0\.0\.1:\d+)\S*#key=(\w+)/))
+        let origin = "http://\(page.1)"
+        let key = "/\(page.2)"
+        func serves(_ method: String, _ suffix: String) async throws -> Bool {
+            let client = RPCClient(url: try #require(URL(string: origin + "/node/node1" + suffix)))
+            return (try? await client.call(method)) != nil
+        }
+        while try await !serves("eth_chainId", "") { try await Task.sleep(for: .milliseconds(50)) }
+        for suffix in ["", "/wrong", key] {
+            #expect(try await serves("starling_status", suffix) == (suffix == key))
+            let samples = try await HTTPClient(try #require(URL(string: origin + "/samples/node1" + suffix))).get()
+            #expect((samples.first == UInt8(ascii: "[")) == (suffix == key))
+        }
+        #expect(await cluster.end() == nil)
+    }
+
     @Test func theOnlyCopyOfAFinalizedBlockIsNotRemoved() async throws {
         let cluster = try await Running(3) {
             $0.plugins = [ProofOfStake.self]

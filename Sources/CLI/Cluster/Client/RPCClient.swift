@@ -29,6 +29,13 @@ package struct RPCClient: Sendable {
         ipc = socket.map { HTTPClient(url, socket: $0) }
     }
 
+    /// The client without IPC, to which the node's `--http.api` and `--rpc.readonly` apply.
+    var overHTTP: RPCClient {
+        var client: RPCClient = self
+        client.ipc = nil
+        return client
+    }
+
     private func post(_ body: [UInt8], headers: [String: String] = [:], timeout: Duration = .seconds(5)) async throws
         -> [UInt8]
     {
@@ -95,7 +102,7 @@ package struct RPCClient: Sendable {
 
     /// Forwards an encoded call or batch, and returns the response unparsed.
     ///
-    /// Any local user may have sent the request, so it uses IPC only if all its calls are in `openMethods`.
+    /// It uses IPC only if all calls are in `openMethods`, because the dashboard needs no others.
     func forward(_ body: Data) async throws -> Data {
         let bytes = Array(body)
         return Data(try await Self.isOpen(bytes) ? post(bytes) : http.post(bytes))

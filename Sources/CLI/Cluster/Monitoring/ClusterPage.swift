@@ -40,7 +40,7 @@ final class ClusterPage: Sendable {
     private let control: ControlServer?
     private let samples: SampleArchive
     private let disruptoor: DisruptoorRoutes?
-    /// The access key for requests that change the cluster. Every local user can reach the port, but only the cluster's
+    /// The access key for changing the cluster and for IPC. Every local user can reach the port, but only the cluster's
     /// owner sees the key.
     private let key = (0..<2).map { _ in String(UInt64.random(in: .min ... .max), radix: 36) }.joined()
 
@@ -101,16 +101,24 @@ final class ClusterPage: Sendable {
         case ("/cluster", nil): return await look()
         case ("/cluster", let body?): return await carryOut(body)
         case (let path, nil) where path.hasPrefix("/samples/"):
-            return .json(samples.json(of: String(path.dropFirst("/samples/".count))))
-        case (let path, let body?):
-            let name = String(path.dropFirst("/node/".count))
-            guard path.hasPrefix("/node/"), let node = state.withLock({ $0.nodes[name] }) else { return .unknown }
-            guard let answer = try? await node.forward(Data(body)) else {
+            guard let (name, node, hasKey) = target(of: path) else { return .unknown }
+            if !hasKey, (try? await node.overHTTP.call("starling_history", ["0x1"])) == nil { return .unknown }
+            return .json(samples.json(of: name))
+        case (let path, let body?) where path.hasPrefix("/node/"):
+            guard let (_, node, hasKey) = target(of: path) else { return .unknown }
+            guard let answer = try? await (hasKey ? node : node.overHTTP).forward(Data(body)) else {
                 return .refused("the node is not responding")
             }
             return .json(Array(answer))
         default: return .unknown
         }
+    }
+
+    /// Parses `/ROUTE/NODE`, or `/ROUTE/NODE/KEY`. Without the key, a visitor gets only what the node serves over HTTP.
+    private func target(of path: String) -> (name: String, node: RPCClient, hasKey: Bool)? {
+        let parts: [String] = path.split(separator: "/").dropFirst().map(String.init)
+        guard let name = parts.first, let node = state.withLock({ $0.nodes[name] }) else { return nil }
+        return (name, node, parts == [name, key])
     }
 
     /// Returns the newest snapshot. The first request after the dashboard was closed waits up to 5 s for a fresh one.

@@ -30,7 +30,7 @@ const connections = new Map();
 
 /** JSON-RPC of the node whose chain is shown: the page's own, or one of the cluster. */
 function connection(name) {
-  const key = cluster ? encodeURIComponent(name ?? cluster.speaker) : "";
+  const key = cluster ? encodeURIComponent(name ?? cluster.speaker) + cluster.keySuffix : "";
   if (!connections.has(key)) connections.set(key, cluster ? new Connection(`/node/${key}`, `/samples/${key}`) : new Connection());
   return connections.get(key);
 }

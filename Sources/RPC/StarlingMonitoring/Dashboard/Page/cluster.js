@@ -51,6 +51,11 @@ export class Cluster {
     return (healthy ?? nodes.toSorted((a, b) => (b.height ?? -1) - (a.height ?? -1))[0]).name;
   }
 
+  /** The end of the paths of a node's JSON-RPC and samples. Without the key, the node's `--http.api` and `--rpc.readonly` apply. */
+  get keySuffix() {
+    return this.#key === null ? "" : `/${this.#key}`;
+  }
+
   get canControl() {
     return this.#key !== null;
   }
