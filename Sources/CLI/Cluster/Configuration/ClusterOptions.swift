@@ -112,6 +112,8 @@ public struct ClusterOptions: Sendable {
     package var geth: String?
     /// The command-line options that apply only to this run, by name. A resumed cluster reports those that it lacks.
     var runOptions: [String: String] = [:]
+    /// The part of `nodeOptions` that `keepRestrictions` has taken from the previous run.
+    var keptOptions: [String] = []
     /// Whether the cluster prints nothing while it runs.
     var isQuiet = false
 

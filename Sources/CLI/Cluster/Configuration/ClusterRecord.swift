@@ -34,7 +34,7 @@ struct ClusterRecord: Codable, Equatable {
     var genesisOptions: [String: String]?
     /// The settings of the nodes that were added, removed or restarted, by index.
     var members: [Int: NodeSettings]?
-    /// The `ClusterOptions.runOptions` of the last run, so that the next run can report the options that it lacks.
+    /// The `ClusterOptions.runOptions` of the last run, so that the next run keeps the restrictions, and reports the rest.
     var runOptions: [String: String]?
     /// The seconds by which `advance-time` has set all clocks forward; nil for none.
     var clockOffset: UInt64?
@@ -82,6 +82,12 @@ struct ClusterRecord: Codable, Equatable {
             throw .folder("\(path) is not a valid cluster file: move it, or use another --datadir")
         }
         self = record
+    }
+
+    /// Reads the record in the options' `datadir`; nil for a new cluster.
+    static func stored(_ options: ClusterOptions) throws(ClusterError) -> ClusterRecord? {
+        guard let datadir = options.datadir else { return nil }
+        return try ClusterRecord(folder: UserPath(datadir).absolute)
     }
 
     /// The number of nodes that the cluster has ever had. Names aren't reused.

@@ -23,6 +23,9 @@ package struct NodeSettings: Codable, Equatable, Sendable {
         }
         return groups
     }
+
+    /// The `optionGroups` that restrict access.
+    var restrictions: [[String]] { optionGroups.filter { ClusterOptions.restrictingOptions.contains($0[0]) } }
 }
 
 /// What `restart` and `add` have given to all nodes of a cluster, such as an upgrade and a scheduled fork. These settings

@@ -6,6 +6,7 @@ import Foundation
 import Links
 import Networks
 import NodeCore
+import NodeRPC
 import Primitives
 import Storage
 
@@ -30,6 +31,8 @@ package struct ExportedNetwork {
     let chainID: UInt64
     private let record: ClusterRecord
     private let shared: SharedSettings
+    /// The restrictions that each node has in addition to the shared ones.
+    private let ownRestrictions: [[String]]
     private let accounts: [PrivateKey]
     private let neighbours: [[Int]]?
     private let sentryPlan: SentryPlan?
@@ -45,7 +48,9 @@ package struct ExportedNetwork {
         let record = stored.withPresentNodes
         shared = stored.sharedSettings
         var current = given
+        current.keepRestrictions(of: stored)
         current.nodeOptions += shared.options
+        ownRestrictions = Self.ownRestrictions(in: stored)
         self.options = current
         self.export = export
         self.record = record
@@ -94,6 +99,30 @@ package struct ExportedNetwork {
         options.recipe = GenesisRecipe()
         options.recipe.template = try ClusterRecord.storedGenesis(in: folder)
         return kept
+    }
+
+    private static func ownRestrictions(in record: ClusterRecord) -> [[String]] {
+        let shared: SharedSettings = record.sharedSettings
+        let present: [NodeSettings] = (0..<record.slotCount).map { record[node: $0] }.filter { !$0.isRemoved }
+        // An export has its validators first.
+        return (present.filter(\.isValidator) + present.filter { !$0.isValidator }).map { node in
+            node.restrictions.filter { shared.partial.contains($0[0]) }.map { $0.joined(separator: "=") }
+        }
+    }
+
+    /// Returns the user's options for a node.
+    ///
+    /// A list of namespaces also enables their control methods. One that was given for a local cluster must not expose
+    /// them in a deployment, so the node is then read-only.
+    private func userOptions(of node: Node) -> [String] {
+        var inherited = NodeSettings()
+        inherited.options = options.keptOptions + ownRestrictions[node.index]
+        let names: [Substring] = inherited.optionGroups.filter { $0[0].hasSuffix(".api") }.flatMap {
+            $0.dropFirst().joined().split(separator: ",")
+        }
+        let words: [String] = options.nodeOptions + ownRestrictions[node.index]
+        let isOpen: Bool = names.allSatisfy { RPCMethod.openNamespaces.contains(String($0)) }
+        return isOpen || words.contains("--rpc.readonly") ? words : words + ["--rpc.readonly"]
     }
 
     private func check() throws(ClusterError) {
@@ -196,7 +225,7 @@ package struct ExportedNetwork {
         let flags = (node.signerKey == nil ? [] : ["--mine"]) + (fixed == nil ? [] : ["--nodiscover"])
         let given = options.nodeOptionNames.union(omitted)
         let words = values.compactMap { name, value in given.contains(name) ? nil : value.map { "\(name)=\($0)" } }
-        return ["node"] + flags + words + options.nodeOptions.map(literal)
+        return ["node"] + flags + words + userOptions(of: node).map(literal)
     }
 
     private var format: any ExportFormat {
@@ -250,8 +279,16 @@ package struct ExportedNetwork {
             warnings.append(
                 "the keys of \(publicAccountCount) of the funded accounts are public, so anyone can spend their ether")
         }
-        if !shared.partial.isEmpty {
-            warnings.append("the nodes differ in \(shared.partial.joined(separator: ", ")), which isn't exported")
+        let partial: [String] = shared.partial.filter { !ClusterOptions.restrictingOptions.contains($0) }
+        if !partial.isEmpty {
+            warnings.append("the nodes differ in \(partial.joined(separator: ", ")), which isn't exported")
+        }
+        if !options.keptOptions.isEmpty {
+            warnings.append("the nodes keep the cluster's restrictions: \(options.keptOptions.joined(separator: " "))")
+        }
+        let lost: [String] = ClusterOptions.restrictingOptions.subtracting(options.nodeOptionNames).sorted()
+        for name in lost where record.runOptions?["-- " + name] != nil {
+            warnings.append("the cluster ran with \(name), but didn't store its value; pass it again after --")
         }
         if let path = shared.executable { warnings.append("the cluster runs \(path); deploy that version") }
         if export.engine == .kubernetes, quorum == record.signerCount {

@@ -28,6 +28,8 @@ public struct LocalCluster {
     ///
     /// - Throws: if the options, the directory or the ports can't be used, or if there isn't enough memory.
     public init(_ options: ClusterOptions) throws(ClusterError) {
+        var options = options
+        options.keepRestrictions(of: try ClusterRecord.stored(options))
         self.options = options
         try Laboratory.check(options)
         layout = try ClusterLayout(options)

@@ -26,6 +26,10 @@ struct Introduction {
             let texts = missing.map { $1.isEmpty ? $0 : "\($0) \($1)" }.joined(separator: ", ")
             lines.append("The previous run had options that this one lacks: \(texts). To apply them, pass them again.")
         }
+        if !options.keptOptions.isEmpty {
+            lines.append(
+                "The nodes keep the previous run's restrictions: \(options.keptOptions.joined(separator: " ")).")
+        }
         let kept = layout.record.sharedSettings.names
         if !kept.isEmpty {
             lines.append("All nodes keep the settings of an earlier restart: \(kept.joined(separator: ", ")).")
