@@ -39,6 +39,8 @@ struct RestrictionTests {
             for _ in 0..<2 { #expect(try run() == ["--http.api=eth,net", "--rpc.readonly"]) }
             #expect(try run("--http.api=eth") == ["--rpc.readonly", "--http.api=eth"])
             #expect(try Self.exported(Self.options(folder))[1].suffix(2) == ["--http.api=eth", "--rpc.readonly"])
+            _ = try run("--rpc.readonly=false")
+            #expect(try run() == ["--http.api=eth", "--rpc.readonly=false"])
         }
     }
 

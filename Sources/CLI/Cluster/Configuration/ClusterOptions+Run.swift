@@ -5,8 +5,7 @@ extension ClusterOptions {
     /// The options of `starling node` that restrict access, or may do so. Resuming and exporting keep them.
     static let restrictingOptions: Set<String> = [
         "--rpc.readonly", "--http.api", "--ws.api", "--netrestrict", "--allowlist", "--accounts-allowlist",
-        "--founders",
-        "--sponsor-slots", "--stake-per-slot", "--min-node-id-work", "--config",
+        "--founders", "--sponsor-slots", "--stake-per-slot", "--min-node-id-work", "--config",
     ]
 
     /// Adds the restrictions of the previous run that neither `nodeOptions` nor the nodes' own settings replace, and puts
@@ -16,7 +15,8 @@ extension ClusterOptions {
         keptOptions = Self.restrictingOptions.subtracting(replaced).sorted().flatMap { name -> [String] in
             guard let values = record?.runOptions?["-- " + name] else { return [] }
             // There is a line for each occurrence. Earlier releases stored no values.
-            return name == "--rpc.readonly" ? [name] : values.split(separator: "\n").map { "\(name)=\($0)" }
+            if name == "--rpc.readonly", values.isEmpty { return [name] }
+            return values.split(separator: "\n").map { "\(name)=\($0)" }
         }
         nodeOptions = keptOptions + nodeOptions
         var given = NodeSettings()
