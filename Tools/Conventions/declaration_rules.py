@@ -30,7 +30,7 @@ IMPLICITLY_USED = {
     "allKeys", "codingPath", "decodeIfPresent", "encodeIfPresent", "nestedContainer", "nestedUnkeyedContainer",
     "singleValueContainer", "userInfo", "_channelCore", "write0", "flush0", "read0", "localAddress0",
     "remoteAddress0", "register0", "bind0", "connect0", "triggerUserOutboundEvent0", "channelRead0", "errorCaught0",
-    "encodeNil",
+    "encodeNil", "initiateAQuery", "initiateAAAAQuery", "cancelQueries",
 }
 
 

@@ -28,6 +28,8 @@ static void *look_up(void *context) {
 int starling_resolver_addresses(const char *host, const char *service, const struct addrinfo *hints, struct addrinfo **found) {
     // The executable's own `getaddrinfo` may lead back here.
     struct query query = {dlsym(RTLD_NEXT, "getaddrinfo"), host, service, hints, found, .code = EAI_AGAIN};
+    // A statically linked program has no next definition.
+    if (!query.function) query.function = getaddrinfo;
     starling_resolver_run(look_up, &query, TIMEOUT_SECONDS);
     if (query.code == EAI_SYSTEM) errno = query.error;
     return query.code;
