@@ -166,9 +166,9 @@ struct PowerCutTests {
             _ = try await node.submit(all[0])
             let first: RPCError? = await #expect(throws: RPCError.self) { try await node.submit(all[1]) }
             #expect(first?.message.contains("may still be mined") == true)
-            for transaction in all[1...] {
+            for (transaction, text) in zip(all[1...], ["may still be mined", "can't store transactions"]) {
                 let error: RPCError? = await #expect(throws: RPCError.self) { try await node.submit(transaction) }
-                #expect(error?.message.contains("can't store transactions") == true)
+                #expect(error?.message.contains(text) == true)
             }
             #expect(await node.pooledTransaction(all[2].hash) == nil)
         }

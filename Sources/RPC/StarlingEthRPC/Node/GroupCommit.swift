@@ -53,8 +53,10 @@ final class GroupCommit: Sendable {
         return failure
     }
 
+    /// Runs one round at a time, so that the journals of a process take turns on the thread.
     private func run() {
-        while let (round, isNew, failure) = begin() {
+        if let (round, isNew, failure) = begin() {
+            defer { Self.thread.submit { _ in self.run() } }
             do throws(FileError) {
                 if let failure { throw failure }
                 try sync(isNew)

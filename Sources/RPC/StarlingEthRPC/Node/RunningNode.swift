@@ -97,7 +97,9 @@ extension RunningNode: NodeAccess {
     ) async -> [Result<Hash32, RPCError>] {
         if let development { return await development.submit(all: transactions) }
         do throws(JournalError) { try await journal?.checkSpace(for: transactions, pooled: pooled) } catch {
-            return transactions.map { _ in .failure(error.refusal) }
+            // A transaction that the node has already may be mined, so its sender must not take it for refused.
+            let known: Set<Hash32> = await pooled(transactions.map(\.hash))
+            return transactions.map { .failure(known.contains($0.hash) ? error.response(for: $0.hash) : error.refusal) }
         }
         let results: [Result<Hash32, SubmissionError>] = await addToPool(transactions, budget: budget)
         // The pool's error messages are go-ethereum's.
