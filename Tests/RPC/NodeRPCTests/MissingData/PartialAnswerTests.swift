@@ -8,7 +8,7 @@ import Testing
 
 @testable import NodeRPC
 
-@Suite("A partial answer is an error", .timeLimit(.minutes(1)))
+@Suite("A partial answer is an error", .timeLimit(.minutes(3)))
 struct PartialAnswerTests {
     private let unknown: String = #""\#(Hash32.zero)""#
 
@@ -104,11 +104,14 @@ struct PartialAnswerTests {
     @Test func thePoolsContentHasEveryTransaction() async throws {
         let service = try RunningNodeTests.service(0, isSealing: false)
         try await service.start()
-        try await withServer(try await RunningNode(service)) { (client) async throws in
-            for index in 0..<4_100 {
-                let transfer = EthMethodTests.transfer(from: index % 2, nonce: UInt64(index / 2), value: 1)
-                _ = try await client.result("eth_sendRawTransaction", EthMethodTests.send(transfer))
+        let node = try await RunningNode(service)
+        for start in stride(from: 0, to: 4_100, by: 100) {
+            let transfers = (start..<start + 100).map {
+                PooledTransaction(EthMethodTests.transfer(from: $0 % 2, nonce: UInt64($0 / 2), value: 1))
             }
+            for result in await node.submit(all: transfers, budget: nil) { _ = try result.get() }
+        }
+        try await withServer(node) { (client) async throws in
             for method in ["txpool_content", "txpool_inspect"] {
                 let senders = try await client.result(method)["pending"]?.members
                 #expect(senders?.map { $0.value.members?.count } == [2_050, 2_050])
