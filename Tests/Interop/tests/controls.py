@@ -187,7 +187,7 @@ def rollup(network):
     twice = account.sign_transaction(fields | {"nonce": 3}, blobs=[blobs[0]] * 2)
     mined = eth.wait_for_transaction_receipt(eth.send_raw_transaction(twice.raw_transaction), poll_latency=0.02)
     route = f"beacon/blobs/{mined['blockHash'].to_0x_hex()}?versioned_hashes="
-    name = eth.get_transaction(twice.hash)["blobVersionedHashes"][0].to_0x_hex()
+    name = eth.get_transaction(mined["transactionHash"])["blobVersionedHashes"][0].to_0x_hex()
     assert [len(get(route + names)) for names in (name, f"{name},{name}")] == [1, 2]
     missed = sorted(set(range(slots[-1])) - set(slots))
     assert len(missed) > 3_000 and {get(f"beacon/blobs/{slot}") for slot in [*missed[:5], missed[-1], 2**64 - 1]} == {404}
