@@ -75,7 +75,7 @@ struct GenesisField {
 
     /// Whether a key can't be a setting of any client or consensus engine, such as `comment`, `_note` or `//`.
     static func isComment(_ key: String) -> Bool {
-        key.lowercased() == "comment" || key.first.map { !$0.isLetter && !$0.isNumber } ?? true
+        key.lowercased() == "comment" || key.first.map { $0.isASCII && ($0.isPunctuation || $0.isSymbol) } == true
     }
 
     /// As `allMembers`, for an object that is read whole. Only a comment may be repeated.
