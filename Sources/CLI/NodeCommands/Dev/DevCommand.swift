@@ -65,7 +65,7 @@ package struct DevCommand: AsyncParsableCommand {
         "code-size-limit", value: "bytes",
         help: "Maximum size of a contract's code; init code may be twice as large. A deployment must still fit into "
             + "a transaction's gas limit. A data directory keeps the limit that it was created with. "
-            + "Default: 24576 (EIP-170).")
+            + "Default: 24576 (EIP-170), and 65536 from Amsterdam on.")
     var codeSizeLimit: Int?
 
     @Option(
@@ -98,7 +98,6 @@ package struct DevCommand: AsyncParsableCommand {
 
     private static func fork(named name: String) throws -> Fork {
         try AnvilFlags.check(forkName: name)
-        guard name.lowercased() != "amsterdam" else { throw ValidationError("use --schedule-fork amsterdam=1s") }
         return try Fork(developmentName: name) ?? Fork.option(name)
     }
 

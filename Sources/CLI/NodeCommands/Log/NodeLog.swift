@@ -88,6 +88,11 @@ package struct NodeLog {
         if launch > node.unixTime.unixSeconds {
             logger.info("the chain starts at its genesis timestamp, in \(launch - node.unixTime.unixSeconds) s")
         }
+        for fork in ChainConfig.timeForks {
+            guard let time = config[keyPath: fork.path], time > max(launch, node.unixTime.unixSeconds) else { continue }
+            let date: String = Date(timeIntervalSince1970: TimeInterval(min(time, 1 << 37))).ISO8601Format()
+            logger.info("hard fork \(fork.key.dropLast("Time".count)) activates at \(date) (\(time))")
+        }
         logger.info("\(node.enode)")
         logger.info("\(node.status.record)")
         if let producer = setup.chain.producer { logger.info("producing blocks as \(producer.checksummed)") }

@@ -18,6 +18,9 @@ extension Fork {
 
     /// Parses the value of `--fork`.
     package static func option(_ name: String) throws -> Fork {
+        guard name.lowercased() != "amsterdam" else {
+            throw ValidationError("use --schedule-fork amsterdam=1s with 'dev', 'cluster' or 'genesis new'")
+        }
         guard let fork = Fork(name: name) else { throw ValidationError("use \(namesOfNewChains)") }
         return fork
     }

@@ -33,7 +33,10 @@ package struct GasEstimate {
         guard let result = try run(high, cap) else { throw Self.tooExpensive(high, note: cap?.note ?? "") }
         let note: String = site.note(of: cap, for: result, call, gasLimit: high)
         if result.ending == .halted(Halt.outOfGas.description) { throw Self.tooExpensive(high, note: note) }
-        _ = try result.ending.output(note: note)
+        // From Amsterdam on, the code of a large contract can cost more than a whole block has.
+        let exceedsBlock: Bool =
+            high == site.context.gasLimit && result.ending == .halted(Halt.codeStorageOutOfGas.description)
+        _ = try result.ending.output(note: exceedsBlock ? "; the block gas limit is \(high)" : note)
         var low = result.gasUsed - min(result.gasUsed, 1)
         // First guess: most calls need only their gas before refunds, plus the 1/64 that EIP-150 withholds.
         let likely = (result.gasBeforeRefunds + Self.stipend) * 64 / 63
