@@ -69,7 +69,7 @@ final class ProgramTests: Sendable {
         try await expect(
             [
                 "genesis", "new", "--consensus", consensus, "--block-time", "1", "--validators",
-                "\(Desk.key.publicKey.address)",
+                "\(Desk.key.publicKey.address)", "--chain-id", "13370",
                 "--alloc", "\(Fixture.address(0))=1000000000000000000", "--output", genesis,
             ], 0)
         let options = ["--genesis", genesis, "--nodekey", key, "--mine"]
