@@ -126,11 +126,25 @@ struct DownloadFileTests {
         #expect(sample.isStored(in: files))
     }
 
-    @Test func aPieceThatAPowerFailureHasTornIsCompleted() throws {
+    @Test func anEditOfAnUnfinishedDownloadIsKept() throws {
+        let sample = try Sample(bytes: 200_000)
+        let files = MemoryFiles()
+        Bench(sample, sample.request(), files: files).serve(limit: 6)
+        let offset: Int = try #require(files["data/file"]?.firstIndex { $0 != 0 }) + 512
+        files.write([1, 2, 3, 4], to: "file", below: "data/", at: UInt64(offset))
+        let bench = Bench(sample, sample.request(), files: files)
+        bench.serve()
+        #expect(bench.failure.contains("exists, and differs"))
+        #expect(files["data/file"]?[offset..<offset + 4] == [1, 2, 3, 4])
+    }
+
+    @Test(arguments: [false, true]) func aPieceThatAPowerFailureHasTornIsCompleted(isMarkLost: Bool) throws {
         let sample = try Sample(bytes: 200_000)
         let files = MemoryFiles()
         Bench(sample, sample.request(), files: files).serve(limit: 6)
         let piece: Int = try #require(files["data/file"]?.firstIndex { $0 != 0 }) / 32_768
+        let progress = ".starling-\(sample.metainfo.infoHash)/progress"
+        if isMarkLost { files.write([0], to: progress, below: "data/", at: UInt64(piece)) }
         files.write(ArraySlice(repeating: 0, count: 512), to: "file", below: "data/", at: UInt64(piece * 32_768 + 512))
         Bench(sample, sample.request(), files: files).serve()
         #expect(sample.isStored(in: files))
