@@ -117,7 +117,7 @@ private let referenceHead: String = """
       only there.
     - A request for a pruned block returns error 4444. Its `data` gives the stored range, as `oldestBlock` and `newestBlock`.
     - During a backfill, looking up an unknown transaction fails with `transaction indexing is in progress`, unless it is pooled.
-      History that the node is configured to omit is ignored, and `earliest` follows it.
+      Transactions in history that the node doesn't keep are null, and `earliest` is the first block after it.
 
     ### State
 

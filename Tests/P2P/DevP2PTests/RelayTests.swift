@@ -38,7 +38,7 @@ struct RelayTests {
         #expect(host.descriptors[0].messageCount == 5)
     }
 
-    @Test("it reports only messages until somebody attaches, who is told of the peers that are there")
+    @Test("it reports only messages until a plugin attaches, which is notified of existing peers")
     func attaching() throws {
         var host = CapabilityHost(Relay<RawMessage>(descriptor), index: 7)
         var node = HostContext<RelayEvent<RawMessage>>(now: Fixture.start, random: NodeRandom(seed: 1))

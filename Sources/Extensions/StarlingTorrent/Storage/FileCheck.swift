@@ -5,7 +5,7 @@ import StarlingSockets
 /// series of jobs, and writes nothing.
 ///
 /// A file that is unchanged since its `ResumeData.Stamp` belongs to this download, and its durable pieces aren't hashed.
-/// Any other file is only completed. An edit can't be told from damage, so data that differs from the torrent's is kept.
+/// Any other file is only completed. An edit looks like damage, so data that differs from the torrent's is kept.
 struct FileCheck: Sendable {
     private struct File: Sendable {
         var status: FileStatus = FileStatus()

@@ -38,7 +38,7 @@ public struct Relay<Content: CapabilityMessage>: Capability {
     }
 
     public mutating func received(_ message: Message, from peer: Peer, _ node: inout CapabilityContext<Self>) {
-        // Also while no program is attached, so that the next one can be told how many messages it has missed.
+        // Also while no program is attached, so that the next one learns how many messages it has missed.
         node.emit(.received(message, from: peer))
     }
 

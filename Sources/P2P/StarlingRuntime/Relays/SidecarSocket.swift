@@ -18,7 +18,7 @@ final class SidecarSocket: ServiceAttachment, @unchecked Sendable {
     private var plugins: [ObjectIdentifier: SidecarHandler] = [:]
     private var attached: SidecarHandler?
     private var attachments: UInt64 = 0
-    /// The number of messages that no plugin has been sent, of which the next one is told.
+    /// The number of messages that no plugin has been sent, which is reported to the next one.
     private var missedCount: UInt64 = 0
 
     /// The maximum number of connected plugins; all but the first are refused with a reason.
