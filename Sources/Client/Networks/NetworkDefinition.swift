@@ -58,9 +58,9 @@ public struct NetworkDefinition: Hashable, Sendable {
     /// Loads a network by name or path.
     ///
     /// The name `devnet` is built in. Any other name, such as `mainnet`, is looked up as a subdirectory of
-    /// `$STARLING_GENESIS` if that is set, and otherwise of each directory `Genesis` in or above the working directory
-    /// and the executable's directory. The networks embedded in the binary come last. A path names a genesis.json, or a
-    /// directory that contains one.
+    /// `$STARLING_GENESIS` if that is set, and then among the networks embedded in the binary. Without that environment
+    /// variable, other names are looked up in each directory `Genesis` in or above the working directory and the
+    /// executable's directory. A path names a genesis.json, or a directory that contains one.
     ///
     /// - Throws: `unknown`, or the error of one of the files.
     public static func named(_ name: String) throws(NetworkError) -> NetworkDefinition {

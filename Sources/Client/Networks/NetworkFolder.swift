@@ -91,13 +91,16 @@ struct NetworkFolder {
         case folder
     }
 
-    /// Finds the network of a name or a path; names are looked up in `folders`.
-    static func find(
-        _ name: String, in folders: @autoclosure () -> [String] = genesisFolders()
-    ) throws(NetworkError) -> NetworkFolder {
+    /// Finds the network of a name or a path.
+    static func find(_ name: String) throws(NetworkError) -> NetworkFolder {
+        try find(name, in: genesisFolders(for: name))
+    }
+
+    /// Finds the network of a name or a path; names are looked up in `folders`. A built-in name is never a path.
+    static func find(_ name: String, in folders: @autoclosure () -> [String]) throws(NetworkError) -> NetworkFolder {
         let file = "genesis.json"
         let last = URL(fileURLWithPath: name).deletingPathExtension().lastPathComponent
-        switch kind(of: name) {
+        switch embeddedNames.contains(name) ? nil : kind(of: name) {
         case .file: return NetworkFolder(name: last, genesisPath: name)
         case .folder where kind(of: "\(name)/\(file)") == .file:
             return NetworkFolder(name: last, genesisPath: "\(name)/\(file)")
@@ -126,8 +129,11 @@ struct NetworkFolder {
     }
 
     /// Returns `$STARLING_GENESIS` if it is set, and otherwise the existing directories named `Genesis`, nearest first.
-    static func genesisFolders() -> [String] {
+    ///
+    /// Those are never searched for a built-in name: they may be from an old checkout, or belong to another user.
+    static func genesisFolders(for name: String) -> [String] {
         if let folder = ProcessInfo.processInfo.environment["STARLING_GENESIS"], !folder.isEmpty { return [folder] }
+        guard !embeddedNames.contains(name) else { return [] }
         var starts = [URL(fileURLWithPath: UserPath(".").absolute)]
         if let executable = Bundle.main.executableURL {
             starts.append(executable.resolvingSymlinksInPath().deletingLastPathComponent())

@@ -22,6 +22,11 @@ struct EmbeddedNetworkTests {
         #expect(!folder.isEmbedded)
     }
 
+    /// The repository's own `Genesis` directory is above the test program.
+    @Test func aNearbyFolderDoesNotReplaceABuiltInNetwork() throws {
+        #expect(try NetworkFolder.find("sepolia").isEmbedded)
+    }
+
     @Test func pathsAreNotLookedUpInTheProgram() {
         #expect(throws: NetworkError.self) { try NetworkFolder.find("../Genesis/mainnet", in: []) }
         #expect(throws: NetworkError.self) { try NetworkFolder.find("", in: []) }

@@ -142,7 +142,7 @@ import Testing
 
     /// The search goes up from a folder: the repository's own is found from the tests' folder.
     @Test func genesisFoldersAreLookedForUpwards() {
-        for folder in NetworkFolder.genesisFolders() { #expect(folder.hasSuffix("/Genesis")) }
+        for folder in NetworkFolder.genesisFolders(for: "own") { #expect(folder.hasSuffix("/Genesis")) }
     }
 
     @Test func filesBesideAGenesis() throws {
