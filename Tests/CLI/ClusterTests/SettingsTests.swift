@@ -44,7 +44,7 @@ struct SettingsTests {
 
     @Test(arguments: [
         "ALLOWLIST", "FOUNDERS", "NETRESTRICT", "STAKE_PER_SLOT", "SENTRIES", "ACCOUNTS_ALLOWLIST", "MIN_NODE_ID_WORK",
-        "RPC_JWTSECRET", "RPC_READONLY",
+        "RPC_JWTSECRET", "RPC_READONLY", "HTTP_API", "WS_API", "PROXY", "PRIVATE_TRANSACTIONS", "PRIVATE_PEERS",
     ])
     func anEmptyRestrictionIsRefused(_ name: String) {
         let error = #expect(throws: SettingErrors.self) {
@@ -53,10 +53,21 @@ struct SettingsTests {
         #expect(error?.description.hasPrefix("STARLING_\(name): it is empty") == true)
     }
 
+    @Test(arguments: [
+        ("ALLOW_LIST", "did you mean STARLING_ALLOWLIST?"), ("FOUNDER", "did you mean STARLING_FOUNDERS?"),
+        ("RPC_JWT_SECRET", "did you mean STARLING_RPC_JWTSECRET?"), ("GENESIS", "/none doesn't exist"),
+    ])
+    func aMisspelledRestrictionOrMissingGenesisIsRefused(_ name: String, _ expected: String) {
+        let error = #expect(throws: SettingErrors.self) {
+            _ = try RootCommand.parse(["node"], environment: ["STARLING_" + name: "/none"])
+        }
+        #expect(error?.description.contains(expected) == true)
+    }
+
     @Test func anEmptyVariableIsReportedUnlessAnotherSourceSetsItsOption() throws {
         let settings = try Self.settings(
-            file: "netrestrict = '10.0.0.0/8'", ["STARLING_NETRESTRICT": "", "STARLING_PROXY": "", "STARLING_X": ""])
-        #expect(settings.errors.isEmpty && settings.warnings == ["STARLING_PROXY is empty, so it has no effect."])
+            file: "netrestrict = '10.0.0.0/8'", ["STARLING_NETRESTRICT": "", "STARLING_NAT": "", "STARLING_X": ""])
+        #expect(settings.errors.isEmpty && settings.warnings == ["STARLING_NAT is empty, so it has no effect."])
     }
 
     /// A file, and the same on a command line.
@@ -118,7 +129,7 @@ struct SettingsTests {
         (["STARLING_TOPOLOGY": "ring"], [], "it belongs to 'cluster'"), (["TEST_STARLING_LONG": "1"], [], nil),
         (["STARLING_VERSION": "1"], [], "not an option"),
         (["STARLING_GENESIS": "/tmp"], [], nil), (["STARLING_GENESIS": "/dev/null"], ["--genesis=/dev/null"], nil),
-        (["STARLING_GENESIS": "/none"], [], "doesn't exist"), (["STARLING_OPTIONS": "--port 5", "PORT": "1"], [], nil),
+        (["STARLING_OPTIONS": "--port 5", "PORT": "1"], [], nil),
         // What Kubernetes sets for a service with the name `starling`.
         (
             [

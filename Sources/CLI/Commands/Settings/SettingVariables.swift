@@ -26,13 +26,19 @@ struct SettingVariables {
             }
             guard let entry = table.entry(variable: name) else {
                 let nearest = table.nearestVariable(to: name)
-                warnings.append("\(table.unknown(name, nearest: nearest)) It has no effect.")
+                let problem: String = table.unknown(name, nearest: nearest)
+                // Ignoring a misspelled restriction would run the node without it.
+                if nearest.flatMap(table.entry(variable:))?.option.restricts == true {
+                    errors.append(SettingError(source: nil, problem: problem))
+                } else {
+                    warnings.append("\(problem) It has no effect.")
+                }
                 continue
             }
             if name == Self.genesis {
                 switch Self.isFolder(value) {
                 case nil:
-                    warnings.append("\(name) names \(value), which doesn't exist. It has no effect.")
+                    errors.append(SettingError(source: .variable(name), problem: "\(value) doesn't exist"))
                     continue
                 case true?: continue
                 case false?: break

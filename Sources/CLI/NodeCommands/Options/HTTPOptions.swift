@@ -14,7 +14,7 @@ package struct HTTPOptions: ParsableArguments {
     var port: UInt16 = 8545
 
     @Option(
-        "http.api", value: "name,…",
+        "http.api", value: "name,…", restricts: true,
         help: "Comma-separated single methods or whole namespaces to enable: "
             + "\(Program.namespaces.joined(separator: ",")). Default: the methods that don't reconfigure "
             + "the node, from all namespaces if --http.addr is a loopback address, otherwise from "

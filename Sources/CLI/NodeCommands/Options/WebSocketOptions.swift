@@ -11,7 +11,7 @@ package struct WebSocketOptions: ParsableArguments {
     @Option("ws.addr", value: "host", help: "Address of the second server. Default: 127.0.0.1.")
     var address: String?
 
-    @Option("ws.api", value: "name,…", help: "Namespaces of the second server, like --http.api.")
+    @Option("ws.api", value: "name,…", restricts: true, help: "Namespaces of the second server, like --http.api.")
     var api: String?
 
     @Option("ws.origins", value: "origin,…", help: "Origins that may use the second server, like --http.corsdomain.")
