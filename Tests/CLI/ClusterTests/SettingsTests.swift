@@ -64,6 +64,14 @@ struct SettingsTests {
         #expect(error?.description.contains(expected) == true)
     }
 
+    @Test(arguments: ["db backup copy", "db rewind 0 --force", "history seed"], ["DATADIR", "CONFIG", "NETWORK"])
+    func noCommandGuessesADirectoryThatTheEnvironmentMayHaveMoved(_ line: String, _ name: String) throws {
+        let words: [String] = line.components(separatedBy: " ")
+        let environment: [String: String] = ["STARLING_" + name: "other"]
+        #expect(throws: SettingErrors.self) { _ = try RootCommand.parse(words, environment: environment) }
+        _ = try RootCommand.parse(words + ["--datadir=other"], environment: environment)
+    }
+
     @Test func anEmptyVariableIsReportedUnlessAnotherSourceSetsItsOption() throws {
         let settings = try Self.settings(
             file: "netrestrict = '10.0.0.0/8'", ["STARLING_NETRESTRICT": "", "STARLING_NAT": "", "STARLING_X": ""])

@@ -17,6 +17,8 @@ extension RootCommand {
         case ClusterCommand._commandName:
             if requestsClusterHelp(tokens) { throw CleanExit.message(ClusterHelp.short) }
             tokens = try InheritedOptions.check(tokens)
+        case DatabaseCommand._commandName, HistoryCommand._commandName:
+            try SettingVariables.checkDefaultDirectory(tokens, environment: environment)
         default: break
         }
         let words = tokens.map(\.text)

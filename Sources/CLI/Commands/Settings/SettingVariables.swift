@@ -67,6 +67,18 @@ struct SettingVariables {
 
     static func areSet(in environment: [String: String]) -> Bool { !candidates(environment).isEmpty }
 
+    /// Checks that a command which reads only its flags doesn't use another data directory than a node in this environment.
+    static func checkDefaultDirectory(_ tokens: [ArgumentToken], environment: [String: String]) throws(SettingErrors) {
+        func has(_ names: String...) -> Bool { tokens.contains { names.contains($0.name) } }
+        guard tokens.count > 1, !has("--datadir", "-h", "--help", "help", "--version") else { return }
+        let keys: [String] = ["DATADIR", "CONFIG"] + (has("--network", "--genesis") ? [] : ["NETWORK"])
+        guard let name = keys.map({ prefix + $0 }).first(where: { environment[$0]?.isEmpty == false }) else {
+            return
+        }
+        let problem: String = "'\(tokens[0].text)' reads only its flags; pass the node's --datadir"
+        throw SettingErrors(errors: [SettingError(source: .variable(name), problem: problem)])
+    }
+
     /// Removes the variables of options from this process, so that child processes don't inherit them. Otherwise a
     /// cluster's nodes would all use the same port and key.
     static func remove(from environment: [String: String], _ table: OptionTable) {
