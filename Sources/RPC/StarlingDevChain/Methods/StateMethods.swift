@@ -64,8 +64,8 @@ extension RPCMethod {
 
     private static func dump(_ chain: ChainReader, maxBytes: Int) throws(RPCError) -> JSON {
         let head: ChainHead = try chain.head()
-        let bytes: [UInt8]? = try chain.reader(at: .hash(head.hash, mustBeCanonical: false)) {
-            (state) throws(StateError) in
+        let header = try chain.header(.hash(head.hash, mustBeCanonical: false))
+        let bytes: [UInt8]? = try chain.reader(after: header) { (state) throws(StateError) in
             do throws(StorageError) {
                 return try StateDump.encode(state, timestamp: head.timestamp, maxBytes: maxBytes)
             } catch {

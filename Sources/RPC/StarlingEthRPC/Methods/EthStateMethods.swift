@@ -55,9 +55,16 @@ extension RPCMethod {
             work: .scan
         ) { (chain, arguments) throws(RPCError) in
             let (address, keys) = (try arguments.address(0), try arguments.storageKeys(1))
-            return try chain.reader(at: try arguments.block(2)) { (reader) throws(StateError) in
-                try .proof(of: address, keys, in: reader)
+            let header: Header = try chain.header(try arguments.block(2))
+            let proof: JSON? = try chain.reader(after: header) { (reader) throws(StateError) in
+                try JSON.proof(of: address, keys, in: reader, root: header.stateRoot)
             }
+            guard let proof else {
+                throw .failed(
+                    "the state of block \(header.number) doesn't match its stateRoot: if a test method such as "
+                        + "hardhat_setBalance has modified it, mine a block and request that block's proof")
+            }
+            return proof
         },
     ]
 

@@ -32,12 +32,16 @@ package struct StorageKey {
 
 extension JSON {
     /// The result of eth_getProof: an account and some of its slots, each with the nodes that prove it (EIP-1186).
-    package static func proof(of address: Address, _ keys: [StorageKey], in reader: StateReader) throws(StateError)
-        -> JSON
-    {
+    ///
+    /// - Returns: nil if the nodes don't lead to `root`, as after a development chain's state has been modified.
+    package static func proof(
+        of address: Address, _ keys: [StorageKey], in reader: StateReader, root: Hash32
+    ) throws(StateError) -> JSON? {
         let hash = Keccak256.hash(address)
         var tries = try StateTries(reader)
-        func proof(of key: Hash32, in account: Hash32?) throws(StateError) -> JSON {
+        let path = try tries.withTrie(of: nil) { (trie) throws(TrieError) in try trie.proof(of: hash.bytes) }
+        if let top = path.first, Keccak256.hash(top) != root { return nil }
+        func proof(of key: Hash32, in account: Hash32) throws(StateError) -> JSON {
             let nodes = try tries.withTrie(of: account) { (trie) throws(TrieError) in try trie.proof(of: key.bytes) }
             return .array(nodes.map { .data($0) })
         }
@@ -65,7 +69,7 @@ extension JSON {
             slots.append(["key": key.json, "value": .quantity(value), "proof": try proof(of: slot, in: hash)])
         }
         return [
-            "address": .data(address), "accountProof": try proof(of: hash, in: nil),
+            "address": .data(address), "accountProof": .array(path.map { .data($0) }),
             "balance": .quantity(account.balance), "codeHash": .data(account.codeHash),
             "nonce": .quantity(account.nonce), "storageHash": .data(account.storageRoot),
             "storageProof": .array(slots),

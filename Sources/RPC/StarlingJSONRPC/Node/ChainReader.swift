@@ -159,11 +159,10 @@ package struct ChainReader: Sendable {
         }
     }
 
-    /// Runs `body` with a `StateReader` for the state after the selected block.
+    /// Runs `body` with a `StateReader` for the state after a block.
     package func reader<Value>(
-        at selector: BlockSelector, _ body: (StateReader) throws(StateError) -> Value
+        after header: Header, _ body: (StateReader) throws(StateError) -> Value
     ) throws(RPCError) -> Value {
-        let header = try header(selector)
         do throws(StateError) {
             return try body(try store.state(after: header.hash))
         } catch .notKept {

@@ -45,6 +45,20 @@ struct PendingBlockTests {
         }
     }
 
+    @Test("a modified state has no proof until a block commits to it")
+    func proofOfModifiedState() async throws {
+        try await Dev.run { dev in
+            let account: String = "'\(Dev.contract)',[]"
+            try await dev.call("eth_getProof", account)
+            try await dev.install("00")
+            #expect(try await dev.error("eth_getProof", account).contains("doesn't match its stateRoot"))
+            try await dev.call("anvil_mine", "40")
+            for block in ["0x1", "0x14", "latest", "pending"] {
+                try await dev.call("eth_getProof", "\(account),'\(block)'")
+            }
+        }
+    }
+
     @Test("an overlay reads like a store with the same writes, and leaves its base unchanged")
     func overlay() throws {
         func entries(_ store: any KeyValueReader, from start: [UInt8]? = nil, reverse: Bool = false, limit: Int = .max)
