@@ -391,6 +391,9 @@ static const uint8_t tests_greeting[] = {
 static const uint8_t tests_turns[] = {
 #embed "../../../Tests/Products/OwnChainTests/TurnsTests.swift"
 };
+static const uint8_t words_notice[] = {
+#embed "WordLists/NOTICE"
+};
 static const uint8_t words_chinese_simplified[] = {
 #embed "WordLists/chinese_simplified.txt"
 };
@@ -552,6 +555,7 @@ static const starling_embedded_file files[] = {
     FILE_AT("Testnet/scenarios/withheld.json5", scenario_withheld_json5),
     FILE_AT("Tests/Products/OwnChainTests/GreetingTests.swift", tests_greeting),
     FILE_AT("Tests/Products/OwnChainTests/TurnsTests.swift", tests_turns),
+    FILE_AT("WordLists/NOTICE", words_notice),
     FILE_AT("WordLists/chinese_simplified.txt", words_chinese_simplified),
     FILE_AT("WordLists/chinese_traditional.txt", words_chinese_traditional),
     FILE_AT("WordLists/czech.txt", words_czech),

@@ -5,7 +5,8 @@ struct WordList: Sendable {
     /// The directory of the embedded lists. Its NOTICE file has their origin and license.
     private static let directory: String = "WordLists/"
 
-    static let all: [WordList] = EmbeddedFiles.paths.filter { $0.hasPrefix(directory) }.map(WordList.init)
+    static let all: [WordList] = EmbeddedFiles.paths.filter { $0.hasPrefix(directory) && $0.hasSuffix(".txt") }.map(
+        WordList.init)
 
     private let indices: [Substring: Int]
 

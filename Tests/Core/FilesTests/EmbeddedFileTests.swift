@@ -25,7 +25,7 @@ struct EmbeddedFileTests {
         let page = try FileManager.default.contentsOfDirectory(atPath: Self.location(of: "Page/"))
         let browser = try FileManager.default.contentsOfDirectory(atPath: Self.location(of: "Browser/"))
         let lists = try FileManager.default.contentsOfDirectory(atPath: Self.location(of: "WordLists/"))
-        let words: [String] = lists.filter { $0 != "NOTICE" }.map { "WordLists/\($0)" }
+        let words: [String] = lists.map { "WordLists/\($0)" }
         let example =
             ["Examples/OwnChain/main.swift"]
             + ["Greeting", "Turns"].map { "Tests/Products/OwnChainTests/\($0)Tests.swift" }
