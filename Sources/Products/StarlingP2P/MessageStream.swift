@@ -9,7 +9,7 @@ public struct ReceivedMessage<Value: P2PMessage>: Sendable {
     /// The sender. For a topic it is the peer that forwarded the message, which need not be the author.
     public let peer: RemotePeer
     /// The number of messages lost since the previous one, because they couldn't be decoded, went unread for too long, or
-    /// didn't reach this node.
+    /// didn't reach this node. For a topic it is an estimate, like `TopicEvent.count`.
     public let dropped: Int
     /// The node that signed the message; nil unless it is from a `signed` topic.
     public internal(set) var author: NodeID?

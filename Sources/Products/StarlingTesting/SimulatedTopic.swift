@@ -23,7 +23,7 @@ public struct SimulatedTopic<Value: P2PMessage> {
         public let peer: Peer
         /// The node that signed it; nil unless the subscription is `signed`.
         public let author: NodeID?
-        /// The number of messages missed since the previous one.
+        /// The number of messages missed since the previous one. It is an estimate, like `TopicEvent.count`.
         public let dropped: Int
     }
 

@@ -157,6 +157,21 @@ struct SimulatedTopicTests {
         #expect(unread(topics[2]) == [0] && topics.map(lag) == [0, 0, 5] && offences.isEmpty)
     }
 
+    @Test func subscribersThatWereCutOffTogetherLagAfterALongOutage() throws {
+        let nodes = try network(3) { $0 - 1 }
+        let topics = try subscribe(nodes)
+        try topics[2].publish(Note(number: 0))
+        simulation.run(for: .seconds(1))
+        try simulation.disrupt([Disruption("outage", .isolate, [[0]])])
+        simulation.run(for: .seconds(100))
+        for number in 1...5 { try topics[0].publish(Note(number: number)) }
+        simulation.run(for: .seconds(600))
+        try simulation.disrupt([])
+        _ = try? simulation.connect(nodes[1], to: nodes[0])
+        simulation.run(for: .seconds(40))
+        #expect(topics.map(lag) == [0, 1, 1] && offences.isEmpty)
+    }
+
     @Test func eventsFollowTheNeighbours() throws {
         let nodes = try network(3) { _ in 0 }
         let topics = try subscribe(nodes)

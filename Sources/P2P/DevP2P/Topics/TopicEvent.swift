@@ -10,7 +10,7 @@ public struct TopicEvent: Sendable, CustomStringConvertible {
         public static let neighbourUp = Kind(description: "neighbourUp")
         /// `peer` has unsubscribed or disconnected.
         public static let neighbourDown = Kind(description: "neighbourDown")
-        /// This node has missed `count` messages.
+        /// This node has missed messages. `count` is an estimate of their number.
         public static let lagged = Kind(description: "lagged")
         /// A subscription or a publication has failed. The event's description has the reason.
         public static let refused = Kind(description: "refused")
@@ -58,7 +58,10 @@ public struct TopicEvent: Sendable, CustomStringConvertible {
         }
     }
 
-    /// The number of missed messages for `lagged`, otherwise 0. It relies on peers' reports, so it may be too high, or after a long outage too low.
+    /// For `lagged`, the number of missed messages that were reported to this node; otherwise 0.
+    ///
+    /// It isn't exact. Peers may report too many, and after an outage of more than 150 seconds or 4,096 messages it is
+    /// only a lower bound.
     public var count: Int { if case .lagged(let count) = change { count } else { 0 } }
 
     public var description: String {
@@ -66,7 +69,7 @@ public struct TopicEvent: Sendable, CustomStringConvertible {
         case .joined: "joined \(topic)"
         case .neighbourUp(let peer): "\(peer) has joined \(topic)"
         case .neighbourDown(let peer): "\(peer) has left \(topic)"
-        case .lagged(let count): "missed \(count) \(count == 1 ? "message" : "messages") on \(topic)"
+        case .lagged(let count): "missed messages on \(topic) (\(count) reported)"
         case .refused(let reason): reason
         case .flow: "\(topic) is \(kind)"
         }

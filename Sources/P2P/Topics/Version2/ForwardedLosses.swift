@@ -21,6 +21,11 @@ struct ForwardedLosses: Sendable {
 
     init(now: Instant) { allowance = TokenBucket(burst: Double(FlowLimits.maxReports), perSecond: 256, now: now) }
 
+    mutating func append(_ losses: [Loss], for feeds: [NeighbourFeed]) {
+        let neighbours: [ConnectionID] = losses.isEmpty ? [] : feeds.map(\.neighbour.connection)
+        for loss in losses { append(loss, neighbours: neighbours) }
+    }
+
     mutating func append(_ loss: Loss, neighbours: [ConnectionID]) {
         let receivers = neighbours.filter { !loss.informed.contains($0) }
         guard !receivers.isEmpty else { return }

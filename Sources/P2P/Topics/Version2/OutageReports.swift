@@ -6,31 +6,45 @@ import SansIO
 ///
 /// This node can't know what a new neighbour has received by other paths. So it reports the recent messages that it doesn't
 /// replay, and the neighbour disregards those that it has seen. That works only within `RouterContext.memory`.
+///
+/// Of the older messages it reports only the newest, the *witness*: a neighbour that has missed it was cut off at that time.
+/// Every node remembers its last messages without a time limit, so that it recognizes a witness of any age.
 struct OutageReports: Sendable {
     typealias Item = Topics2Message.Item
+    private typealias Record = (item: Item, time: Instant)
 
     /// How long a message is reported, and a loss after this node has learnt of it. Together they are below `RouterContext.memory`.
     private static let messageLifetime: Duration = .seconds(150)
     private static let lossLifetime: Duration = .seconds(60)
-    /// The longest time without neighbours that reports cover. It leaves time to notice a dead connection.
-    private static let coveredOutage: Duration = .seconds(100)
 
     private let timeoutScale: Int
     /// The messages that have left the log, and those that this node has lost, oldest first.
-    private var expired: Deque<(item: Item, time: Instant)> = []
-    private var lost: Deque<(item: Item, time: Instant)> = []
-    /// When the last neighbour left; nil while there is one, and before the first.
-    var isolatedSince: Instant?
+    private var expired: Deque<Record> = []
+    private var lost: Deque<Record> = []
+    /// The last messages that this node has received or counted as lost. It is larger than the two lists together.
+    private var known: RecentSet<TopicMessageID> = .init(capacity: 3 * FlowLimits.maxReports)
 
     init(timeoutScale: Int) { self.timeoutScale = timeoutScale }
+
+    /// Disproves the report of a message that this node has had, but that the duplicate filter has forgotten.
+    func settleIfKnown(_ id: TopicMessageID, _ context: inout RouterContext) {
+        if known.contains(id), !context.seen.contains(id) { context.settled.insert(id, now: context.now) }
+    }
 
     mutating func record(expired entry: MessageLog.Entry) {
         if expired.count == FlowLimits.maxReports { expired.removeFirst() }
         expired.append((Item(entry.id, 1), entry.time))
+        remember(entry)
     }
 
+    /// Remembers a message without reporting it, as for one that the application has refused.
+    mutating func remember(_ entry: MessageLog.Entry) { known.insert(entry.id, now: entry.time) }
+
     mutating func record(_ losses: [MessageFetcher.Loss], now: Instant) {
-        for loss in losses { lost.append((loss.report, now)) }
+        for loss in losses {
+            lost.append((loss.report, now))
+            known.insert(loss.report.id, now: now)
+        }
         lost.removeFirst(max(0, lost.count - FlowLimits.maxReports))
     }
 
@@ -38,19 +52,14 @@ struct OutageReports: Sendable {
     ///
     /// - Parameter age: the age of its subscription.
     func reports(before start: Int, of log: MessageLog, age: Duration, now: Instant) -> [Item] {
-        let messageAge = min(age, Self.messageLifetime * timeoutScale)
-        let lossAge = min(age, Self.lossLifetime * timeoutScale)
-        let logged = (min(log.position(within: messageAge, now: now), start)..<start).suffix(FlowLimits.maxReports)
-        var items: [Item] = lost.filter { now - $0.time <= lossAge }.map(\.item)
-        items += expired.filter { now - $0.time <= messageAge }.map(\.item)
-        items += logged.map { Item(log[$0].id, 1) }
-        return items.suffix(FlowLimits.maxReports)
-    }
-
-    /// Ends the isolation, and returns whether the new neighbour may have had messages that are too old for its reports.
-    /// Their number is unknown, so they count as one.
-    mutating func endIsolation(age: Duration, now: Instant) -> Bool {
-        guard let since = exchange(&isolatedSince, with: nil) else { return false }
-        return min(age, now - since) > Self.coveredOutage * timeoutScale
+        func items(of records: Deque<Record>, lifetime: Duration) -> [Item] {
+            let limit = min(age, lifetime * timeoutScale)
+            // A gap is no witness, because a neighbour that had its cover doesn't remember it.
+            let witness = records.last { now - $0.time > limit && now - $0.time <= age && !$0.item.id.isGap }
+            return (witness.map { [$0.item] } ?? []) + records.filter { now - $0.time <= limit }.map(\.item)
+        }
+        let logged = (min(log.position(within: age, now: now), start)..<start).suffix(FlowLimits.maxReports)
+        let older = items(of: lost, lifetime: Self.lossLifetime) + items(of: expired, lifetime: Self.messageLifetime)
+        return (older + logged.map { Item(log[$0].id, 1) }).suffix(FlowLimits.maxReports)
     }
 }

@@ -77,7 +77,6 @@ struct TopicRouter: Sendable {
     ) {
         guard topic.admits(neighbour.peer) else { return }
         emitArrival(of: neighbour.peer, &context)
-        if outages.endIsolation(age: age, now: context.now) { emit(.lagged(1), &context) }
         let start = log.replayStart(age: age, delay: delay, now: context.now)
         let missed = outages.reports(before: start, of: log, age: age + delay, now: context.now)
         feeds.append(NeighbourFeed(neighbour, cursor: start, missed: missed, context))
@@ -89,7 +88,6 @@ struct TopicRouter: Sendable {
     mutating func remove(_ connection: ConnectionID, lost: [Item], _ context: inout RouterContext) {
         guard let index = index(of: connection) else { return }
         emit(.neighbourDown(feeds.remove(at: index).neighbour.peer), &context)
-        if feeds.isEmpty { outages.isolatedSince = context.now }
         pushers.remove(connection)
         forwardedLosses.remove(connection)
         fetcher.remove(connection, &context)
@@ -162,6 +160,7 @@ struct TopicRouter: Sendable {
         case (.lost(let items), _):
             isWithinLimits = items.allSatisfy { item in
                 receiveCover(item, from: connection, &context)
+                outages.settleIfKnown(item.id, &context)
                 return fetcher.reported(item, by: connection, &context)
             }
         case (.ack(let announced, let reports), let index?):
@@ -232,12 +231,12 @@ struct TopicRouter: Sendable {
     mutating func judge(_ id: TopicMessageID, _ verdict: TopicVerdict?, _ context: inout RouterContext)
         -> PendingVerdicts.Message?
     {
-        guard verdict != .later, let message = pending.remove(id), verdict != .ignore else { return nil }
+        guard verdict != .later, let message = pending.remove(id) else { return nil }
         var entry = message.entry
-        guard verdict != .reject else {
-            if entry.isValidated, let source = message.source { context.offences.append((.invalidMessage, source)) }
-            return nil
-        }
+        let offender: ConnectionID? = verdict == .reject && entry.isValidated ? message.source : nil
+        if let offender { context.offences.append((.invalidMessage, offender)) }
+        if verdict == .reject || verdict == .ignore { outages.remember(entry) }
+        guard verdict == .accept || verdict == nil else { return nil }
         if verdict == .accept, let source = message.source {
             context.credits[source]?.accepted(entry.cost)
             if let neighbour = index(of: source).map({ feeds[$0].neighbour }) {
@@ -283,6 +282,7 @@ struct TopicRouter: Sendable {
     private mutating func forward(_ entry: MessageLog.Entry, holders: [ConnectionID], _ context: inout RouterContext) {
         // A larger message needs `st.piece/1`. Report it as lost, so that a neighbour without its pieces knows.
         guard entry.bytes.count <= FlowLimits.maxMessageBytes else {
+            outages.record(expired: entry)
             return report(Item(entry.id, 1), except: holders, context)
         }
         log.append(entry)
@@ -348,8 +348,7 @@ extension TopicRouter {
 
     private mutating func forward(losses: [MessageFetcher.Loss], _ context: RouterContext) {
         outages.record(losses, now: context.now)
-        let neighbours = losses.isEmpty ? [] : feeds.map(\.neighbour.connection)
-        for loss in losses { forwardedLosses.append(loss, neighbours: neighbours) }
+        forwardedLosses.append(losses, for: feeds)
         let (due, omitted) = forwardedLosses.takeDue(now: context.now)
         for loss in due { report(loss.report, except: loss.informed, context) }
         for (connection, count) in omitted {

@@ -278,28 +278,46 @@ struct Topics2Tests {
         node.join(2, age: 500_000)
         node.join(3, age: 15_000)
         #expect(node.reports(to: 2) == [Item(id, 1)] && node.reports(to: 3).isEmpty)
-        // By now, a neighbour may have forgotten that it has seen the message.
-        node.wait(140)
-        node.join(4, age: 500_000)
-        #expect(node.reports(to: 4).isEmpty)
     }
 
-    @Test func aNewNeighbourIsToldOfRecentLosses() {
+    @Test(arguments: [160.0, 100_000]) func theNewestOldMessageIsReportedAfterAnOutageOfAnyLength(seconds: Double) {
+        var node = Node(neighbours: 1)
+        for byte: UInt8 in [3, 2, 1] { node.publish([byte]) }
+        node.wait(seconds)
+        node.join(2, age: UInt32(seconds + 10) * 1_000)
+        node.join(3, age: UInt32(seconds - 100) * 1_000)
+        #expect(node.reports(to: 2) == [Item(id, 1)] && node.reports(to: 3).isEmpty)
+    }
+
+    @Test(arguments: [TopicVerdict.accept, .ignore]) func anOldMessageThatHasArrivedIsNoLoss(verdict: TopicVerdict) {
+        var node = Node(neighbours: 1)
+        node.verdict = verdict
+        node.receive(.publish([1], isValidated: true), from: 1)
+        node.wait(100_000)
+        node.join(2, age: 200_000_000)
+        node.receive(.lost([Item(id, 1)]), from: 2)
+        node.wait(20)
+        #expect(node.lag == 0 && node.offences.isEmpty)
+    }
+
+    @Test(arguments: [20.0, 1_000]) func aLossIsReportedToANewNeighbourAndCountedOnce(seconds: Double) {
         var node = Node(neighbours: 1)
         node.receive(.lost([Item(id, 1)]), from: 1)
+        node.wait(seconds)
+        node.receive(.lost([Item(TopicsCapability.messageID([2], Node.topic), 1)]), from: 1)
+        node.join(2, age: 5_000_000)
+        #expect(node.reports(to: 2).contains(Item(id, 1)))
+        node.receive(.lost([Item(id, 1)]), from: 2)
         node.wait(20)
-        node.join(2, age: 500_000)
-        #expect(node.reports(to: 2) == [Item(id, 1)])
+        #expect(node.lag == 2)
     }
 
-    @Test(arguments: [(90.0, 500_000, 0), (300, 500_000, 1), (300, 1_000, 0)] as [(Double, UInt32, Int)])
-    func anOutageThatReportsCannotCoverLags(seconds: Double, age: UInt32, lag: Int) {
+    @Test func anOutageWithoutMessagesIsNoLoss() {
         var node = Node(neighbours: 1)
         node.receive(message: .unsubscribe(0, lost: []), from: 1)
-        node.wait(seconds)
-        node.join(2, age: age)
-        node.join(3, age: age)
-        #expect(node.lag == lag)
+        node.wait(300)
+        node.join(2, age: 500_000)
+        #expect(node.lag == 0)
     }
 
     @Test func requestsThatCannotBeHonouredAreRefused() {
