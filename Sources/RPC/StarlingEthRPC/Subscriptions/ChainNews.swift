@@ -25,19 +25,20 @@ struct ChainNews: Sendable {
     ///
     /// - Parameter topics: the topics by subscription ID. They must all belong to the same feed.
     static func read(
-        after trail: ChainTrail, for topics: [String: Topic], _ chain: ChainReader, _ rewinds: RewindLog?
+        after start: ChainTrail, for topics: [String: Topic], _ chain: ChainReader, _ rewinds: RewindLog?
     ) throws(RPCError) -> News {
-        var (trail, news) = (trail, ChainNews(chain: chain, topics: topics))
-        let isHeads: Bool = topics.first?.value.key.subject == .newHeads
-        // Don't skip blocks for logs on a development chain, where one call can mine any number of blocks after a log.
-        if rewinds == nil || isHeads {
-            let hasSkipped = try chain.load { () throws(StorageError) in try trail.catchUp(chain.store, rewinds) }
-            // The numbers of headers show a gap, but logs and receipts don't.
-            if hasSkipped, !isHeads { news.fail(Array(topics.keys), "a sync has skipped too many blocks") }
-        }
+        var (trail, news) = (start, ChainNews(chain: chain, topics: topics))
         for _ in 0..<maxBlocks where news.bytes < maxBytes {
             var next = trail
-            switch try chain.load({ () throws(StorageError) in try next.move(chain.store, rewinds) }) {
+            let move: ChainTrail.Move = try chain.load { () throws(StorageError) in
+                // A development chain has no limit, because one call can mine any number of blocks.
+                if rewinds == nil, next == start, let gap = try next.catchUp(chain.store) { return gap }
+                return try next.move(chain.store, rewinds)
+            }
+            switch move {
+            case .gap(let reason):
+                news.fail(Array(topics.keys), reason)
+                return news.batch(upTo: next, again: .zero)
             case .atHead: return news.batch(upTo: next, again: nil)
             case .blocked: return news.batch(upTo: next, again: rewindPause)
             case .removed(let block):

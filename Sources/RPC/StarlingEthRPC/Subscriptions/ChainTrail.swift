@@ -21,9 +21,11 @@ package struct ChainTrail: Hashable, Sendable {
         case atHead
         /// A rewind is changing the database, so the cursor can't move yet.
         case blocked
+        /// The database lacks the next block for this reason, and the cursor has jumped to the head.
+        case gap(String)
     }
 
-    /// The maximum lag of subscriptions, in blocks. Without it, a full sync would be reported block by block.
+    /// The lag in blocks that ends a subscription. Without it, a whole sync would be reported block by block.
     private static let maxDistance: UInt64 = 10_000
 
     /// The cursor's position: the last block that the subscriber knows.
@@ -65,50 +67,53 @@ package struct ChainTrail: Hashable, Sendable {
                 followedRewinds += 1
             case .nothing:
                 var moved: ChainTrail = self
-                let step: Result<Step?, StorageError> = Result { () throws(StorageError) in try moved.advance(store) }
+                let step: Result<Move, StorageError> = Result { () throws(StorageError) in try moved.advance(store) }
                 // Discard the read and retry if a rewind has begun in the meantime.
                 guard rewinds?.count ?? 0 == followedRewinds else { continue }
                 self = moved
-                return try step.get().map(Move.step) ?? .atHead
+                return try step.get()
             }
         }
     }
 
     /// Goes to the next block.
-    ///
-    /// - Returns: nil at the head of the chain.
-    private mutating func advance(_ store: ChainStore) throws(StorageError) -> Step? {
+    private mutating func advance(_ store: ChainStore) throws(StorageError) -> Move {
         while true {
             guard try store.canonicalHash(number) == hash else {
                 if let header = try store.header(hash), number > 0 {
                     (number, hash) = (number - 1, header.parentHash)
-                    return .left(header)
+                    return .step(.left(header))
                 }
-                // The block is no longer in the database, so jump to the head.
-                guard let head = try store.head() else { return nil }
-                (number, hash) = (head.number, head.hash)
-                continue
+                guard let head = try store.head() else { return .atHead }
+                return skip(to: head, "block \(number) was deleted")
             }
             guard let next = try store.canonicalHash(number + 1),
                 let header = try store.header(number: number + 1, hash: next)
             else {
-                return nil
+                guard let head = try store.head(), head.number > number + BlockResults.maxBlocksToWait else {
+                    return .atHead
+                }
+                // An import may have added the block between the reads.
+                guard try store.canonicalHash(number + 1) == nil else { return .atHead }
+                return skip(to: head, "a sync has skipped block \(number + 1)")
             }
             // The chain may have changed between the reads.
             guard header.parentHash == hash else { continue }
             (number, hash) = (header.number, next)
-            return .joined(header)
+            return .step(.joined(header))
         }
     }
 
-    /// Skips ahead to `maxDistance` blocks before the head if the cursor is further behind, and returns whether it was.
-    mutating func catchUp(_ store: ChainStore, _ rewinds: RewindLog?) throws(StorageError) -> Bool {
-        guard case .nothing = rewinds?.next(after: followedRewinds) ?? .nothing,
-            let head = try store.head()?.number, head > number, head - number > Self.maxDistance,
-            let next = try store.canonicalHash(head - Self.maxDistance)
-        else { return false }
-        (number, hash) = (head - Self.maxDistance, next)
-        return true
+    private mutating func skip(to head: ChainHead, _ reason: String) -> Move {
+        number = head.number
+        hash = head.hash
+        return .gap(reason)
+    }
+
+    /// Jumps to the head if the cursor is more than `maxDistance` blocks behind it. Returns the `gap`, or nil if it isn't.
+    mutating func catchUp(_ store: ChainStore) throws(StorageError) -> Move? {
+        guard let head = try store.head(), head.number > number + Self.maxDistance else { return nil }
+        return skip(to: head, "the head is more than \(Self.maxDistance) blocks ahead")
     }
 }
 

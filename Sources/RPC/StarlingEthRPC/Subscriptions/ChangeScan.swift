@@ -39,6 +39,9 @@ struct ChangeScan: Scan {
         switch try chain.load({ () throws(StorageError) in try next.move(chain.store, rewinds) }) {
         case .step(let step): guard try add(step, chain) else { return false }
         case .removed(let block): for log in filter.map(block.texts) ?? [] { add(log) }
+        case .gap(let reason):
+            guard count == 0 else { return false }
+            throw .failed("\(reason): create a new filter")
         case .atHead, .blocked:
             trail = next
             return false

@@ -92,6 +92,37 @@ struct PartialAnswerTests {
         }
     }
 
+    @Test(arguments: ["newHeads", "logs"]) func aSubscriptionThatIsTooFarBehindEnds(subject: String) async throws {
+        let node = try TestNode()
+        try await withServer(node) { (client) async throws in
+            try await StreamClient.webSocket(port: client.http.port) { socket in
+                _ = try await socket.subscribe(#""\#(subject)""#)
+                try addHeaders(10_001, to: node)
+                let frame = try await socket.receive()
+                #expect(frame.opcode == 8 && String(decoding: frame.bytes, as: UTF8.self).contains("10000 blocks"))
+            }
+        }
+    }
+
+    @Test func deletedBlocksFailAFilterAndEndASubscription() async throws {
+        let node = try TestNode()
+        for _ in 0..<3 { try node.seal() }
+        try await withServer(node) { (client) async throws in
+            let filter = try #require(try await client.result("eth_newFilter", "{}").string)
+            try await StreamClient.webSocket(port: client.http.port) { socket in
+                _ = try await socket.subscribe(#""newHeads""#)
+                var batch = WriteBatch()
+                try ChainTail(node.chain).deleteBlocks(from: 2, in: &batch)
+                batch.putHead(try #require(try node.chain.canonicalHash(1)))
+                try node.chain.store.write(batch, durable: false)
+                node.chainChanged()
+                #expect(try await socket.receive().opcode == 8)
+            }
+            let error = try await client.error("eth_getFilterChanges", #""\#(filter)""#)
+            #expect(error.message.hasPrefix("block 3 was deleted"))
+        }
+    }
+
     @Test func aBlockFilterSkipsNothing() async throws {
         let node = try TestNode()
         try await withServer(node) { (client) async throws in
