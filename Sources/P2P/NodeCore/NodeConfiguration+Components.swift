@@ -6,6 +6,7 @@ import PeerBook
 import Primitives
 import Reach
 import SansIO
+import StarlingAdmission
 import Topics
 
 // Creates the kernel's components from the settings.
@@ -25,6 +26,9 @@ extension NodeConfiguration {
         }
         guard Self.timeoutScales.contains(timeoutScale) else {
             throw .record("timeoutScale is \(timeoutScale); it must be 1 to \(Self.timeoutScales.upperBound)")
+        }
+        if peerSources.localNetwork, let refusal = UncheckedProtocol.localDiscovery.refusal(under: admission?.policy) {
+            throw .record(refusal)
         }
         if let topic = browsers?.foreignTopic {
             throw .record("browsers.topics has \(topic); each topic must begin with \(BrowserOptions.topicPrefix)")

@@ -1,6 +1,7 @@
 package import DevP2P
 package import KeyValue
 package import SansIO
+import StarlingAdmission
 package import StarlingSockets
 
 /// The configuration of a node's `SocketProtocol`.
@@ -17,7 +18,10 @@ package struct SocketHostConfiguration<Hosted: SocketProtocol>: SocketHosting {
 
     package func open(
         _ node: NodeConfiguration, store: any KeyValueStore, random: inout NodeRandom, now: Instant
-    ) -> SocketHost<Hosted> { SocketHost(hosted, files: files) }
+    ) throws(NodeError) -> SocketHost<Hosted> {
+        if let refusal = UncheckedProtocol.bitTorrent.refusal(under: node.admission?.policy) { throw .record(refusal) }
+        return SocketHost(hosted, files: files)
+    }
 }
 
 /// A `SocketHostConfiguration` of any protocol.

@@ -63,18 +63,13 @@ struct AdmissionFlags: ParsableArguments {
         guard stakePerSlot != 0 else { throw ValidationError("--stake-per-slot must be 1 or more") }
     }
 
-    /// Refuses the protocols that can't check a node's key, unless `--netrestrict` says who may use them.
+    /// Reports the node's refusal of an `UncheckedProtocol` as a usage error, before any file is touched.
     func validate(_ node: NodeCommand) throws {
-        guard netrestrict == nil, allowlist != nil || founders != nil || stakePerSlot != nil else { return }
-        let remedy: String = "list the address ranges that you trust in --netrestrict, or 0.0.0.0/0,::/0 for all"
-        guard !node.usesTorrents else {
-            throw ValidationError(
-                "BitTorrent can't check admission, so any host could get this network's blocks and addresses; \(remedy)"
-            )
-        }
-        guard !node.hearsay.lan else {
-            throw ValidationError("--lan can't check admission, so any local host would learn of this node; \(remedy)")
-        }
+        var rules: AdmissionRules = try rules()
+        if allowlist != nil { rules.allowlist = Allowlist([]) }
+        let used: [UncheckedProtocol] =
+            (node.usesTorrents ? [.bitTorrent] : []) + (node.hearsay.lan ? [.localDiscovery] : [])
+        if let refusal = used.compactMap({ $0.refusal(under: rules) }).first { throw ValidationError(refusal) }
     }
 
     /// Returns the rules without the allowlist.

@@ -6,16 +6,26 @@ import Synchronization
 extension NodeService {
     /// Replaces the admission policy, and disconnects the peers that the new one refuses.
     ///
-    /// - Throws: `notRunning`; `noSuchCapability` if the node has no `NodeConfiguration.admission`.
+    /// - Throws: `notRunning`; `noSuchCapability` if the node has no `NodeConfiguration.admission`; `node` if it uses
+    ///   local discovery, and the policy refuses strangers but doesn't restrict addresses.
     public func setAdmissionPolicy(_ policy: any AdmissionPolicy) throws(NodeServiceError) {
-        try running(AdmissionGate.name).handle(.setAdmissionPolicy(policy))
+        try running(AdmissionGate.name).handle(.setAdmissionPolicy(configuration.checked(policy)))
         acceptor.policy.withLock { $0 = policy }
     }
 
     /// Stores a revocation and forwards it to the peers. Returns the reason if the node rejects it.
     ///
-    /// - Throws: as `setAdmissionPolicy`.
+    /// - Throws: `notRunning`; `noSuchCapability`.
     public func revoke(_ revocation: Revocation) async throws(NodeServiceError) -> RevocationError? {
         try await ask(AdmissionGate.name) { KernelCommand.admission(.revoke(revocation, $0)) }
+    }
+}
+
+extension NodeServiceConfiguration {
+    /// Returns a new policy, unless the node couldn't have started with it.
+    fileprivate func checked(_ policy: any AdmissionPolicy) throws(NodeServiceError) -> any AdmissionPolicy {
+        guard node.peerSources.localNetwork, let refusal = UncheckedProtocol.localDiscovery.refusal(under: policy)
+        else { return policy }
+        throw .node(.record(refusal))
     }
 }

@@ -150,7 +150,7 @@ public actor NodeService {
                 let driver = try makeDriver(listener, udpPort: socket?.port)
                 try await attachments.open(on: driver)
                 transports = try await TransportSet.start(configuration, beside: listener, for: driver, acceptor)
-                multicast = try await configuration.bindMulticast(on: home)
+                multicast = try await configuration.bindMulticast(on: home, acceptor)
                 guard case .starting = state else { throw .notRunning }
                 run(Running(driver: driver, listener: listener, socket: socket, multicast: multicast))
             } catch {

@@ -4,6 +4,7 @@ import NodeCore
 import Primitives
 import Reach
 import StarlingAdmission
+import Synchronization
 
 // The startup steps that depend only on the configuration.
 extension NodeServiceConfiguration {
@@ -30,12 +31,13 @@ extension NodeServiceConfiguration {
         }
     }
 
-    func bindMulticast(on loop: any EventLoop) async throws(NodeServiceError) -> MulticastSocket? {
+    func bindMulticast(on loop: any EventLoop, _ acceptor: Acceptor) async throws(NodeServiceError) -> MulticastSocket?
+    {
         guard node.peerSources.localNetwork else { return nil }
-        let policy = node.admission?.policy
         do throws(BindError) {
             return try await MulticastSocket.bind(
-                host: bindHost, allows: { policy?.allows($0) ?? true }, on: loop, logger: logger)
+                host: bindHost, allows: { address in acceptor.policy.withLock { $0?.allows(address) ?? true } },
+                on: loop, logger: logger)
         } catch {
             throw .bind(error)
         }
