@@ -40,6 +40,21 @@ struct ClusterLayoutTests {
         }
     }
 
+    @Test func metricsOpenAKeptDirectoryOnlyForPrometheus() throws {
+        try Self.inFolder { folder in
+            func mode(_ name: String) throws -> Int? {
+                try FileManager.default.attributesOfItem(atPath: folder + name)[.posixPermissions] as? Int
+            }
+            _ = try Self.options(folder).layout()
+            #expect(try mode("") == 0o700)
+            try AtomicFile.write([], to: folder + "/node1.log", mode: 0o644)
+            var cluster = try LocalCluster(Self.options(folder) { $0.metrics = true })
+            try cluster.writeFiles()
+            let modes: [Int?] = try ["", "/node1", "/node1.log", "/cluster.json"].map(mode)
+            #expect(modes == [0o711, 0o700, 0o600, 0o600])
+        }
+    }
+
     /// Each refusal names the option, what the cluster has, and what was asked for.
     @Test func whatAKeptClusterIsNotIsRefused() throws {
         let refused: [(option: String, has: String, wanted: String, change: (inout ClusterOptions) -> Void)] = [

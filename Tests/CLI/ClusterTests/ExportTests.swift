@@ -72,7 +72,7 @@ struct ExportTests {
         #expect(try text(.kubernetes).contains(option))
         #expect(try text(.kubernetes).contains(/mountPath: "?\/var\/lib\/starling-signing/))
         #expect(try text(.systemd).contains("--miner.height-dir=/var/lib/net-node1-signing"))
-        #expect(try text(.systemd).contains("StateDirectory=net-node1 net-node1-signing\n"))
+        #expect(try text(.systemd).contains("StateDirectory=net-node1 net-node1-signing\nStateDirectoryMode=0700\n"))
     }
 
     @Test(arguments: [Topology.discovery, .ring])

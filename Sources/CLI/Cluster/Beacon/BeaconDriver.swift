@@ -77,7 +77,7 @@ actor BeaconDriver {
             finalityStall = if case .finalityStalled = event { "\(event)" } else { nil }
         case .proposed, .missed, .failed: break
         }
-        let file = open(logPath, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o666)
+        let file = open(logPath, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard file >= 0 else { return }
         OutputDescriptor(file).writeLine("\(Date().ISO8601Format()) \(event)")
         close(file)

@@ -16,10 +16,7 @@ final class ClusterFolder {
     private static let prefix = "starling-cluster-"
 
     /// Locks the directory, and creates it if it doesn't exist. If `datadir` is nil, the directory is temporary.
-    ///
-    /// - Parameter isShared: whether other users may enter a new directory, as a Prometheus service must to read its
-    ///   targets. The nodes' data directories are private in any case.
-    init(datadir: String?, isShared: Bool = false) throws(ClusterError) {
+    init(datadir: String?) throws(ClusterError) {
         isTemporary = datadir == nil
         if let datadir {
             path = UserPath(datadir).absolute
@@ -28,7 +25,7 @@ final class ClusterFolder {
             path = NSTemporaryDirectory().trimmingSuffix("/") + "/" + Self.prefix + UUID().uuidString.prefix(8)
         }
         do throws(FileError) {
-            if isShared { try Folder.make(path, mode: 0o711) } else { try Folder.makePrivate(path) }
+            try Folder.makePrivate(path)
         } catch {
             throw .folder("\(error)")
         }

@@ -107,7 +107,7 @@ struct ClusterLayout {
     init(
         _ options: ClusterOptions, probe: (UInt16, IPAddress) -> FreePorts.Refusal? = FreePorts.probe
     ) throws(ClusterError) {
-        folder = try ClusterFolder(datadir: options.datadir, isShared: options.metrics)
+        folder = try ClusterFolder(datadir: options.datadir)
         do throws(ClusterError) {
             let kept = try Self.kept(options, folder)
             isResumed = kept != nil

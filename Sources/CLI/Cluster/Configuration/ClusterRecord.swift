@@ -189,6 +189,6 @@ struct ClusterRecord: Codable, Equatable {
     func write(to folder: String) throws {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.prettyPrinted, .sortedKeys]
-        try AtomicFile.write(encoder.encode(self), to: folder + "/" + Self.name)
+        try AtomicFile.write(encoder.encode(self), to: folder + "/" + Self.name, mode: 0o600)
     }
 }

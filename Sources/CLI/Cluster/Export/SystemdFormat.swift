@@ -83,6 +83,7 @@ struct SystemdFormat: ExportFormat {
             Environment=LIBDISPATCH_LOG=NO
             DynamicUser=true
             StateDirectory=\(name)-\(node.name)\(node.signerKey == nil ? "" : " \(name)-\(node.name)-signing")
+            StateDirectoryMode=0700
             Restart=always
             RestartSec=5
             # Don't restart after a usage error.

@@ -73,7 +73,7 @@ final class GethNode: Sendable {
 
             """
         do throws(FileError) {
-            try Folder.make(folder)
+            try Folder.makePrivate(folder)
             let network = NetworkDefinition(name: layout.network.name, genesis: genesis)
             try AtomicFile.write(network.genesisJSON.utf8, to: folder + "/genesis.json")
             try AtomicFile.write(settings.utf8, to: folder + "/config.toml")

@@ -14,7 +14,7 @@ final class NodeProcess: Sendable {
 
     init(executable: String, arguments: [String], log: String) throws(ClusterError) {
         self.log = log
-        let output = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o666)
+        let output = open(log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         guard output >= 0 else {
             throw .folder("the log \(log) can't be written; check the permissions of its directory")
         }

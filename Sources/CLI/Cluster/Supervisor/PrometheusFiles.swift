@@ -61,8 +61,30 @@ struct PrometheusFiles {
             let alerts = EmbeddedFiles.content(of: "Testnet/monitoring/\(Self.alerts)") ?? []
             try AtomicFile.write(alerts, to: "\(root)/\(Self.alerts)")
             try AtomicFile.write(configuration.utf8, to: configurationPath)
+            try shareDirectory()
         } catch {
             throw .folder("\(error)")
         }
+    }
+
+    /// Lets other users enter the cluster's directory, as a Prometheus service must to read its targets.
+    ///
+    /// The content that only the directory's mode has protected becomes private first. Containers may read the genesis file.
+    private func shareDirectory() throws(FileError) {
+        var directory = stat()
+        guard stat(root, &directory) == 0 else { throw FileError(errno, root) }
+        guard directory.st_mode & S_IXOTH == 0, directory.st_uid == geteuid() else { return }
+        let shared: [String] = [targetsPath, configurationPath, "\(root)/\(Self.alerts)", root + "/genesis.json"]
+        guard let names = try? FileManager.default.contentsOfDirectory(atPath: root) else {
+            throw FileError(EACCES, root)
+        }
+        for path in names.map({ "\(root)/\($0)" }) where !shared.contains(path) {
+            var entry = stat()
+            guard lstat(path, &entry) == 0, entry.st_mode & S_IFMT != S_IFLNK, entry.st_mode & 0o077 != 0 else {
+                continue
+            }
+            guard chmod(path, entry.st_mode & 0o7700) == 0 else { throw FileError(errno, path) }
+        }
+        guard chmod(root, directory.st_mode & 0o7777 | 0o011) == 0 else { throw FileError(errno, root) }
     }
 }
