@@ -63,15 +63,16 @@ extension ClusterCommand {
             help: ArgumentHelp("Clock offset; a negative value such as -30s sets the clock back.", valueName: "time"))
         var by: String?
 
-        @Flag(help: "Wipe all nodes of a kept chain without asking.")
+        @Flag(help: "Wipe the last copy of a kept chain without asking.")
         var force: Bool = false
 
         @OptionGroup var target: Target
         @ParentCommand var parent: ClusterCommand
 
         func run() async throws {
-            if action == FaultOrder.Kind.wipe.rawValue { try confirmWipe() }
-            let reply = try target.ask(change().map(ControlRequest.init) ?? ControlRequest(.status), parent)
+            var request: ControlRequest = try change().map(ControlRequest.init) ?? ControlRequest(.status)
+            if action == FaultOrder.Kind.wipe.rawValue { request.isForced = try confirmLoss(by: request) }
+            let reply = try target.ask(request, parent)
             let faults = reply.faults ?? []
             if faults.isEmpty { print("No active faults.") }
             let width = faults.map(\.name.count).max() ?? 0
@@ -94,17 +95,15 @@ extension ClusterCommand {
             }
         }
 
-        /// Asks before the last copy of a kept chain is deleted. Without a terminal, that needs `--force`.
-        private func confirmWipe() throws {
-            let status = try target.ask(ControlRequest(.status), parent)
-            guard status.isKept == true, let (wipe, _) = try? FaultOrder(.wipe, nodes: words).resolved(status.names),
-                status.ownNodes.allSatisfy(wipe.hits)
-            else { return }
-            let warning: String = "this deletes every copy of the chain in \(status.folder)"
-            guard force || OutputDescriptor.standardError.isScreen else {
-                throw CleanExit.failure("cluster: \(warning); add --force to wipe all nodes")
-            }
-            try confirm(warning, question: force ? nil : "Wipe all nodes?", otherwise: "cluster: nothing was wiped")
+        /// Returns whether the user allows a request to delete the last copy of a kept chain, which the cluster otherwise refuses.
+        private func confirmLoss(by request: ControlRequest) throws -> Bool {
+            var trial: ControlRequest = request
+            trial.command = .status
+            guard force || OutputDescriptor.standardError.isScreen,
+                let warning = try target.ask(trial, parent).lossWarning
+            else { return force }
+            try confirm(warning, question: force ? nil : "Wipe the nodes?", otherwise: "cluster: nothing was wiped")
+            return true
         }
 
         private func change() throws -> FaultChange? {

@@ -12,8 +12,10 @@ package struct ControlRequest: Codable, Sendable {
     package var command: Command
     /// The names of nodes, such as `node3` or `3`; empty for `status` and `info`. For `join`, the name of the client.
     package var nodes: [String]
-    /// Only for `disrupt`.
-    var change: FaultChange?
+    /// The change that `disrupt` makes. With `status`, it is only assessed; see `ControlReply.lossWarning`.
+    package var change: FaultChange?
+    /// Whether `disrupt` may delete the last copy of a kept chain.
+    package var isForced: Bool?
     /// The node's settings, for `add` and `configure`. After `configure`, they apply from the node's next start.
     var settings: NodeSettings?
     /// The settings that the cluster stores while `settings` are unproven; nil once they are proven.
@@ -98,8 +100,8 @@ package struct ControlReply: Codable, Sendable {
     package var fork: ForkTree?
     /// A sentence for the user; nil unless a proof-of-stake chain has stopped finalizing.
     package var finalityStall: String?
-    /// Whether the cluster's directory outlasts it.
-    package var isKept: Bool?
+    /// A sentence for the user if the request's `change` deletes the last copy of a kept chain.
+    package var lossWarning: String?
     var roster: Roster?
     /// The dashboard's URL.
     var page: String?
@@ -136,9 +138,6 @@ package struct ControlReply: Codable, Sendable {
         highestBlock = heights.compactMap(\.self).max()
         unknownHeads = heights.indices.filter { heights[$0] == nil }.map(Roster.name)
     }
-
-    /// The indices of the cluster's own nodes that haven't been removed.
-    package var ownNodes: [Int] { nodes.indices.prefix(names.ownCount).filter { !nodes[$0].isRemoved } }
 
     /// The names of the nodes, and of groups of them.
     package var names: Roster { roster ?? Roster(nodes: nodes.count, signers: 0) }

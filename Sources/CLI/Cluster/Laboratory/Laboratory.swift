@@ -83,6 +83,33 @@ struct Laboratory {
         try faults.apply(change, roster, at: now)
     }
 
+    /// Applies the change of a `disrupt` request. One that deletes the last copy of a kept chain must be forced.
+    mutating func apply(_ request: ControlRequest, _ members: [ClusterMember], at now: Date) throws(Misstatement) {
+        if request.isForced != true, let warning = try lossWarning(of: request, members) {
+            throw Misstatement("\(warning); add --force to '\(ProgramName.invoked) cluster disrupt' to allow it")
+        }
+        if let change = request.change { try apply(change, at: now) }
+    }
+
+    /// Returns a warning if the change of a request wipes the last nodes that have the blocks of a kept chain.
+    func lossWarning(of request: ControlRequest, _ members: [ClusterMember]) throws(Misstatement) -> String? {
+        guard !layout.folder.isTemporary, let change = request.change else { return nil }
+        var next: FaultList = faults
+        try next.apply(change, roster, at: .distantPast)
+        let before: [Disruption] = faults.disruptions
+        let after: [Disruption] = next.disruptions
+        let intact: [Int] = members.indices.filter {
+            !layout.nodes[$0].isRemoved && before.fault(of: $0).life != .wiped
+        }
+        let wiped: [Int] = intact.filter { after.fault(of: $0).life == .wiped }
+        let spared: [Int] = intact.filter { after.fault(of: $0).life != .wiped }
+        // A node that was wiped earlier has no copy until it has synced. One with an unknown head may have one.
+        let hasBlocks: (Int) -> Bool = { members[$0].lastHeight != 0 }
+        guard !wiped.isEmpty, !spared.contains(where: hasBlocks), spared.isEmpty || wiped.contains(where: hasBlocks)
+        else { return nil }
+        return "this deletes every copy of the chain in \(layout.root)"
+    }
+
     func shown(at now: Date) -> [ControlReply.Fault] { faults.shown(roster, at: now) }
 
     var reachability: Connectivity {

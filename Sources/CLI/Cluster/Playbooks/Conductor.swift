@@ -45,7 +45,10 @@ final class Conductor: Sendable {
         var told = withPlay(\.disruptions)
         repeat {
             for (second, disruptions) in takeChanges(at: (ContinuousClock.now - start).inSeconds) {
-                do { _ = try await control.reply(to: ControlRequest(.replace(disruptions))) } catch {
+                var request: ControlRequest = .init(.replace(disruptions))
+                // A playbook can only wipe the chain that it has created.
+                request.isForced = true
+                do { _ = try await control.reply(to: request) } catch {
                     state.withLock { $0.failures.append("a fault wasn't applied: \(error)") }
                 }
                 for line in disruptions.news(since: told, roster) { tell(line, second) }

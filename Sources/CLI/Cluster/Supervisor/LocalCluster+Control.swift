@@ -11,6 +11,7 @@ extension LocalCluster {
     mutating func reply(to request: ControlRequest, at now: Date) async -> ControlReply {
         var reply = ControlReply(refusal: nil, folder: layout.root, nodes: [])
         do {
+            reply.lossWarning = try laboratory.lossWarning(of: request, members)
             switch request.command {
             case .status: break
             case .info: reply.manifest = manifest.text
@@ -21,7 +22,7 @@ extension LocalCluster {
                     try await change(index, to: request.settings, fallback: request.fallback)
                     members[index].hasUntestedSettings = !members[index].isAlive
                 }
-            case .disrupt: if let change = request.change { try laboratory.apply(change, at: now) }
+            case .disrupt: try laboratory.apply(request, members, at: now)
             case .advance: layout = try laboratory.advanceClocks(by: request.number ?? 0)
             case .orphan: try await laboratory.beacon?.driver.orphan(request.block)
             case .join:
@@ -40,7 +41,6 @@ extension LocalCluster {
         reply.settings = layout.nodes.map(\.settings)
         reply.hasUnprovenSettings = !layout.fallbacks.isEmpty
         reply.setHeads(members.map(\.lastHeight))
-        reply.isKept = !layout.folder.isTemporary
         reply.blockTime = layout.record.blockTime
         reply.topology = layout.record.wiring.description
         return reply
