@@ -66,7 +66,36 @@ extension ClusterControlTests {
             #expect(try await serves("starling_status", suffix) == (suffix == key))
             let samples = try await HTTPClient(try #require(URL(string: origin + "/samples/node1" + suffix))).get()
             #expect((samples.first == UInt8(ascii: "[")) == (suffix == key))
+            let overview = try await HTTPClient(try #require(URL(string: origin + "/cluster" + suffix))).get()
+            #expect((overview.first == UInt8(ascii: "{")) == (suffix == key))
         }
+        #expect(await cluster.end() == nil)
+    }
+
+    @Test func theOverviewOfUnrestrictedNodesNeedsNoKey() async throws {
+        let cluster = try await Running(1) { _ in }
+        try await cluster.goesOn([0])
+        let page = try #require(try cluster.client.ask(ControlRequest(.status)).page?.split(separator: "#").first)
+        let overview = try await HTTPClient(try #require(URL(string: page + "cluster"))).get()
+        #expect(String(decoding: overview, as: UTF8.self).contains(#""height":"#))
+        #expect(await cluster.end() == nil)
+    }
+
+    /// The dashboard sends the same requests.
+    @Test func theLastCopyOfAKeptChainIsWipedOnlyByForce() async throws {
+        let cluster = try await Running(2) { $0.supportsFaultInjection = true }
+        try await cluster.goesOn([0, 1])
+        func wipe(_ nodes: String, isForced: Bool? = nil) throws {
+            var request = ControlRequest(.add(FaultOrder(.wipe, nodes: [nodes])))
+            request.isForced = isForced
+            _ = try cluster.client.ask(request)
+        }
+        #expect(throws: ClusterError.self) { try wipe("all") }
+        try wipe("1")
+        let error = #expect(throws: ClusterError.self) { try wipe("2") }
+        #expect(error?.description.contains("add --force") == true)
+        #expect(FileManager.default.fileExists(atPath: cluster.folder + "/node2/chain"))
+        try wipe("2", isForced: true)
         #expect(await cluster.end() == nil)
     }
 

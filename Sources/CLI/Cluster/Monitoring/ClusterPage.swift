@@ -9,7 +9,7 @@ import Synchronization
 /// stop, start, pause, resume and disrupt them.
 final class ClusterPage: Sendable {
     private struct State {
-        var snapshot: [UInt8]?
+        var snapshot: NetworkSnapshot?
         var lastLook = Date.distantPast
         var nodes: [String: RPCClient] = [:]
         var faults: FaultHistory = FaultHistory()
@@ -37,6 +37,7 @@ final class ClusterPage: Sendable {
     private static let attention = 10.0
 
     private let state = Mutex(State())
+    private let access: OverviewAccess = .init()
     private let control: ControlServer?
     private let samples: SampleArchive
     private let disruptoor: DisruptoorRoutes?
@@ -66,7 +67,10 @@ final class ClusterPage: Sendable {
     var isWatched: Bool { state.withLock { Date().timeIntervalSince($0.lastLook) < Self.attention } }
 
     /// Updates the targets of the JSON-RPC proxy and the fault history. Call it also while the dashboard is closed.
-    func track(_ rows: [StatusTable.Row], _ laboratory: Laboratory, at now: Date) {
+    ///
+    /// - Parameter pids: the process IDs of the cluster's own nodes.
+    func track(_ rows: [StatusTable.Row], pids: [Int32?], _ laboratory: Laboratory, at now: Date) {
+        access.track(rows, pids: pids)
         let outages = rows.indices.filter {
             [.stopped, .paused, .dead].contains(rows[$0].state) && laboratory.holder(of: $0) == nil
         }
@@ -85,8 +89,7 @@ final class ClusterPage: Sendable {
     func publish(_ snapshot: NetworkSnapshot) {
         var snapshot = snapshot
         snapshot.faultHistory = state.withLock { $0.faults.spans }
-        guard let text = try? JSONEncoder().encode(snapshot) else { return }
-        state.withLock { $0.snapshot = Array(text) }
+        state.withLock { $0.snapshot = snapshot }
     }
 
     private func answer(_ request: PageServer.Request) async -> PageServer.Answer {
@@ -98,7 +101,8 @@ final class ClusterPage: Sendable {
                 "the URL lacks the access key: use the 'disruptoor' URL from '\(ProgramName.invoked) cluster info'")
         }
         switch (request.path, request.body) {
-        case ("/cluster", nil): return await look()
+        case (let path, nil) where path == "/cluster" || path.hasPrefix("/cluster/"):
+            return await look(hasKey: path == "/cluster/" + key)
         case ("/cluster", let body?): return await carryOut(body)
         case (let path, nil) where path.hasPrefix("/samples/"):
             guard let (name, node, hasKey) = target(of: path) else { return .unknown }
@@ -122,14 +126,22 @@ final class ClusterPage: Sendable {
     }
 
     /// Returns the newest snapshot. The first request after the dashboard was closed waits up to 5 s for a fresh one.
-    private func look() async -> PageServer.Answer {
+    private func look(hasKey: Bool) async -> PageServer.Answer {
         for _ in 0..<100 {
             let snapshot = state.withLock { state in
                 if Date().timeIntervalSince(state.lastLook) >= Self.attention { state.snapshot = nil }
                 state.lastLook = Date()
                 return state.snapshot
             }
-            if let snapshot { return .json(snapshot) }
+            let isAllowed: Bool? = hasKey ? true : access.isOpen
+            guard isAllowed != false else {
+                return .refused("a node restricts its JSON-RPC: open the dashboard URL that the cluster printed")
+            }
+            if isAllowed == true, let snapshot,
+                let text = try? JSONEncoder().encode(hasKey ? snapshot : snapshot.withoutLogLines)
+            {
+                return .json(Array(text))
+            }
             try? await Task.sleep(nanoseconds: 50_000_000)
         }
         return .refused("the cluster is busy")

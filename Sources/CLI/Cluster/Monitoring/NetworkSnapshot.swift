@@ -9,7 +9,8 @@ struct NetworkSnapshot: Encodable {
         let name: String
         let state: NodeState
         let condition: String?
-        let note: String?
+        /// The exit status and the last log line of a dead node.
+        var note: String?
         /// The head's number. It and the next three properties are missing while the node doesn't respond.
         let height: UInt64?
         let hash: String?
@@ -105,6 +106,13 @@ struct NetworkSnapshot: Encodable {
         let arrivals: [[String: PolledStatus.Arrival]] = seen.map { $0?.snapshot.arrivals ?? [:] }
         blocks = Self.blocks(arrivals.enumerated().map { wrongClocks.contains($0) ? [:] : $1 }, ids)
         forks = Self.forks(arrivals, tracked)
+    }
+
+    /// The snapshot for visitors without the access key, to whom no node serves its log.
+    var withoutLogLines: NetworkSnapshot {
+        var snapshot: NetworkSnapshot = self
+        for index in nodes.indices { snapshot.nodes[index].note = nil }
+        return snapshot
     }
 
     /// Adds the consensus, the stall, and each node's validator address and region.

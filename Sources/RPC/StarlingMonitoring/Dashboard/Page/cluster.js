@@ -38,7 +38,7 @@ export class Cluster {
   #key = takeKey();
 
   async next() {
-    const response = await fetch("/cluster", { signal: AbortSignal.timeout(patience) });
+    const response = await fetch(`/cluster${this.keySuffix}`, { signal: AbortSignal.timeout(patience) });
     if (!response.ok) throw new Error((await response.text()).trim());
     this.state = normalize(await response.json());
     return this.state;
@@ -51,7 +51,7 @@ export class Cluster {
     return (healthy ?? nodes.toSorted((a, b) => (b.height ?? -1) - (a.height ?? -1))[0]).name;
   }
 
-  /** The end of the paths of a node's JSON-RPC and samples. Without the key, the node's `--http.api` and `--rpc.readonly` apply. */
+  /** The end of the paths of the snapshot, JSON-RPC and samples. Without the key, a node's `--http.api` and `--rpc.readonly` apply. */
   get keySuffix() {
     return this.#key === null ? "" : `/${this.#key}`;
   }
