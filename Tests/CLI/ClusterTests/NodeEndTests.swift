@@ -55,7 +55,7 @@ struct NodeEndTests {
     /// Also what is said before the node is there, such as of a variable without effect.
     @Test func allLinesAreOfTheLogsFormat() async throws {
         let node = try Node()
-        try node.start(["--log-format", "json"], before: "export STARLING_VERSION=1;")
+        try node.start(["--log-format", "json"], before: "export STARLING_TOPOLOGY=ring;")
         try await node.until { $0.contains("JSON-RPC") }
         #expect(node.end() == 0)
         let lines = node.text.split(separator: "\n")

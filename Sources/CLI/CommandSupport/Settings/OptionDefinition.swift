@@ -20,7 +20,7 @@ package struct OptionDefinition: Hashable {
     /// The placeholder for the value in `--help`, such as `port`.
     package let valueName: String
     package let help: String
-    /// Whether the option restricts access or hides an address. An empty or misspelled environment variable is then an error.
+    /// Whether the option restricts access. An empty or misspelled environment variable is then an error.
     package var restricts: Bool = false
     /// The title of the option's section in `--help`.
     package var section: String?

@@ -28,7 +28,7 @@ struct SettingVariables {
                 let nearest = table.nearestVariable(to: name)
                 let problem: String = table.unknown(name, nearest: nearest)
                 // Ignoring a misspelled restriction would run the node without it.
-                if nearest.flatMap(table.entry(variable:))?.option.restricts == true {
+                if nearest.flatMap(table.entry(variable:))?.option.isProtective == true {
                     errors.append(SettingError(source: nil, problem: problem))
                 } else {
                     warnings.append("\(problem) It has no effect.")
@@ -112,4 +112,9 @@ struct SettingVariables {
         var isFolder: ObjCBool = false
         return FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) ? isFolder.boolValue : nil
     }
+}
+
+extension OptionDefinition {
+    /// Whether the option restricts access or hides a node's address, so that its environment variable must not be ignored.
+    var isProtective: Bool { restricts || ["proxy", "private-transactions", "private-peers"].contains(name) }
 }

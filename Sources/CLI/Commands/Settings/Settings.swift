@@ -32,7 +32,7 @@ struct Settings {
         }
         let given = Set(layers.joined().flatMap(\.overriddenNames))
         for (name, option) in variables.empty where !given.contains(option.name) {
-            if option.restricts {
+            if option.isProtective {
                 let problem = "it is empty, which would turn off --\(option.name); give it a value, or unset it"
                 errors.append(SettingError(source: .variable(name), problem: problem))
             } else {

@@ -26,7 +26,7 @@ struct ReachFlags: ParsableArguments {
     var relay = false
 
     @Option(
-        "proxy", value: "url", restricts: true,
+        "proxy", value: "url",
         help: """
             SOCKS5 proxy for all outbound connections and peer name resolution, such as Tor at socks5://127.0.0.1:9050. Needs \
             --nodiscover and --addr 127.0.0.1. To log in, use socks5://USER:PASSWORD@HOST:PORT.
@@ -39,7 +39,7 @@ struct ReachFlags: ParsableArguments {
     var reveals = false
 
     @Flag(
-        "private-transactions", restricts: true,
+        "private-transactions",
         help: "Send local transactions to one outbound peer first, to hide that they originate from this node.")
     var hasPrivateTransactions = false
 

@@ -14,7 +14,7 @@ struct SentryFlags: ParsableArguments {
     var sentries: String?
 
     @Option(
-        "private-peers", value: "key,…", restricts: true,
+        "private-peers", value: "key,…",
         help:
             "On a sentry: comma-separated public keys or enode URLs of its validators. They always have a slot, and are "
             + "never revealed to other nodes.")
