@@ -43,6 +43,61 @@ private final class WatchedFiles: FileAccess {
     func sync(_ path: String) {}
 }
 
+/// Records what a power cut after each change would leave: no unsynced resume data, and half of each unsynced write.
+private final class VolatileFiles: FileAccess {
+    private struct State {
+        var unsynced: [(path: String, bytes: ArraySlice<UInt8>, offset: UInt64)] = []
+        var durable: [String: [UInt8]] = [:]
+        var synced: Set<String> = []
+        var cuts: [[String: [UInt8]]] = []
+    }
+
+    private let files: MemoryFiles = .init()
+    private let state: Mutex<State> = .init(State())
+
+    var cuts: [[String: [UInt8]]] { state.withLock { $0.cuts } }
+
+    private func change(_ body: (inout State) -> Void) {
+        state.withLock { state in
+            body(&state)
+            var left: [String: [UInt8]] = state.durable.filter { path, _ in
+                !path.contains(".starling-")
+                    || state.synced.isSuperset(of: [
+                        "data/.", path.split(separator: "/").dropLast().joined(separator: "/"),
+                    ])
+            }
+            let disk = MemoryFiles(left)
+            for (path, bytes, offset) in state.unsynced where !path.contains(".starling-") {
+                disk.write(bytes.prefix(bytes.count / 2), to: path, below: "", at: offset)
+                left[path] = disk[path]
+            }
+            state.cuts.append(left)
+        }
+    }
+
+    func write(_ bytes: ArraySlice<UInt8>, to path: String, below root: String, at offset: UInt64) {
+        files.write(bytes, to: path, below: root, at: offset)
+        change { $0.unsynced.append((root + path, bytes, offset)) }
+    }
+
+    func remove(_ path: String, below root: String) {
+        files.remove(path, below: root)
+        change { $0.durable[root + path] = nil }
+    }
+
+    func sync(_ path: String) {
+        change { state in
+            state.unsynced.removeAll { $0.path == path }
+            state.durable[path] = files[path]
+            state.synced.insert(path)
+        }
+    }
+
+    func read(_ path: String, at offset: UInt64, count: Int) -> [UInt8] { files.read(path, at: offset, count: count) }
+    func status(of path: String, below root: String) -> FileStatus { files.status(of: path, below: root) }
+    func list(_ directory: String) -> [String] { files.list(directory) }
+}
+
 @Suite("A download's files")
 struct DownloadFileTests {
     @Test(arguments: [("a", 10), ("a", 40_000), ("a", 100_000), ("b", 10), ("b", 500)])
@@ -138,13 +193,27 @@ struct DownloadFileTests {
         #expect(files["data/file"]?[offset..<offset + 4] == [1, 2, 3, 4])
     }
 
-    @Test(arguments: [false, true]) func aPieceThatAPowerFailureHasTornIsCompleted(isMarkLost: Bool) throws {
+    @Test func resumesAfterAPowerCutAtEachChange() throws {
+        let sample = try Sample(["a": 100_000, "b": 10, "c": 40_000])
+        let volatile = VolatileFiles()
+        let first = Bench(sample, sample.request(), files: volatile)
+        first.serve(limit: 1)
+        first.wait(seconds: 3)
+        first.serve()
+        #expect(first.isComplete && volatile.cuts.last == sample.files)
+        for (index, cut) in volatile.cuts.enumerated() {
+            let files = MemoryFiles(cut)
+            let bench = Bench(sample, sample.request(), files: files)
+            bench.serve()
+            #expect(bench.isComplete && sample.isStored(in: files), "after \(index): \(bench.failure)")
+        }
+    }
+
+    @Test func aPieceThatAPowerFailureHasTornIsCompleted() throws {
         let sample = try Sample(bytes: 200_000)
         let files = MemoryFiles()
         Bench(sample, sample.request(), files: files).serve(limit: 6)
         let piece: Int = try #require(files["data/file"]?.firstIndex { $0 != 0 }) / 32_768
-        let progress = ".starling-\(sample.metainfo.infoHash)/progress"
-        if isMarkLost { files.write([0], to: progress, below: "data/", at: UInt64(piece)) }
         files.write(ArraySlice(repeating: 0, count: 512), to: "file", below: "data/", at: UInt64(piece * 32_768 + 512))
         Bench(sample, sample.request(), files: files).serve()
         #expect(sample.isStored(in: files))

@@ -82,9 +82,7 @@ struct DiskQueue: Sendable {
         }
         resources.runOnDisk("torrent write", within: limit) {
             [storage, batch = exchange(&waiting, with: [])] () throws(DiskFailure) in
-            var outcomes: [PieceOutcome] = []
-            for operation in batch { if let outcome = try storage.perform(operation) { outcomes.append(outcome) } }
-            return .written(outcomes, bytes: batch.reduce(0) { $0 + $1.bytes })
+            .written(try storage.perform(batch), bytes: batch.reduce(0) { $0 + $1.bytes })
         }
     }
 
@@ -101,7 +99,27 @@ struct DiskQueue: Sendable {
 }
 
 extension TorrentStorage {
-    fileprivate func perform(_ operation: DiskQueue.Operation) throws(DiskFailure) -> PieceOutcome? {
+    /// A piece in memory that is valid, and marked as being written.
+    private typealias MarkedPiece = (piece: Int, blocks: [[UInt8]])
+
+    fileprivate func perform(_ batch: [DiskQueue.Operation]) throws(DiskFailure) -> [PieceOutcome] {
+        var outcomes: [PieceOutcome] = []
+        var marked: [MarkedPiece] = []
+        for operation in batch { if let outcome = try perform(operation, &marked) { outcomes.append(outcome) } }
+        // The marks of a batch share one sync.
+        if !marked.isEmpty { try resume.sync() }
+        for (index, (piece, blocks)) in marked.enumerated() {
+            var bytes: [UInt8] = []
+            for block in blocks { bytes += block }
+            try write(bytes, at: 0, ofPiece: piece, unwritten: marked[index...].lazy.map(\.piece))
+            try resume.set(.written, ofPiece: piece)
+        }
+        return outcomes
+    }
+
+    private func perform(_ operation: DiskQueue.Operation, _ marked: inout [MarkedPiece]) throws(DiskFailure)
+        -> PieceOutcome?
+    {
         switch operation {
         case .save(let progress): try resume.save(progress)
         case .store(let piece, let blocks): try resume.store(blocks, ofPiece: piece)
@@ -110,9 +128,14 @@ extension TorrentStorage {
         case .verify(let piece, let blocks, let source):
             let count = BlockRange.count(in: metainfo.length(ofPiece: piece))
             if blocks.count == count {
-                var bytes: [UInt8] = []
-                for block in 0..<count { bytes += blocks[block] ?? [] }
-                return PieceOutcome(piece: piece, isValid: try commit(bytes, piece), source: source)
+                let ordered: [[UInt8]] = (0..<count).map { blocks[$0] ?? [] }
+                let hash = try Hash20.sha1 { update throws(DiskFailure) in for block in ordered { update(block) } }
+                let isValid: Bool = hash == metainfo.hash(ofPiece: piece)
+                if isValid {
+                    try resume.set(.writing, ofPiece: piece)
+                    marked.append((piece, ordered))
+                }
+                return PieceOutcome(piece: piece, isValid: isValid, source: source)
             }
             try resume.store(blocks, ofPiece: piece)
             // The sender isn't to blame if the partial file was deleted.
@@ -124,22 +147,17 @@ extension TorrentStorage {
         return nil
     }
 
-    private func write(_ bytes: [UInt8], at offset: UInt64, ofPiece piece: Int) throws(DiskFailure) {
+    /// - Parameter unwritten: the marked pieces that won't be written if this write fails.
+    private func write(_ bytes: [UInt8], at offset: UInt64, ofPiece piece: Int, unwritten: some Sequence<Int>)
+        throws(DiskFailure)
+    {
         do {
             try write(bytes, at: metainfo.offset(ofPiece: piece) + offset)
         } catch {
             // The next run must not take the unrelated data for an interrupted write.
-            if error.isConflict { try resume.set(.unknown, ofPiece: piece) }
+            if error.isConflict { for piece in unwritten { try resume.set(.unknown, ofPiece: piece) } }
             throw error
         }
-    }
-
-    private func commit(_ bytes: [UInt8], _ piece: Int) throws(DiskFailure) -> Bool {
-        guard Hash20(sha1Of: bytes[...]) == metainfo.hash(ofPiece: piece) else { return false }
-        try resume.set(.writing, ofPiece: piece)
-        try write(bytes, at: 0, ofPiece: piece)
-        try resume.set(.written, ofPiece: piece)
-        return true
     }
 
     private func commitPartialFile(_ piece: Int) throws(DiskFailure) -> Bool {
@@ -149,13 +167,14 @@ extension TorrentStorage {
                 for chunk in (0..<UInt64(metainfo.length(ofPiece: piece))).chunks {
                     let bytes = try directory.read(path, exactly: chunk)
                     update(bytes)
-                    if copying { try write(bytes, at: chunk.lowerBound, ofPiece: piece) }
+                    if copying { try write(bytes, at: chunk.lowerBound, ofPiece: piece, unwritten: [piece]) }
                 }
             }
             return hash == metainfo.hash(ofPiece: piece)
         }
         guard try matches(copying: false) else { return false }
         try resume.set(.writing, ofPiece: piece)
+        try resume.sync()
         guard try matches(copying: true) else {
             let problem = "was changed by another process; run only one download of a torrent in a directory"
             throw DiskFailure(description: "\(directory.describe(path)) \(problem)")

@@ -140,8 +140,6 @@ struct FileCheck: Sendable {
             throw DiskFailure(description: "can't write \(storage.directory.describe(link)): \(problem)")
         }
         if file.isUnchanged || storage.mode == .overwrite || file.differing + file.uncertain == 0 { return stamp }
-        // A power failure can also lose the marks of the pieces that it has torn. Each write still refuses to undo an edit.
-        if progress.isStored, file.matching > 0 { return .unknown }
         // A small file can't be verified without its neighbors, and an interrupted write leaves part of a piece.
         let mayBeCopy: Bool = file.matching > 0 || file.status.length == entry.length
         guard file.differing == 0, mayBeCopy || file.interrupted == file.uncertain else {

@@ -7,7 +7,8 @@ import StarlingSockets
 ///     N.partial      the unverified blocks of piece N, and then a byte for each block, which is 1 once it is written
 ///     N.unselected   the verified bytes of piece N that belong to unselected files
 ///
-/// Zeros mean that nothing is known, so missing data only causes hashing or another download.
+/// Zeros mean that nothing is known. A piece's `writing` state reaches the disk before its bytes, so the next run
+/// can tell an edit from a write that a power failure has torn.
 struct ResumeData: Sendable {
     enum PieceFile: String, CaseIterable {
         case partial
@@ -66,6 +67,8 @@ struct ResumeData: Sendable {
 
     func path(_ kind: PieceFile, _ piece: Int) -> String { "\(name)/\(piece).\(kind.rawValue)" }
 
+    func exists() throws(DiskFailure) -> Bool { try !directory.list(name).isEmpty }
+
     func removeAll() throws(DiskFailure) {
         for kind in PieceFile.allCases {
             for piece in try pieces(with: kind) { try directory.remove(path(kind, piece)) }
@@ -104,9 +107,13 @@ struct ResumeData: Sendable {
     func save(_ progress: Progress) throws(DiskFailure) {
         try directory.write(progress.pieces.map(\.rawValue)[...], to: progressPath, at: 0)
         // New stamps must never validate old states.
-        if progress.isStored { try directory.sync(progressPath) }
+        if progress.isStored { try sync() }
         try directory.write(progress.stamps.flatMap(\.encoded)[...], to: progressPath, at: UInt64(offset(ofStamp: 0)))
+        // The directory entries must be durable too.
+        for path in [name, "."] { try directory.sync(path) }
     }
+
+    func sync() throws(DiskFailure) { try directory.sync(progressPath) }
 
     func set(_ state: PieceState, ofPiece piece: Int) throws(DiskFailure) {
         try directory.write([state.rawValue], to: progressPath, at: UInt64(piece))

@@ -89,7 +89,8 @@ struct TorrentStorage: Sendable {
                     for chunk in metainfo.range(ofPiece: piece).chunks { update(try read(chunk)) }
                 }
                 guard hash == metainfo.hash(ofPiece: piece) else {
-                    let problem = "was changed or deleted during the download; download it again"
+                    let problem =
+                        "was changed or deleted during the download; download it again, and allow overwriting (--overwrite)"
                     throw DiskFailure(description: "\(directory.describe(file.path)) \(problem)")
                 }
                 hashed += metainfo.pieceLength
@@ -99,17 +100,18 @@ struct TorrentStorage: Sendable {
         return nil
     }
 
-    /// Creates the empty files, which no piece covers. If all files are complete, it removes the resume data.
+    /// Creates the empty files, which no piece covers. If all files are complete, it syncs them and removes the
+    /// resume data.
     func finish(unsynced: [Int]) throws(DiskFailure) {
         guard mode != .readOnly else { return }
         for (index, file) in metainfo.files.enumerated() where file.length == 0 && selected[index] {
             if try directory.status(of: file.path).revision == nil { try directory.write([], to: file.path, at: 0) }
         }
-        if selectsAll {
-            try resume.removeAll()
-        } else {
-            try sync(unsynced)
+        guard selectsAll else { return try sync(unsynced) }
+        if try resume.exists() {
+            for index in selected.members { try directory.sync(metainfo.files[index].path) }
         }
+        try resume.removeAll()
     }
 
     /// Overwrites data only in a file that `FileCheck` has accepted, and that no other program has changed since.
