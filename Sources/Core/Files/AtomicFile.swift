@@ -38,16 +38,17 @@ package enum AtomicFile {
     }
 
     /// Syncs a file's content and directory entry to disk, so that they survive a power failure.
-    ///
-    /// - Parameter includingEntry: false saves a second wait for the disk, if the entry was synced before.
-    package static func sync(_ path: String, includingEntry: Bool = true) throws(FileError) {
+    package static func sync(_ path: String) throws(FileError) {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw FileError(errno, path) }
         let failure = fsync(descriptor) == 0 ? 0 : errno
         close(descriptor)
         guard failure == 0 else { throw FileError(failure, path) }
-        if includingEntry { syncFolder(split(resolved(path)).folder) }
+        syncEntry(of: path)
     }
+
+    /// Syncs the directory that contains a file.
+    package static func syncEntry(of path: String) { syncFolder(split(resolved(path)).folder) }
 
     /// Syncs a directory, to make its entries durable. Errors are ignored, because not every file system supports it.
     static func syncFolder(_ folder: String) {

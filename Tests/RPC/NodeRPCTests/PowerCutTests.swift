@@ -1,4 +1,5 @@
 import Chain
+import EthNode
 import Files
 import Foundation
 import Gossip
@@ -21,7 +22,6 @@ private final class VolatileDisk: Sendable {
     private struct State {
         var random: NodeRandom
         var durable: [UInt8] = []
-        var hasEntry: Bool = false
         var rewrites: Int = 0
     }
 
@@ -36,16 +36,15 @@ private final class VolatileDisk: Sendable {
     private var cached: [UInt8] { Array(FileManager.default.contents(atPath: path) ?? Data()) }
 
     /// One sync in eight fails. Like Linux, the disk then never writes those bytes.
-    func sync(isNew: Bool) throws(FileError) {
+    func sync(_ file: AppendOnlyFile) throws(FileError) {
         let (rewrites, content, delay): (Int, [UInt8], UInt32) = state.withLock {
             ($0.rewrites, cached, UInt32.random(in: 0..<3_000, using: &$0.random))
         }
         usleep(delay)
         let fails: Bool = delay % 8 == 0
         state.withLock { state in
-            guard state.rewrites == rewrites else { return }
+            guard state.rewrites == rewrites, file.isAtPath else { return }
             state.durable += content.dropFirst(state.durable.count).map { fails ? 0 : $0 }
-            state.hasEntry = state.hasEntry || isNew && !fails
         }
         if fails { throw FileError(EIO, path) }
     }
@@ -54,24 +53,23 @@ private final class VolatileDisk: Sendable {
     func replaced() {
         state.withLock { state in
             state.durable = cached
-            state.hasEntry = !state.durable.isEmpty
             state.rewrites += 1
         }
     }
 
-    /// The file after a power cut now. It has a random part of the unsynced bytes.
+    /// The file after a power cut now. Each unsynced line may be lost, in any order.
     func afterPowerCut() -> [UInt8] {
         state.withLock { state in
-            let rest: ArraySlice<UInt8> = cached.dropFirst(state.durable.count)
-            let count = Int.random(in: 0...rest.count, using: &state.random)
-            return state.hasEntry ? state.durable + rest.prefix(count) : []
+            let rest = cached.dropFirst(state.durable.count).split(separator: 10, omittingEmptySubsequences: false)
+            let left = rest.map { Bool.random(using: &state.random) ? $0 : $0.prefix($0.count / 2) }
+            return state.durable + left.joined(separator: [10])
         }
     }
 }
 
 extension TransactionJournal {
-    fileprivate func rotate(on disk: VolatileDisk) async {
-        await rotate { Set($0) }
+    fileprivate func rotate(on disk: VolatileDisk, of node: RunningNode) async {
+        await rotate(node.service.journalQuery { $0.keeps($1) })
         disk.replaced()
     }
 
@@ -84,11 +82,15 @@ struct PowerCutTests {
     private let directory: TemporaryDirectory = .init()
     private let logger: Logger = .init(label: "test") { _ in SwiftLogNoOpLogHandler() }
 
-    private static func transfer(from sender: Int, nonce: UInt64) -> PooledTransaction {
+    private static func transfer(from sender: Int, nonce: UInt64, gwei: UInt64 = 10) -> PooledTransaction {
         PooledTransaction(
-            LegacyTransaction(nonce: nonce, gasPrice: 10_000_000_000, gasLimit: 21_000, to: DevAccounts.address(9))
-                .signed(by: DevAccounts.key(sender), chainID: Genesis.devnetChainID))
+            LegacyTransaction(
+                nonce: nonce, gasPrice: UInt256(gwei * 1_000_000_000), gasLimit: 21_000, to: DevAccounts.address(9)
+            )
+            .signed(by: DevAccounts.key(sender), chainID: Genesis.devnetChainID))
     }
+
+    private static func raw(_ transaction: PooledTransaction) -> String { "'0x\(Hex.encode(transaction.encoded))'" }
 
     private func withNode(_ journal: TransactionJournal, _ body: (RunningNode) async throws -> Void) async throws {
         let service: NodeService = try RunningNodeTests.service(0, isSealing: false)
@@ -97,32 +99,41 @@ struct PowerCutTests {
         await service.stop()
     }
 
-    /// Submits one sender's transactions, and cuts the power after each response. Returns the accepted ones.
+    /// Submits one sender's transactions, replaces each of them twice, and cuts the power after each response.
+    ///
+    /// - Returns: the accepted transactions that weren't replaced.
     private static func submit(
         as sender: Int, seed: UInt64, to node: RunningNode, _ journal: TransactionJournal, _ disk: VolatileDisk
     ) async -> Set<Hash32> {
         var random = NodeRandom(seed: seed * 10 + UInt64(sender))
-        var waiting: [PooledTransaction] = (0..<12).map { transfer(from: sender, nonce: $0) }
-        var accepted: Set<Hash32> = []
+        let all: [PooledTransaction] = (0..<12 as Range<UInt64>).map {
+            transfer(from: sender, nonce: $0 % 4, gwei: 10 << ($0 / 4))
+        }
+        var waiting: [PooledTransaction] = all
+        var accepted: [UInt64: PooledTransaction] = [:]
         for _ in 0..<100 where !waiting.isEmpty {
             let batch: [PooledTransaction] = Array(waiting.prefix(Int.random(in: 1...3, using: &random)))
             for (transaction, result) in zip(batch, await node.submit(all: batch, budget: nil)) {
                 if case .failure(let error) = result, error.message != "already known" { continue }
-                accepted.insert(transaction.hash)
+                accepted[transaction.transaction.nonce] = transaction
+                waiting.removeAll { $0 == transaction }
             }
-            waiting.removeAll { accepted.contains($0.hash) }
             var outcomes = OutcomeHistory()
-            let found = JournalFormat.decode(await journal.cutPower(of: disk), outcomes: &outcomes)
-            #expect(accepted.isSubset(of: found.map(\.line.hash)))
-            if Int.random(in: 0..<12, using: &random) == 0 { await journal.rotate(on: disk) }
+            let found = Set(
+                JournalFormat.decode(await journal.cutPower(of: disk), outcomes: &outcomes).map(\.line.hash))
+            for (nonce, transaction) in accepted {
+                let versions = all.drop { $0 != transaction }.filter { $0.transaction.nonce == nonce }
+                #expect(versions.contains { found.contains($0.hash) })
+            }
+            if Int.random(in: 0..<12, using: &random) == 0 { await journal.rotate(on: disk, of: node) }
         }
-        return accepted
+        return Set(accepted.values.map(\.hash))
     }
 
     @Test(arguments: 1...8 as ClosedRange<UInt64>) func powerCutsLoseNoAcceptedTransaction(seed: UInt64) async throws {
         let disk = VolatileDisk(path: directory.path("journal"), seed: seed)
-        let journal = TransactionJournal(path: disk.path, logger: logger) { (isNew) throws(FileError) in
-            try disk.sync(isNew: isNew)
+        let journal = TransactionJournal(path: disk.path, logger: logger) { (file) throws(FileError) in
+            try disk.sync(file)
         }
         var accepted: Set<Hash32> = []
         try await withNode(journal) { node in
@@ -134,7 +145,7 @@ struct PowerCutTests {
             }
             try Data(await journal.cutPower(of: disk)).write(to: URL(fileURLWithPath: directory.path("after")))
         }
-        #expect(accepted.count == 72)
+        #expect(accepted.count == 24)
         try await withNode(TransactionJournal(path: directory.path("after"), logger: logger)) { node in
             for hash in accepted { #expect(await node.pooledTransaction(hash) != nil) }
         }
@@ -174,13 +185,71 @@ struct PowerCutTests {
         }
     }
 
+    @Test func aReplacementThatDoesNotFitLeavesTheAcceptedTransaction() async throws {
+        let path: String = directory.path("journal")
+        let old: PooledTransaction = Self.transfer(from: 0, nonce: 0)
+        try await withNode(TransactionJournal(path: path, maxBytes: 400, logger: logger)) { node in
+            _ = try await node.submit(old)
+            await #expect(throws: RPCError.self) { try await node.submit(Self.transfer(from: 0, nonce: 0, gwei: 20)) }
+        }
+        #expect(await TransactionJournal(path: path, logger: logger).transactions() == [old])
+    }
+
+    @Test func aSyncThatIsPendingDuringARewriteCoversTheWrittenFile() async throws {
+        let isAtPath = Mutex<[Bool]>([])
+        let gate = DispatchSemaphore(value: 0)
+        let journal = TransactionJournal(path: directory.path("journal"), logger: logger) { file in
+            if isAtPath.withLock({ $0.isEmpty }) { gate.wait() }
+            isAtPath.withLock { $0.append(file.isAtPath) }
+        }
+        let sync: SyncRound? = try await journal.write([Self.transfer(from: 0, nonce: 0)]) { keeping($0) }
+        await journal.rotate { keeping($0) }
+        gate.signal()
+        try await sync?.wait()
+        try await journal.append([Self.transfer(from: 0, nonce: 1)]) { keeping($0) }
+        #expect(isAtPath.withLock { $0 } == [false, true])
+    }
+
+    @Test func aDevelopmentChainStoresARetryAfterAFailedSync() async throws {
+        let syncs = Mutex(0)
+        let path: String = directory.path("journal")
+        let journal = TransactionJournal(path: path, logger: logger) { (file) throws(FileError) in
+            guard syncs.withLock({ exchange(&$0, with: $0 + 1) }) == 0 else { return }
+            _ = ftruncate(file.descriptor, 0)
+            throw FileError(EIO, path)
+        }
+        // The nonce gap keeps it pending.
+        let transaction: PooledTransaction = Self.transfer(from: 0, nonce: 5)
+        try await DevelopmentFixture.run(journal: journal) { dev in
+            for text in ["send the same one again", "already known"] {
+                let message: String = try await dev.error("eth_sendRawTransaction", Self.raw(transaction))
+                #expect(message.contains(text))
+            }
+        }
+        #expect(await journal.transactions() == [transaction])
+    }
+
+    @Test func aDevelopmentChainUndoesAReplacementThatDoesNotFit() async throws {
+        let journal = TransactionJournal(path: directory.path("journal"), maxBytes: 400, logger: logger)
+        let old: PooledTransaction = Self.transfer(from: 0, nonce: 5)
+        try await DevelopmentFixture.run(journal: journal) { dev in
+            try await dev.call("eth_sendRawTransaction", Self.raw(old))
+            let new: String = Self.raw(Self.transfer(from: 0, nonce: 5, gwei: 20))
+            let message: String = try await dev.error("eth_sendRawTransaction", new)
+            #expect(message.contains("can't store transactions"))
+            let found = try await dev.call("eth_getTransactionByHash", "'\(old.hash)'")
+            #expect(found["hash"] != nil)
+        }
+        #expect(await journal.transactions() == [old])
+    }
+
     @Test func aTransactionThatReturnsDuringARewriteIsKept() async throws {
         let journal = TransactionJournal(path: directory.path("journal"), logger: logger)
         let transaction: PooledTransaction = Self.transfer(from: 0, nonce: 0)
-        try await journal.append([transaction]) { _ in [] }
+        try await journal.append([transaction]) { _ in [:] }
         await journal.rotate { _ in
-            try? await journal.append([transaction]) { _ in [] }
-            return []
+            try? await journal.append([transaction]) { _ in [:] }
+            return [:]
         }
         #expect(await journal.transactions() == [transaction])
     }

@@ -15,6 +15,11 @@ import Testing
 @testable import StarlingEthRPC
 @testable import StarlingJSONRPC
 
+/// The response of a node that keeps these transactions.
+func keeping(_ hashes: some Sequence<Hash32>) -> [Hash32: Hash32] {
+    Dictionary(hashes.map { ($0, $0) }) { first, _ in first }
+}
+
 @Suite("The journal of transactions that were handed in here")
 struct TransactionJournalTests {
     private let directory = TemporaryDirectory()
@@ -26,7 +31,7 @@ struct TransactionJournalTests {
     }
 
     private let all = (0..<5 as Range<UInt64>).map { PooledTransaction(EthMethodTests.transfer(nonce: $0)) }
-    private let none: TransactionJournal.Pooled = { _ in [] }
+    private let none: TransactionJournal.Pooled = { _ in [:] }
 
     @Test("what is written is read again in order, but for damaged lines, whatever follows them")
     func damage() async throws {
@@ -50,20 +55,36 @@ struct TransactionJournalTests {
         let journal = Self.journal(path)
         for transaction in all { try await journal.append([transaction], pooled: none) }
         let kept = Set([all[1].hash, all[4].hash])
-        await journal.rotate { _ in kept }
+        await journal.rotate { _ in keeping(kept) }
         #expect(await journal.transactions() == [all[1], all[4]])
     }
 
-    @Test func appendsToThePathAfterTheOpenFileIsDeletedOrReplaced() throws {
-        var file = AppendOnlyFile(path: path)
-        var sizes = [try file.append([1]), try file.append([2])]
+    @Test func appendsToThePathAfterTheOpenFileIsDeletedOrReplaced() async throws {
+        let journal = Self.journal(path)
+        try await journal.append([all[0]], pooled: none)
+        let first: Data = try #require(FileManager.default.contents(atPath: path))
         try FileManager.default.removeItem(atPath: path)
-        sizes.append(try file.append([3]))
-        #expect(FileManager.default.contents(atPath: path) == Data([3]))
-        try Data([4, 5]).write(to: URL(fileURLWithPath: path), options: .atomic)
-        sizes.append(try file.append([6]))
-        #expect(FileManager.default.contents(atPath: path) == Data([4, 5, 6]))
-        #expect(sizes == [1, 2, 1, 3])
+        try await journal.append([all[1]], pooled: none)
+        #expect(await journal.transactions() == [all[1]])
+        try first.write(to: URL(fileURLWithPath: path), options: .atomic)
+        try await journal.append([all[2]], pooled: none)
+        #expect(await journal.transactions() == [all[0], all[2]])
+    }
+
+    @Test func aReplacedTransactionStaysUntilItsReplacementIsStored() async throws {
+        let old: Hash32 = all[0].hash
+        let new: Hash32 = all[1].hash
+        let pooled: TransactionJournal.Pooled = { _ in [old: new, new: new] }
+        var local = LocalTransactions()
+        local.finish(all[0].transaction, sender: nil, as: .replaced(by: new))
+        let journal = Self.journal(path)
+        try await journal.append([all[0]], pooled: none)
+        await journal.append(try #require(local.takeReport()), pooled: pooled)
+        await journal.rotate(pooled)
+        #expect(await Self.journal(path).transactions() == [all[0]])
+        try await journal.append([all[1]], pooled: pooled)
+        #expect(await Self.journal(path).transactions() == [all[1]])
+        #expect(journal.outcome(of: old) == .replaced(by: new))
     }
 
     @Test func aLargeJournalLeavesSpaceToTheDatabase() async throws {
@@ -77,7 +98,7 @@ struct TransactionJournalTests {
                     data: [UInt8](repeating: 1, count: 100_000)
                 ).signed(by: DevAccounts.key(0), chainID: 1))
         }
-        for transaction in large { try? await journal.append([transaction]) { Set($0) } }
+        for transaction in large { try? await journal.append([transaction]) { keeping($0) } }
         // 8 MiB in hexadecimal.
         #expect(await journal.transactions() == Array(large[..<42]))
         // Once they are mined, a rewrite frees the space.
@@ -97,14 +118,14 @@ struct TransactionJournalTests {
         try await journal.append(Array(many[first..<first + 200])) { hashes in
             try? await journal.append(late) { _ in
                 Issue.record("a second rewrite")
-                return []
+                return [:]
             }
-            return Set(hashes).subtracting(mined)
+            return keeping(Set(hashes).subtracting(mined))
         }
         let expected = many[100..<first] + late + many[first..<first + 200]
         #expect(await Self.journal(path).transactions() == Array(expected))
         // The positions of the lines are right after a rewrite in several chunks.
-        await journal.rotate { Set($0) }
+        await journal.rotate { keeping($0) }
         #expect(await Self.journal(path).transactions() == Array(expected))
     }
 
@@ -113,7 +134,7 @@ struct TransactionJournalTests {
         let line = 2 * all[0].encoded.count + 1
         let journal = Self.journal(path, maxBytes: 3 * line + 20)
         // All are in the pool: the first ones stay.
-        for transaction in all { try? await journal.append([transaction]) { Set($0) } }
+        for transaction in all { try? await journal.append([transaction]) { keeping($0) } }
         #expect(await journal.transactions() == Array(all[..<3]))
         // They are mined.
         try await journal.append([all[4]], pooled: none)
@@ -126,9 +147,9 @@ struct TransactionJournalTests {
             try FileManager.default.attributesOfItem(atPath: path)[.systemFileNumber] as? UInt64
         }
         let journal = Self.journal(path, maxBytes: 3 * (2 * all[0].encoded.count + 1) + 20)
-        try await journal.append(Array(all[..<3])) { Set($0) }
+        try await journal.append(Array(all[..<3])) { keeping($0) }
         let before = try #require(try identity())
-        await #expect(throws: JournalError.self) { try await journal.append([all[4]]) { Set($0) } }
+        await #expect(throws: JournalError.self) { try await journal.append([all[4]]) { keeping($0) } }
         #expect(try identity() == before)
         #expect(await journal.transactions() == Array(all[..<3]))
     }
@@ -152,7 +173,7 @@ struct TransactionJournalTests {
             for (pooled, status) in zip(all, statuses + [nil, nil]) {
                 #expect(journal.outcome(of: pooled.hash) == status)
             }
-            await journal.rotate { Set($0) }
+            await journal.rotate { keeping($0) }
         }
     }
 

@@ -1,18 +1,27 @@
 import Chain
+import EthService
+import Gossip
 import Primitives
 import StarlingEthRPC
 import StarlingJSONRPC
 
 /// A transaction that a development chain has accepted, and that may not be on the disk yet.
 struct AcceptedTransaction: Sendable {
-    let hash: Hash32
+    let transaction: PooledTransaction
+    /// The pool's response: the hash, or "already known".
+    let result: Result<Hash32, SubmissionError>
+    /// The transaction that it has replaced in the pool.
+    let replaced: PoolEntry?
     /// Nil if the transaction is mined, or the chain is in memory.
-    let sync: SyncRound?
+    var sync: SyncRound?
 
-    /// Returns the hash once the transaction is stored.
+    var hash: Hash32 { transaction.hash }
+    var isNew: Bool { if case .success = result { true } else { false } }
+
+    /// Returns the response once the transaction is stored.
     func stored() async throws(RPCError) -> Hash32 {
         do throws(JournalError) { try await sync?.wait() } catch { throw error.response(for: hash) }
-        return hash
+        return try result.mapError { RPCError.failed("\($0)") }.get()
     }
 
     /// Submits all transactions before it waits for the first, so that they share their syncs.

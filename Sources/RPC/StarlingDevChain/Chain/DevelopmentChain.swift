@@ -170,12 +170,11 @@ package actor DevelopmentChain: DevelopmentControl {
         await lock()
         defer { unlock() }
         try settings.checkFees(of: transaction.transaction, in: mining.isInstant ? nextBlock : nil, config: config)
-        let hash: Hash32 = try await node.submit(transaction, from: sender)
-        reorganizing?.append((transaction, sender))
-        guard let skipped = try await automine().first(where: { $0.transaction.hash == hash }) else {
-            return try await node.record(transaction)
-        }
-        try await node.remove { $0.hash == hash }
+        let accepted: AcceptedTransaction = try await node.submit(transaction, from: sender)
+        if accepted.isNew { reorganizing?.append((transaction, sender)) }
+        guard accepted.isNew, let skipped = try await automine().first(where: { $0.transaction.hash == accepted.hash })
+        else { return try await node.record(accepted) }
+        try await node.withdraw(accepted)
         throw .failed("\(skipped.error)")
     }
 

@@ -20,13 +20,29 @@ struct DevelopmentNode: Sendable {
     // MARK: Pool
 
     /// - Parameter sender: the impersonated sender; nil to recover the sender from the signature.
-    func submit(_ transaction: PooledTransaction, from sender: Address?) async throws(RPCError) -> Hash32 {
-        do throws(SubmissionError) {
-            guard let sender else { return try await service.submit(transaction) }
-            return try await service.submit(transaction, from: sender)
-        } catch {
-            throw .failed("\(error)")
+    func submit(_ pooled: PooledTransaction, from sender: Address?) async throws(RPCError) -> AcceptedTransaction {
+        let rival: PoolEntry? = try await readPool { pool in
+            guard pool.count > 0, let sender = sender ?? (try? pooled.transaction.sender()) else { return nil }
+            let own = pool.transactions(of: sender)
+            return (own.ready + own.queued).first { $0.transaction.nonce == pooled.transaction.nonce }
         }
+        var result: Result<Hash32, SubmissionError> = .success(pooled.hash)
+        do throws(SubmissionError) {
+            if let sender {
+                _ = try await service.submit(pooled, from: sender)
+            } else {
+                _ = try await service.submit(pooled)
+            }
+        } catch {
+            result = .failure(error)
+            guard result.isAcceptance else { throw .failed("\(error)") }
+        }
+        return AcceptedTransaction(transaction: pooled, result: result, replaced: rival)
+    }
+
+    /// Undoes a submission, which is safe because the chain has no peers.
+    func withdraw(_ accepted: AcceptedTransaction) async throws(RPCError) {
+        try await remove(restoring: accepted.replaced) { $0.hash == accepted.hash }
     }
 
     /// All transactions of the pool, in the order of their arrival.
@@ -57,11 +73,16 @@ struct DevelopmentNode: Sendable {
     }
 
     /// Removes transactions from the pool, and returns whether there were any.
+    ///
+    /// - Parameter replaced: the transaction that a removed one has replaced, which returns to the pool.
     @discardableResult
-    func remove(where isRemoved: @Sendable (PoolEntry) -> Bool) async throws(RPCError) -> Bool {
+    func remove(restoring replaced: PoolEntry? = nil, where isRemoved: @Sendable (PoolEntry) -> Bool)
+        async throws(RPCError) -> Bool
+    {
         let entries: [PoolEntry] = try await pooled()
-        let kept: [PoolEntry] = entries.filter { !isRemoved($0) }
+        var kept: [PoolEntry] = entries.filter { !isRemoved($0) }
         guard kept.count < entries.count else { return false }
+        if let replaced { kept.insert(replaced, at: kept.count { $0.sequence < replaced.sequence }) }
         try await clearPool()
         await resubmit(kept)
         await pruneJournal()
@@ -113,13 +134,17 @@ struct DevelopmentNode: Sendable {
         await pruneJournal()
     }
 
-    /// Journals a new transaction. If that fails, it is withdrawn, which is safe because the chain has no peers.
-    func record(_ transaction: PooledTransaction) async throws(RPCError) -> AcceptedTransaction {
-        let hash: Hash32 = transaction.hash
-        do throws(JournalError) { return AcceptedTransaction(hash: hash, sync: try await write([transaction])) } catch {
-            try await remove { $0.hash == hash }
+    /// Journals a transaction that the pool has accepted. If that fails, a new one is withdrawn.
+    func record(_ accepted: AcceptedTransaction) async throws(RPCError) -> AcceptedTransaction {
+        var recorded: AcceptedTransaction = accepted
+        let transactions: [PooledTransaction] = await service.toJournal(
+            [accepted.transaction], after: [accepted.result])
+        do throws(JournalError) { recorded.sync = try await write(transactions) } catch {
+            guard accepted.isNew else { throw error.response(for: accepted.hash) }
+            try await withdraw(accepted)
             throw error.refusal
         }
+        return recorded
     }
 
     /// Fills the empty pool with a snapshot's transactions, which replace those in the journal.
@@ -134,21 +159,15 @@ struct DevelopmentNode: Sendable {
     /// Writes those of the transactions that are pending to the journal. A mined one is stored with its block.
     private func write(_ transactions: [PooledTransaction]) async throws(JournalError) -> SyncRound? {
         guard let journal else { return nil }
-        let kept: Set<Hash32> = await pending(transactions.map(\.hash))
-        return try await journal.write(transactions.filter { kept.contains($0.hash) }, pooled: pending)
+        let kept: [Hash32: Hash32] = await pending(transactions.map(\.hash))
+        return try await journal.write(transactions.filter { kept[$0.hash] == $0.hash }, pooled: pending)
     }
 
     /// Removes all but the pending transactions from the journal, so that a restart doesn't revive those that were
     /// dropped, or discarded with their blocks.
     func pruneJournal() async { await journal?.rotate(pending) }
 
-    @Sendable private func pending(_ hashes: [Hash32]) async -> Set<Hash32> {
-        let kept: [Hash32]? = try? await service.chain { chain in
-            let view = PoolView(of: chain)
-            return hashes.filter { view.transaction($0) != nil }
-        }
-        return Set(kept ?? hashes)
-    }
+    private var pending: TransactionJournal.Pooled { service.journalQuery { $0.transaction($1) != nil } }
 
     // MARK: Chain
 

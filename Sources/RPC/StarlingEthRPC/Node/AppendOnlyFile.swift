@@ -1,18 +1,36 @@
 import Files
 import Foundation
+import Synchronization
 
-/// Appends to a file, and keeps it open between appends. If the file is deleted or replaced, the next append opens the path again.
-struct AppendOnlyFile: ~Copyable {
+/// A file that is open for appending. It is closed when its last sync has released it.
+final class AppendOnlyFile: Sendable {
+    let descriptor: Int32
     private let path: String
-    private var descriptor: Int32?
+    private let identity: (dev_t, ino_t)
+    private let isEntrySynced: Atomic<Bool> = .init(false)
 
-    init(path: String) { self.path = path }
+    /// Opens or creates the file.
+    init(path: String) throws(FileError) {
+        let descriptor: Int32 = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
+        guard descriptor >= 0 else { throw FileError(errno, path) }
+        var status: stat = stat()
+        fstat(descriptor, &status)
+        self.descriptor = descriptor
+        self.path = path
+        identity = (status.st_dev, status.st_ino)
+    }
 
-    deinit { if let descriptor { Foundation.close(descriptor) } }
+    deinit { close(descriptor) }
+
+    /// Whether the file still has its path: it wasn't deleted, renamed or replaced.
+    var isAtPath: Bool {
+        var status: stat = stat()
+        return stat(path, &status) == 0 && (status.st_dev, status.st_ino) == identity
+    }
 
     /// Appends all of `bytes`, or nothing, and returns the file's new size.
-    mutating func append(_ bytes: [UInt8]) throws(FileError) -> Int {
-        let (descriptor, size): (Int32, off_t) = try opened()
+    func append(_ bytes: [UInt8]) throws(FileError) -> Int {
+        let size: off_t = lseek(descriptor, 0, SEEK_END)
         guard DescriptorIO.writeFully(descriptor, bytes[...]) else {
             let error = FileError(errno, path)
             _ = ftruncate(descriptor, size)
@@ -21,19 +39,9 @@ struct AppendOnlyFile: ~Copyable {
         return Int(size) + bytes.count
     }
 
-    /// Closes the file until the next append.
-    mutating func close() {
-        if let descriptor { Foundation.close(descriptor) }
-        descriptor = nil
-    }
-
-    private mutating func opened() throws(FileError) -> (descriptor: Int32, size: off_t) {
-        var status: stat = stat()
-        if let descriptor, fstat(descriptor, &status) == 0, status.st_nlink > 0 { return (descriptor, status.st_size) }
-        close()
-        let new: Int32 = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
-        guard new >= 0 else { throw FileError(errno, path) }
-        descriptor = new
-        return (new, lseek(new, 0, SEEK_END))
+    /// Blocks until the content is on the disk, and the directory entry too.
+    func sync() throws(FileError) {
+        guard fsync(descriptor) == 0 else { throw FileError(errno, path) }
+        if !isEntrySynced.exchange(true, ordering: .relaxed) { AtomicFile.syncEntry(of: path) }
     }
 }

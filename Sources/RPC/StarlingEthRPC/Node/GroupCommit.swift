@@ -2,16 +2,16 @@ import Files
 import NIOPosix
 import Synchronization
 
-/// Syncs a file to the disk, one sync at a time. All writes that arrive during a sync share the next one.
+/// Syncs a journal to the disk, one sync at a time. A sync begins once it is awaited, and covers all writes until then.
 final class GroupCommit: Sendable {
-    /// Blocks until the file is on the disk, and if `isNew`, its directory entry too.
-    typealias Sync = @Sendable (_ isNew: Bool) throws(FileError) -> Void
+    /// Blocks until the file is on the disk.
+    typealias Sync = @Sendable (AppendOnlyFile) throws(FileError) -> Void
 
     private struct State {
         /// The round that hasn't begun yet.
         var next: SyncRound?
-        var isRunning: Bool = false
-        var isNew: Bool = true
+        /// The files that it must sync. There are several if the journal was rewritten between two writes.
+        var files: [AppendOnlyFile] = []
         var failure: FileError?
     }
 
@@ -27,18 +27,14 @@ final class GroupCommit: Sendable {
 
     init(_ sync: @escaping Sync) { self.sync = sync }
 
-    /// Returns a sync that covers everything written so far.
-    ///
-    /// - Parameter isNew: whether the file has just been created.
-    func request(isNew: Bool = false) -> SyncRound {
-        let (round, wasRunning): (SyncRound, Bool) = state.withLock { state in
-            let round: SyncRound = state.next ?? SyncRound()
+    /// Returns a sync that covers everything written to the file so far.
+    func request(_ file: AppendOnlyFile) -> SyncRound {
+        state.withLock { state in
+            let round: SyncRound = state.next ?? SyncRound { round in Self.thread.submit { _ in self.run(round) } }
             state.next = round
-            state.isNew = state.isNew || isNew
-            return (round, exchange(&state.isRunning, with: true))
+            if state.files.last !== file { state.files.append(file) }
+            return round
         }
-        if !wasRunning { Self.thread.submit { _ in self.run() } }
-        return round
     }
 
     /// Returns the error of a failed sync, and allows new ones. Call it before a write.
@@ -47,35 +43,28 @@ final class GroupCommit: Sendable {
     /// requested before this call therefore fails too.
     func takeFailure() -> FileError? {
         let (failure, round): (FileError?, SyncRound?) = state.withLock { state in
-            state.failure == nil ? (nil, nil) : (state.failure.take(), state.next.take())
+            guard state.failure != nil else { return (nil, nil) }
+            state.files = []
+            return (state.failure.take(), state.next.take())
         }
         if let failure { round?.finish(.failure(failure)) }
         return failure
     }
 
-    /// Runs one round at a time, so that the journals of a process take turns on the thread.
-    private func run() {
-        if let (round, isNew, failure) = begin() {
-            defer { Self.thread.submit { _ in self.run() } }
-            do throws(FileError) {
-                if let failure { throw failure }
-                try sync(isNew)
-                round.finish(.success(()))
-            } catch {
-                state.withLock { state in
-                    if failure == nil { state.failure = error }
-                    state.isNew = state.isNew || isNew
-                }
-                round.finish(.failure(error))
-            }
+    private func run(_ round: SyncRound) {
+        let work: ([AppendOnlyFile], FileError?)? = state.withLock { state in
+            guard state.next === round else { return nil }
+            state.next = nil
+            return (exchange(&state.files, with: []), state.failure)
         }
-    }
-
-    private func begin() -> (round: SyncRound, isNew: Bool, failure: FileError?)? {
-        state.withLock { state in
-            state.isRunning = state.next != nil
-            guard let round = state.next.take() else { return nil }
-            return (round, exchange(&state.isNew, with: false), state.failure)
+        guard let (files, failure) = work else { return }
+        if let failure { return round.finish(.failure(failure)) }
+        do throws(FileError) {
+            for file in files { try sync(file) }
+            round.finish(.success(()))
+        } catch {
+            state.withLock { $0.failure = error }
+            round.finish(.failure(error))
         }
     }
 }

@@ -70,14 +70,7 @@ public struct RunningNode: Sendable {
         development = chain
     }
 
-    private var pooled: TransactionJournal.Pooled {
-        let service = service
-        return { hashes in
-            // If the node can't be queried, treat all transactions as pooled, so that the journal loses none.
-            let kept = try? await service.chain { hashes.filter(PoolView(of: $0).keeps) }
-            return Set(kept ?? hashes)
-        }
-    }
+    private var pooled: TransactionJournal.Pooled { service.journalQuery { $0.keeps($1) } }
 }
 
 extension RunningNode: NodeAccess {
@@ -98,32 +91,21 @@ extension RunningNode: NodeAccess {
         if let development { return await development.submit(all: transactions) }
         do throws(JournalError) { try await journal?.checkSpace(for: transactions, pooled: pooled) } catch {
             // A transaction that the node has already may be mined, so its sender must not take it for refused.
-            let known: Set<Hash32> = await pooled(transactions.map(\.hash))
-            return transactions.map { .failure(known.contains($0.hash) ? error.response(for: $0.hash) : error.refusal) }
+            let kept: [Hash32: Hash32] = await pooled(transactions.map(\.hash))
+            return transactions.map {
+                .failure(kept[$0.hash] == $0.hash ? error.response(for: $0.hash) : error.refusal)
+            }
         }
         let results: [Result<Hash32, SubmissionError>] = await addToPool(transactions, budget: budget)
         // The pool's error messages are go-ethereum's.
         var responses: [Result<Hash32, RPCError>] = results.map { $0.mapError(Self.error) }
         guard let journal else { return responses }
-        var accepted: [Int] = []
-        var known: [Int] = []
-        for (index, result) in results.enumerated() {
-            switch result {
-            case .success: accepted.append(index)
-            case .failure(.rejected(.alreadyKnown)): known.append(index)
-            case .failure: break
-            }
-        }
-        // Clients take "already known" for a success, and the transaction may have come from a peer, or from a call that
-        // couldn't store it. Use the node's copy, whose blobs are verified.
-        var stored: [PooledTransaction] = accepted.map { transactions[$0] }
-        if !known.isEmpty {
-            let hashes: [Hash32] = known.map { transactions[$0].hash }
-            stored += (try? await service.chain { hashes.compactMap(PoolView(of: $0).pooled) }) ?? []
-        }
+        let stored: [PooledTransaction] = await service.toJournal(transactions, after: results)
         // The pool is relaying them already. Only the response waits for the disk.
         do throws(JournalError) { try await journal.append(stored, pooled: pooled) } catch {
-            for index in accepted + known { responses[index] = .failure(error.response(for: transactions[index].hash)) }
+            for index in results.indices where results[index].isAcceptance {
+                responses[index] = .failure(error.response(for: transactions[index].hash))
+            }
         }
         return responses
     }

@@ -6,14 +6,30 @@ package final class SyncRound: Sendable {
     typealias Outcome = Result<Void, FileError>
 
     private struct State {
+        var start: (@Sendable (SyncRound) -> Void)?
         var outcome: Outcome?
         var waiting: [CheckedContinuation<Outcome, Never>] = []
     }
 
-    private let state: Mutex<State> = .init(State())
+    /// A sync that has succeeded.
+    static let completed: SyncRound = .init(State(outcome: .success(())))
+
+    private let state: Mutex<State>
+
+    private init(_ state: State) { self.state = Mutex(state) }
+
+    /// - Parameter start: called when the first task waits.
+    convenience init(start: @escaping @Sendable (SyncRound) -> Void) { self.init(State(start: start)) }
+
+    var hasSucceeded: Bool { state.withLock { if case .success? = $0.outcome { true } else { false } } }
 
     /// Returns once the writes are on the disk.
     package func wait() async throws(JournalError) {
+        if let start = state.withLock({ $0.start.take() }) {
+            // A sync takes about as much CPU time as a submission, so let those that are ready to run join it.
+            await Task.yield()
+            start(self)
+        }
         let outcome: Outcome = await withCheckedContinuation { continuation in
             let known: Outcome? = state.withLock { state in
                 if state.outcome == nil { state.waiting.append(continuation) }

@@ -15,18 +15,25 @@ import Synchronization
 /// no longer keeps: at startup, whenever it has both doubled and grown by 8 MiB, and when it is full.
 ///
 /// A client gets a transaction's hash only after the file has been synced to the disk. Concurrent submissions share a
-/// sync (`GroupCommit`).
+/// sync (`GroupCommit`). A replaced transaction stays in effect until its local replacement is on the disk, so that a
+/// restart finds one of the two.
 public actor TransactionJournal {
-    /// Returns the subset of the hashes whose transactions the node still keeps.
-    package typealias Pooled = @Sendable ([Hash32]) async -> Set<Hash32>
+    /// Maps each hash to its *successor*: the transaction itself if the node keeps it, or the replacement that the node
+    /// keeps instead. It omits the hashes that have neither.
+    package typealias Pooled = @Sendable ([Hash32]) async -> [Hash32: Hash32]
 
     private let path: String
-    private var file: AppendOnlyFile
+    private var file: AppendOnlyFile?
     private let maxBytes: Int
     private let logger: Logger
     /// The locations of the transactions, so that a rewrite needn't decode the file; nil if they are unknown.
     private var lines: [JournalFormat.Line]?
     private let outcomes: Mutex<OutcomeHistory> = Mutex(OutcomeHistory())
+    /// The reported outcomes that have no line yet, because they wait for the sync of a replacement.
+    private var unwritten: OutcomeHistory = .init()
+    private let hasUnwritten: Atomic<Bool> = .init(false)
+    /// The sync that covers each transaction's latest line.
+    private var syncs: [Hash32: SyncRound] = [:]
     private var bytes = 0
     /// The checksum of the whole file. It is nil while the content is uncertain: before the first rewrite, after a
     /// failed sync, and after another process has changed the file.
@@ -39,8 +46,8 @@ public actor TransactionJournal {
     private let hasFailed: Atomic<Bool> = .init(false)
     /// Whether a failure was logged since the last update of the checksum file.
     private var hasWarned: Bool = false
-    /// Whether lines were written since the checksum file was.
-    private var isChecksumStale: Bool = false
+    /// The sync of the latest line, if lines were written since the checksum file was.
+    private var lastSync: SyncRound?
     private var isUpdatingChecksum: Bool = false
     /// For each call of `Pooled` in progress, the transactions that were appended meanwhile.
     private var arrivals: [UInt64: [Hash32]] = [:]
@@ -62,9 +69,7 @@ public actor TransactionJournal {
     ///   - maxBytes: maximum size of the file. The default exceeds what a node with the default pool can accept.
     ///   - logger: gets a warning if a transaction can't be written.
     public init(path: String, maxBytes: Int = 1 << 30, logger: Logger) {
-        self.init(path: path, maxBytes: maxBytes, logger: logger) { (isNew) throws(FileError) in
-            try AtomicFile.sync(path, includingEntry: isNew)
-        }
+        self.init(path: path, maxBytes: maxBytes, logger: logger) { (file) throws(FileError) in try file.sync() }
     }
 
     /// Creates the journal of a temporary chain, which outlasts its process, but needn't survive a power cut.
@@ -78,7 +83,6 @@ public actor TransactionJournal {
     ) {
         self.freeSpace = freeSpace
         self.path = path
-        file = AppendOnlyFile(path: path)
         self.maxBytes = maxBytes
         self.logger = logger
         commit = GroupCommit(sync)
@@ -110,14 +114,28 @@ public actor TransactionJournal {
 
     /// Records transactions that were replaced or dropped, so that a restart doesn't revive them.
     package func append(_ report: LocalTransactionReport, pooled: @escaping Pooled) async {
-        _ = try? await write(report.revived, pooled: pooled)
-        // Skip the transactions that a client has resubmitted since the report.
-        let gone: Set<Hash32> = await discarded(among: report.outcomes.map(\.hash), pooled)
+        try? await append(report.revived, pooled: pooled)
+        for outcome in report.outcomes { unwritten[outcome.hash] = outcome.status }
+        await writeOutcomes(pooled)
+    }
+
+    /// Writes the outcomes of the transactions that have no successor, or whose successor is on the disk.
+    private func writeOutcomes(_ pooled: Pooled) async {
+        // Set before any sync is checked, so that the call whose sync ends later comes back here.
+        hasUnwritten.store(true, ordering: .sequentiallyConsistent)
+        let waiting: [(hash: Hash32, status: TransactionStatus)] = unwritten.all
+        let successors: [Hash32: Hash32] = await successors(of: waiting.map(\.hash), pooled)
         var text: [UInt8] = []
-        for outcome in report.outcomes where gone.contains(outcome.hash) {
-            outcomes.withLock { $0[outcome.hash] = outcome.status }
-            text += JournalFormat.line(of: outcome.hash, outcome.status)
+        for (hash, status) in waiting where unwritten[hash] == status {
+            // A client may have resubmitted the transaction since the report.
+            if successors[hash] != hash {
+                if let successor = successors[hash], syncs[successor]?.hasSucceeded != true { continue }
+                outcomes.withLock { $0[hash] = status }
+                text += JournalFormat.line(of: hash, status)
+            }
+            unwritten[hash] = nil
         }
+        hasUnwritten.store(!unwritten.isEmpty, ordering: .sequentiallyConsistent)
         if !text.isEmpty { _ = try? write(text, lines: []) }
     }
 
@@ -127,7 +145,9 @@ public actor TransactionJournal {
     package nonisolated func append(
         _ transactions: [PooledTransaction], pooled: @escaping Pooled
     ) async throws(JournalError) {
-        try await write(transactions, pooled: pooled)?.wait()
+        guard let sync = try await write(transactions, pooled: pooled) else { return }
+        try await sync.wait()
+        if hasUnwritten.load(ordering: .sequentiallyConsistent) { await writeOutcomes(pooled) }
     }
 
     /// Appends all of the transactions or none, and returns the sync that covers them; nil if there are none.
@@ -178,9 +198,10 @@ public actor TransactionJournal {
         // Uncertain content may end in the middle of a line, which would swallow the first new one.
         let text: [UInt8] = checksum == nil ? [JournalFormat.lineFeed] + text : text
         let expected: Int = bytes + text.count
+        let sync: SyncRound
         do throws(JournalError) {
             try checkLimits(for: text.count)
-            do throws(FileError) { bytes = try file.append(text) } catch { throw JournalError(error) }
+            do throws(FileError) { sync = try appendToFile(text) } catch { throw JournalError(error) }
         } catch {
             fail("\(error)")
             throw error
@@ -188,9 +209,17 @@ public actor TransactionJournal {
         hasFailed.store(false, ordering: .relaxed)
         if bytes == expected { lines?.append(contentsOf: added) } else { lines = nil }
         if bytes == expected { checksum?.add(text) } else { checksum = nil }
-        isChecksumStale = true
+        for line in added { syncs[line.hash] = sync }
+        lastSync = sync
         if !exchange(&isUpdatingChecksum, with: true) { Task { await updateChecksum() } }
-        return commit.request(isNew: bytes == text.count)
+        return sync
+    }
+
+    private func appendToFile(_ text: [UInt8]) throws(FileError) -> SyncRound {
+        let current: AppendOnlyFile = if let file, file.isAtPath { file } else { try AppendOnlyFile(path: path) }
+        file = current
+        bytes = try current.append(text)
+        return commit.request(current)
     }
 
     /// After a failed sync, the disk may lack any of the lines since the last successful one.
@@ -203,13 +232,11 @@ public actor TransactionJournal {
 
     /// Writes the checksum file until it covers all lines. Lines written during a pause wait for the next round.
     private func updateChecksum() async {
-        while exchange(&isChecksumStale, with: false) {
-            // The sync opens the file by path. Reopen for appends too, in case someone has renamed the journal.
-            file.close()
+        while let sync = lastSync.take() {
             noteFailedSync()
             syncing = checksum
             do throws(JournalError) {
-                try await commit.request().wait()
+                try await sync.wait()
                 syncing?.write(beside: path)
                 hasWarned = false
             } catch {
@@ -220,18 +247,19 @@ public actor TransactionJournal {
         isUpdatingChecksum = false
     }
 
-    /// Returns the transactions that the node no longer keeps, except those that are appended while it is queried.
-    private func discarded(among hashes: [Hash32], _ pooled: Pooled) async -> Set<Hash32> {
+    /// Queries the node. A transaction that is appended meanwhile is its own successor.
+    private func successors(of hashes: [Hash32], _ pooled: Pooled) async -> [Hash32: Hash32] {
         lastQuery += 1
         let query: UInt64 = lastQuery
         arrivals[query] = []
-        var gone: Set<Hash32> = []
+        var found: [Hash32: Hash32] = [:]
         // Query in batches, so that the node isn't blocked for long.
         for start in stride(from: 0, to: hashes.count, by: 4_096) {
             let batch: [Hash32] = Array(hashes[start...].prefix(4_096))
-            gone.formUnion(Set(batch).subtracting(await pooled(batch)))
+            found.merge(await pooled(batch)) { $1 }
         }
-        return gone.subtracting(arrivals.removeValue(forKey: query) ?? [])
+        for hash in arrivals.removeValue(forKey: query) ?? [] { found[hash] = hash }
+        return found
     }
 
     private func hasSpace(for size: Int) -> Bool {
@@ -247,7 +275,8 @@ public actor TransactionJournal {
             // Sample the entries first: if the node keeps them all, a rewrite frees nothing, and every call would
             // repeat it.
             let sample = stride(from: 0, to: lines.count, by: lines.count / 256 + 1).map { lines[$0].hash }
-            guard await !pooled(sample).isSuperset(of: sample) else { return }
+            let successors: [Hash32: Hash32] = await pooled(sample)
+            guard sample.contains(where: { successors[$0] != $0 }) else { return }
         }
         // Rotate in a new task, off the caller's event loop. Count it now, so that no second rotation starts meanwhile.
         rotations += 1
@@ -256,19 +285,22 @@ public actor TransactionJournal {
     }
 
     /// Rewrites the file without the transactions that the node no longer keeps.
-    package func rotate(_ pooled: Pooled) async {
+    package func rotate(_ pooled: @escaping Pooled) async {
         rotations += 1
         defer { rotations -= 1 }
         guard let before: [JournalFormat.Line] = currentLines() else { return }
-        let omitted: Set<Hash32> = await discarded(among: before.map(\.hash), pooled)
+        let successors: [Hash32: Hash32] = await successors(of: before.map(\.hash), pooled)
         let outcomes = outcomes.withLock { $0 }
         // More transactions may have been appended while `pooled` ran.
         guard let current = currentLines() else { return }
-        var kept: [JournalFormat.Line] = JournalFormat.latest(
-            of: current.lazy.filter { !omitted.contains($0.hash) && outcomes[$0.hash] == nil })
+        let live: [JournalFormat.Line] = JournalFormat.latest(of: current.lazy.filter { outcomes[$0.hash] == nil })
+        let staying = Set(live.lazy.map(\.hash).filter { successors[$0] == $0 })
+        var kept: [JournalFormat.Line] = live.filter { line in
+            successors[line.hash].map { $0 == line.hash || !staying.contains($0) } ?? false
+        }
         let start: [UInt8] = outcomes.all.flatMap { JournalFormat.line(of: $0.hash, $0.status) }
-        // Close the file before replacing it. If it has another hard link, the next append wouldn't notice the change.
-        file.close()
+        // Close the old file, which frees its disk space.
+        file = nil
         JournalChecksum.remove(beside: path)
         syncing = nil
         do throws(FileError) {
@@ -279,10 +311,12 @@ public actor TransactionJournal {
             }
             (lines, bytes) = (kept, written.size)
             checksum = written
+            syncs = Dictionary(uniqueKeysWithValues: kept.lazy.map { ($0.hash, SyncRound.completed) })
         } catch {
             warn("the journal of local transactions can't be rewritten: \(error)")
         }
         bytesKept = bytes
+        if !unwritten.isEmpty { Task { await writeOutcomes(pooled) } }
     }
 
     /// The lines of transactions. The file is decoded only if it differs from what this journal has written.
