@@ -42,7 +42,6 @@ struct Proof: RLPStruct {
 struct HotStuffRules: ConsensusRules {
     let validators: GenesisValidators
     var period: UInt64? { validators.period }
-    var hasFinality: Bool { true }
 
     func proof(in header: Header) -> Proof? { try? SealedHeader(header).content() }
 

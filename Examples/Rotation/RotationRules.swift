@@ -5,7 +5,6 @@ struct RotationRules: ConsensusRules {
     /// The period is the length of a slot.
     let validators: GenesisValidators
     var period: UInt64? { validators.period }
-    var hasFinality: Bool { true }
 
     func leader(at time: UInt64) -> Address { validators.inTurn(time / validators.period) }
 

@@ -12,7 +12,6 @@ struct StakeRules: ConsensusRules {
     /// The weights are the stakes, and the period is the length of a slot.
     let validators: GenesisValidators
     var period: UInt64? { validators.period }
-    var hasFinality: Bool { true }
 
     /// The vote for the last justified block before this one.
     func justified(by block: ChainHead) -> Vote {

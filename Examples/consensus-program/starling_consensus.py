@@ -53,7 +53,6 @@ class Consensus:
 
     sealing = "quorum"  # "author" for chains with the consensus program-solo.
     fault_divisor = 3  # 5 for a protocol that needs 5f+1 validators.
-    has_finality = False  # Set it if you call `declare_final`.
 
     now: int  # Unix time in milliseconds.
     account: str | None  # None if this node is no validator. With program-dynamic, also check that it is in `validators`.
@@ -219,8 +218,6 @@ class Consensus:
         self._is_node_current: bool = "faulty" in event
         if self.fault_divisor != 3 or self._is_node_current:  # Earlier nodes know only a third.
             self._ask("fault_bound", divisor=self.fault_divisor)
-        if self.has_finality and self._is_node_current:
-            self._ask("finality")
         self.random = random.Random(event["seed"])
         unused = [name for name in _ARGUMENTS if getattr(type(self), "on_" + name) is getattr(Consensus, "on_" + name)]
         self._ask("mute", events=[name for name in unused if name not in ("head", "validators")])

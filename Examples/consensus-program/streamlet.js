@@ -19,11 +19,10 @@ class Streamlet {
     Object.assign(this, { account, validators, quorum, tip: head, syncing, slot: Math.max(1, event.period) });
     this.last = event.record ?? head; // The block of this validator's last vote.
     this.votes = new Map(); // Each validator's newest.
-    const isCurrent = "faulty" in event; // Earlier nodes know neither `finality` nor these limits.
+    const isCurrent = "faulty" in event; // Earlier nodes don't know these limits.
     // The voters must receive and execute a block within its slot.
     this.limits = isCurrent ? { time: this.slot * 250, bytes: this.slot * 2 ** 18 } : {};
-    const finality = isCurrent ? [{ request: "finality" }] : [];
-    return [...finality, { request: "mute", events: ["done", "failed", "transactions"] }, ...this.timer(event)];
+    return [{ request: "mute", events: ["done", "failed", "transactions"] }, ...this.timer(event)];
   }
 
   timer({ now }) {

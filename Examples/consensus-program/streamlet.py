@@ -21,8 +21,6 @@ from starling_consensus import Block, Consensus, Message, serve
 
 
 class Streamlet(Consensus):
-    has_finality = True
-
     def on_started(self, record: Any, blocks: list[Block]) -> None:
         self.slot = max(1, self.period)
         self.last: Block = record or self.head  # The block of this validator's last vote.

@@ -21,13 +21,14 @@ COMPUTE: list[str] = named("Signing Scenario Swarm Sync Trials EthNode DHT Torre
 NETWORK: list[str] = named("Cluster NodeRPC Program NodeNIO Content P2P History Names OwnChain Recording QUIC Techniques Examples Release")
 ALL: list[str] = NETWORK + COMPUTE + UNIT
 # The nightly tier takes these modules and slow suites from the two lists above: propagation models, teaching examples and campaigns.
-NIGHTLY: list[str] = [*named("Swarm Techniques"), "ScenarioTests.DialShareTests"]
+NIGHTLY: list[str] = [*named("Swarm Techniques"), "ScenarioTests.DialShareTests", "SigningTests.LongSequenceTests"]
 # Modules and suites whose fixtures follow `TestFork`. The nightly tier runs them on Amsterdam.
 ON_EACH_FORK: list[str] = ["NodeRPCTests", "ConsensusTests.BuilderTests"]
 # Suites that take minutes. Each is a part of its own, so that its module doesn't outlast all other parts.
 SLOW_SUITES: dict[str, list[str]] = {
     "ScenarioTests": ["SentryTests", "ScenarioRunTests", "PlaybookTests", "DialShareTests"],
     "ClusterTests": ["OwnConsensusTests", "ClusterControlTests", "StepTests"],
+    "SigningTests": ["LongSequenceTests"],
 }
 # Modules whose tests must run serially, because they have timeouts, or measure or limit the whole process.
 SERIAL: list[str] = NETWORK + named("DevP2P EthNode EthWire Files KeyValue PeerBook Snapshot")

@@ -246,7 +246,7 @@ struct SealingOptions: ParsableArguments {
     @Option(
         "miner.height-dir", value: "directory",
         help:
-            "Further directory for the highest signed height, if the key's directory is read-only or doesn't survive a restore.",
+            "Directory for the highest signed height that outlives the data directory. Default: that of the validator key.",
         completion: .directory)
     var heightDirectory: String?
 

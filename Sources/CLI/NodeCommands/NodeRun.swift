@@ -25,8 +25,6 @@ import Storage
 struct NodeRun {
     private let setup: NodeSetup
     private let sealing: SealingOptions
-    /// The path of the validator key; nil if there is no key file, or if it is the data directory's default node key.
-    private let signerPath: String?
     private let http: HTTPOptions
     private let accessSecret: EngineSecret?
     private let webSocket: WebSocketOptions
@@ -51,8 +49,6 @@ struct NodeRun {
         setup = try NodeSetup(command)
         disk = DiskWatch(directory: setup.chainFolder)
         sealing = command.sealing
-        signerPath =
-            sealing.key ?? (setup.signer?.publicKey == setup.node.node.key.publicKey ? command.peers.nodekey : nil)
         http = command.http
         let secretPath = http.secretFile.map(UserPath.expandingTilde)
         let isNewSecret = secretPath.map { !FileManager.default.fileExists(atPath: $0) } ?? false
@@ -143,9 +139,7 @@ struct NodeRun {
     /// Registers the node's protocols, and starts it. Returns its BitTorrent client, if it has one.
     private func start(_ service: NodeService, _ store: RocksStore) async throws -> TorrentNode? {
         var chain = setup.chain
-        chain.signedHeight = try SignedHeightFiles(setup, sealing, keyPath: signerPath, store) {
-            log.logger.warning("\($0)")
-        }
+        chain.signedHeight = try SignedHeightFiles(setup, sealing, store) { log.logger.warning("\($0)") }
         try await service.register(chain)
         for capability in Program.capabilities { try await service.register(capability) }
         for reservation in setup.reservations { try await service.register(reservation) }

@@ -27,6 +27,8 @@ package struct NodeSetup {
     let chain: EthConfiguration
     /// The validator key; nil for a node that produces no blocks.
     let signer: PrivateKey?
+    /// The path of the validator key, or `-` if it has none. Nil if it is the data directory's or the devnet's own key.
+    let signerSource: String?
     /// The data directory.
     let folder: String
     let chainFolder: String
@@ -62,8 +64,10 @@ package struct NodeSetup {
         transactionFile = folder + "/transactions"
         let peers = command.peers
         let password = try command.sealing.password.read()
-        let (key, keyWarning) = try Self.key(peers, folder: folder, password: password)
+        let (key, keyWarning) = try Self.key(command, folder: folder, password: password)
         signer = try Self.sealingKey(command, network, nodeKey: key, password: password)
+        let keySource = peers.nodekeyhex == nil ? peers.nodekey : "-"
+        signerSource = command.sealing.key ?? (signer?.publicKey == key.publicKey ? keySource : nil)
         let choice = try ConsensusChoice(
             network, key: signer, executor: try command.executor(of: network),
             keepsUnexecuted: !command.following.executes && command.programs.executorPath == nil)
@@ -213,12 +217,15 @@ package struct NodeSetup {
         return verifier
     }
 
-    private static func key(_ options: PeerOptions, folder: String, password: [UInt8]?) throws -> (
+    private static func key(_ command: NodeCommand, folder: String, password: [UInt8]?) throws -> (
         key: PrivateKey, warning: String?
     ) {
+        let options = command.peers
         if let text = options.nodekeyhex { return (try KeyFile.parse(text, from: "--nodekeyhex"), nil) }
         if let path = options.nodekey { return (try KeyFile.read(path, password: password), nil) }
         let files = NodeFiles(directory: folder)
+        let isValidator = command.sealing.mine || command.sealing.key != nil
+        if let trial = try files.trialKey(isValidator: isValidator) { return trial }
         let isNew = !files.hasKey
         let key = try KeyFile.readOrMake(folder + "/nodekey", work: options.minNodeIDWork, password: password)
         return (key, files.check(key, isNew: isNew))
@@ -319,7 +326,8 @@ extension NodeSetup {
         var random = SystemRandomNumberGenerator()
         let password = try command.sealing.password.read()
         let isKeyGiven = peers.nodekey != nil || peers.nodekeyhex != nil
-        let key = isKeyGiven ? try key(peers, folder: "", password: password).key : PrivateKey.generate(using: &random)
+        let key =
+            isKeyGiven ? try key(command, folder: "", password: password).key : PrivateKey.generate(using: &random)
         if let path = command.sealing.key { _ = try KeyFile.read(path, password: password) }
         let choice = try ConsensusChoice(network, key: nil)
         _ = try command.engine.isWanted(try trust(command.following, choice, network))

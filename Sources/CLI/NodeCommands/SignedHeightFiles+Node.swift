@@ -1,33 +1,35 @@
 import EthNode
 import EthService
+import Files
 import KeyValue
 
-// The `node` command stores a validator's highest signed height in the data directory. Further copies, beside the key
-// and in `--miner.height-dir`, survive the loss of that directory.
 extension SignedHeightFiles {
-    /// Opens the files, and decides whether the validator must wait before it signs. Returns nil for other nodes.
-    init?(
-        _ setup: NodeSetup, _ options: SealingOptions, keyPath: String?, _ store: any KeyValueStore,
-        warn: (String) -> Void
-    ) throws {
-        var places: [Place] = [.dataDirectory(setup.folder)]
-        if let directory = options.heightDirectory { places.append(.directory(directory)) }
-        if let keyPath, !["-", "/dev/stdin"].contains(keyPath) { places.append(.besideKey(keyPath)) }
-        let pending = try PendingOverride(directory: setup.folder).take()
-        try self.init(setup.chain, store: store, at: places, resumeAfter: pending ?? options.resumeBlock)
-        for path in locked { warn("\(SignedHeightError(locked: path))") }
-        for path in ahead {
-            warn("\(path) is read-only, so an override lasts only until the next start; after one, delete that file")
+    /// Opens the files in the data directory, beside the key and in `--miner.height-dir`. Returns nil for other nodes.
+    ///
+    /// - Throws: if the key would outlive all of its records.
+    init?(_ setup: NodeSetup, _ options: SealingOptions, _ store: any KeyValueStore, warn: (String) -> Void) throws {
+        let folder = UserPath(setup.folder).resolvingLinks + "/"
+        func survives(_ path: String) -> Bool { !(UserPath(path).resolvingLinks + "/").hasPrefix(folder) }
+        let source = setup.signerSource
+        let isFile = source.map { !["-", "/dev/stdin"].contains($0) && !$0.hasPrefix("/dev/fd/") } ?? false
+        let beside = isFile ? source.map { UserPath($0).directory } : nil
+        let chosen = options.heightDirectory.map(UserPath.expandingTilde)
+        if let chosen, setup.signer != nil { try Folder.make(chosen) }
+        let outside = [chosen, beside].compactMap(\.self).first(where: survives)
+        if outside == nil, let source, !isFile || survives(source) {
+            throw SignedHeightError(unrecorded: "the validator key has no directory outside the data directory")
         }
-        if let keyProblem, options.heightDirectory == nil {
+        let override = try SigningRule.Override.take(from: setup.folder) ?? options.resumeBlock.map { .init(block: $0) }
+        try self.init(
+            setup.chain, store: store, in: [setup.folder, chosen, outside].compactMap(\.self), optional: beside,
+            override: override)
+        for file in files where file.copy.access == .locked { warn("\(SignedHeightError(locked: file.path))") }
+        for file in files where file.copy.access == .readOnly && record.awaited != .unneeded {
             warn(
-                "\(keyProblem), so this validator wouldn't notice the loss of its data directory; "
-                    + "set --miner.height-dir to a directory on another volume")
-        }
-        if let block = options.resumeBlock {
-            warn(
-                "remove --miner.resume-after \(block) before the next start, or it could fork the chain after a restore"
+                "\(file.path) is read-only, so an override lasts only until the next start; after one, delete that file"
             )
         }
+        guard let block = options.resumeBlock else { return }
+        warn("remove --miner.resume-after \(block) before the next start, or it could fork the chain after a restore")
     }
 }

@@ -21,7 +21,7 @@ package indirect enum ChainCommand: Sendable {
     /// Replies once more than this many transactions have become executable (`ReadyTransactions`), or the node stops.
     case awaitReady(after: UInt64, ReplyTo<Void>)
     /// The operator's override for a validator that waits before it signs.
-    case resumeSigning(ReplyTo<SigningStatus>)
+    case resumeSigning(isForced: Bool, ReplyTo<SigningStatus>)
     /// Replaces the list of mined transactions that don't return to the pool if their blocks leave the chain.
     case dropOnReorganization([Hash32])
 }

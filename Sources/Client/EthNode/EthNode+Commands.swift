@@ -35,7 +35,8 @@ extension EthNode {
         case .development(let command): handle(command)
         case .allowSenders(let senders): transactions.allow(Set(senders), &node)
         case .awaitReady(let count, let receiver): transactions.readyLog.waiters.append((count, receiver))
-        case .resumeSigning(let receiver): signing.resume(for: receiver, chain, sync.downloads.blocks, &node)
+        case .resumeSigning(let isForced, let receiver):
+            signing.resume(isForced: isForced, for: receiver, chain, sync.downloads.blocks, &node)
         case .dropOnReorganization(let hashes): transactions.local.unwanted = Set(hashes)
         case .historyStored: sync.historyStored(&chain, now: node.now)
         case .diskLow(let isLow): sync.backfill.setDiskLow(isLow, &sync.downloads, now: node.now)

@@ -32,7 +32,6 @@ extension EthNode {
     private mutating func handle(_ event: SessionEvent) {
         switch event {
         case .joined(let peer, let status, let sentHead):
-            signing.peerJoined(head: chain.head.number)
             intake.join(peer.connection, now: node.now)
             sync.downloads.peerJoined(peer, status, now: node.now)
             let hasBlockGossip = peer.acceptsPushedBlocks || node.hosts.blocks.peer(peer.connection) != nil

@@ -1,4 +1,5 @@
 public import EthNode
+import Files
 public import KeyValue
 
 extension ChainNodeConfiguration {
@@ -12,8 +13,7 @@ extension ChainNodeConfiguration {
     ///   - store: the node's database.
     ///   - resumeAfter: as `--miner.resume-after`: the operator's assurance that no node has a block above this number.
     ///     `NodeService.resumeSigning()` does the same for a running node.
-    /// - Throws: if the file is damaged or can't be written. With instant finality, also if another node with the same key
-    ///   has locked it.
+    /// - Throws: if the file is damaged or can't be written. Also if another node with the same key has locked it.
     public mutating func keepSignedHeight(
         in directory: String, for store: any KeyValueStore, resumeAfter: UInt64? = nil
     )
@@ -22,8 +22,9 @@ extension ChainNodeConfiguration {
         chain.signedHeight = nil
         do {
             let files = try SignedHeightFiles(
-                chain, store: store, at: [.directory(directory)], resumeAfter: resumeAfter)
-            if let files, files.record.isLocked { throw SignedHeightError(locked: files.locked[0]) }
+                chain, store: store, in: [UserPath.expandingTilde(directory)],
+                override: resumeAfter.map { .init(block: $0) })
+            if let files, files.record.isLocked { throw SignedHeightError(locked: files.files[0].path) }
             chain.signedHeight = files
         } catch {
             throw SignedHeightError(description: "\(error)")
@@ -39,5 +40,11 @@ public struct SignedHeightError: Error, Sendable, CustomStringConvertible {
 extension SignedHeightError {
     package init(locked path: String) {
         description = "another running node uses this validator key, and has locked \(path); stop one of the two"
+    }
+
+    package init(unrecorded reason: String) {
+        description =
+            "\(reason), so the signed height can't be kept; set --miner.height-dir to a writable directory "
+            + "that outlives the data directory"
     }
 }

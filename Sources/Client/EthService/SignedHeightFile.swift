@@ -11,9 +11,9 @@ package struct SignedHeightFile: Sendable {
     /// All numbers have the same width, so that one write within a sector replaces the previous one.
     private static let digits: Int = 20
 
-    let path: String
+    package let path: String
     /// The content when the file was opened.
-    let copy: SignedHeight.Copy
+    package let copy: SignedHeight.Copy
     /// Nil if another process has the lock.
     private let lock: FileLock?
 

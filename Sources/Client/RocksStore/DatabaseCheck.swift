@@ -1,4 +1,5 @@
 import CRocksDB
+import Files
 package import KeyValue
 import StarlingLibC
 
@@ -72,7 +73,7 @@ package struct DatabaseCheck {
 
     /// The names of the write-ahead log files, oldest first.
     private var logNames: [String] {
-        RocksStore.files(in: path).filter { $0.hasSuffix(".log") }.sorted { ($0.count, $0) < ($1.count, $1) }
+        Folder.names(in: path).filter { $0.hasSuffix(".log") }.sorted { ($0.count, $0) < ($1.count, $1) }
     }
 
     private func checkManifest() throws(StorageError) {

@@ -1,4 +1,5 @@
 import CRocksDB
+import Files
 public import KeyValue
 import StarlingLibC
 
@@ -20,7 +21,7 @@ extension RocksStore {
 
     /// Whether the directory contains a database, or remnants of one.
     package static func isPresent(at path: String) -> Bool {
-        files(in: path).contains { $0 == "CURRENT" || $0.hasSuffix(".sst") || $0.hasSuffix(".log") }
+        Folder.names(in: path).contains { $0 == "CURRENT" || $0.hasSuffix(".sst") || $0.hasSuffix(".log") }
     }
 
     /// Returns the table names of the database in a directory, without opening it; nil if there is no database.
@@ -28,7 +29,7 @@ extension RocksStore {
     /// - Throws: `damaged` or `failed`.
     public static func tables(in path: String) throws(StorageError) -> [String]? {
         try checkFiles(in: path)
-        guard files(in: path).contains("CURRENT") else { return nil }
+        guard Folder.names(in: path).contains("CURRENT") else { return nil }
         let options = rocksdb_options_create()
         defer { rocksdb_options_destroy(options) }
         var count = 0
@@ -41,7 +42,7 @@ extension RocksStore {
 
     /// Throws if there are data files but no file CURRENT. RocksDB would create a new database among them.
     static func checkFiles(in path: String) throws(StorageError) {
-        let names = files(in: path)
+        let names = Folder.names(in: path)
         guard !names.contains("CURRENT"), names.contains(where: { $0.hasSuffix(".sst") || $0.hasSuffix(".log") }) else {
             return
         }
@@ -54,24 +55,9 @@ extension RocksStore {
     /// Removes the `SortedFile`s that a killed process left behind, and RocksDB's temporary OPTIONS files. Older
     /// versions can't write their options (see `InfoLog`), but try on every open, and leave such a file each time.
     static func removeTemporaryFiles(in path: String) {
-        for name in files(in: path)
+        for name in Folder.names(in: path)
         where name.hasPrefix("OPTIONS-") && name.hasSuffix(".dbtmp") || name.hasSuffix(loadingEnd) {
             unlink(path + "/" + name)
         }
-    }
-
-    /// Returns the names of a directory's entries; empty if it can't be read.
-    static func files(in path: String) -> [String] {
-        guard let folder = opendir(path) else { return [] }
-        defer { closedir(folder) }
-        var names: [String] = []
-        while let entry = readdir(folder) {
-            names.append(
-                withUnsafeBytes(of: entry.pointee.d_name) { bytes in
-                    String(decoding: bytes.prefix { $0 != 0 }, as: UTF8.self)
-                })
-        }
-        names.removeAll { $0 == "." || $0 == ".." }
-        return names
     }
 }

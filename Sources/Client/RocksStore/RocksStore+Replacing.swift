@@ -1,4 +1,5 @@
 import CRocksDB
+import Files
 package import KeyValue
 import StarlingLibC
 
@@ -125,7 +126,7 @@ extension RocksStore {
 
     /// Removes a directory recursively, if it exists.
     private static func remove(_ folder: String) {
-        for name in files(in: folder) where unlink("\(folder)/\(name)") != 0 { remove("\(folder)/\(name)") }
+        for name in Folder.names(in: folder) where unlink("\(folder)/\(name)") != 0 { remove("\(folder)/\(name)") }
         rmdir(folder)
     }
 }

@@ -28,6 +28,17 @@ package enum Folder {
         AtomicFile.syncFolder(AtomicFile.split(String(own)).folder)
     }
 
+    /// Returns the names of a directory's entries; empty if it can't be read.
+    package static func names(in path: String) -> [String] {
+        guard let folder = opendir(path) else { return [] }
+        defer { closedir(folder) }
+        var names: [String] = []
+        while let name = readdir(folder)?.pointer(to: \.d_name) {
+            names.append(String(cString: UnsafeRawPointer(name).assumingMemoryBound(to: CChar.self)))
+        }
+        return names.filter { $0 != "." && $0 != ".." }
+    }
+
     private static func isThere(_ path: String) -> Bool {
         var status = stat()
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR

@@ -37,6 +37,7 @@ extension NodeCore {
             store: archive.store)
         context.congested = upload.congested
         if !transfers.isEmpty { context.transfers = transfers }
+        if !peers.witnesses.isEmpty { context.witnesses = peers.witnesses }
         body(&hosts, &context)
         random = context.random
         if let reported = context.violations { violations += reported }

@@ -118,8 +118,8 @@ extension PeerBook {
 
     /// Whether there is a slot for one more dial. Twice as many dials as free slots run at a time, since many fail (go-ethereum p2p/dial.go).
     private var hasDialedSlot: Bool {
-        guard lacksDialedPeers, dialedCount + dialingCount < ramp.limit else { return false }
-        return dialingCount < min(2 * (dialedSlots - dialedCount), limits.maxActiveDials)
+        guard lacksDialedPeers, dialedCount + connections.dialingCount < ramp.limit else { return false }
+        return connections.dialingCount < min(2 * (dialedSlots - dialedCount), limits.maxActiveDials)
     }
 
     /// The number of dialed connections in the address's network group that aren't static and have never delivered a block; 0 for a local address.

@@ -61,7 +61,7 @@ extension PeerBook {
     ///   - cause: nil for a dial whose TCP connection failed.
     ///   - isExplained: whether another event has already reported the reason.
     mutating func end(_ connection: ConnectionID, _ cause: CloseCause?, isExplained: Bool = false, now: Instant) {
-        guard let link = connections.close(connection) else { return }
+        guard let link = connections.close(connection, cause) else { return }
         if !isExplained { emit(.ended(link, cause)) }
         guard let id = link.node, connections.links(of: id).isEmpty else { return }
         if link.isReady(for: Self.goodContactAge, now: now) { backoff.reset(id) }

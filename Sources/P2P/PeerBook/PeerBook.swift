@@ -71,8 +71,7 @@ package struct PeerBook: Sendable {
     package var peerCount: Int { connections.peerCount }
     package var inboundCount: Int { connections.inboundCount }
     package var dialedCount: Int { connections.dialedCount }
-    /// The number of dials whose session isn't open.
-    package var dialingCount: Int { connections.dialingCount }
+    package var witnesses: Set<NodeID> { connections.witnesses }
     /// The number of inbound connections that have exchanged no Hello yet.
     package var pendingInboundCount: Int { connections.pendingInboundCount(in: .handshake) }
     /// The number of inbound connections that have exchanged Hellos, but whose session isn't open.
@@ -85,7 +84,8 @@ package struct PeerBook: Sendable {
     var dialedSlots: Int { isUnreachable ? limits.maxDialedIfUnreachable : limits.maxDialed }
     /// The number of further candidates needed for the free outbound slots, and for a reserve to rotate peers with.
     package var candidateDemand: Int {
-        let free: Int = lacksDialedPeers ? max(0, min(dialedSlots, ramp.limit) - dialedCount - dialingCount) : 0
+        let free: Int =
+            lacksDialedPeers ? max(0, min(dialedSlots, ramp.limit) - dialedCount - connections.dialingCount) : 0
         return max(0, free + limits.maxTrials + 2 - candidates.readyCount)
     }
 

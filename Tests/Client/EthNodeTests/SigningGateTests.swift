@@ -24,12 +24,12 @@ struct SigningGateTests {
 
         /// Applies the rule, as a node does before its start.
         func prepare(
-            _ store: any KeyValueStore, key: Int, at now: Instant, isRestored: Bool = false, resumeAfter: UInt64? = nil
+            _ store: any KeyValueStore, _ rules: any ConsensusRules, key: Int, at now: Instant,
+            isRestored: Bool = false, resumeAfter: UInt64? = nil
         ) throws {
-            let head = SigningRule.Head(try #require(try ChainStore(store).head()).header)
-            var rule = SigningRule(key: DevAccounts.signer(key), isFinalAtOnce: true, head: head)
+            var rule = try SigningRule(key: DevAccounts.signer(key), rules, ChainStore(store))
             rule.isRestored = isRestored
-            rule.resumeAfter = resumeAfter
+            rule.override = resumeAfter.map { .init(block: $0) }
             let copies = value.withLock { $0.map { [SignedHeight.Copy($0, .writable)] } ?? [] }
             try rule.record(from: SigningRecord.read(from: store), copies, unixTime: now.unixSeconds)
                 .write(to: store, and: self)
@@ -64,7 +64,7 @@ struct SigningGateTests {
             nodes[1].chain.signedHeight = height
             let store = MemoryStore()
             try GenesisState.commit(genesis, into: ChainStore(store), networkID: 1)
-            try height.prepare(store, key: 0, at: simulation.now)
+            try height.prepare(store, nodes[1].chain.rules, key: 0, at: simulation.now)
             validator = try simulation.add(nodes[1], store: store)
             simulation.run(for: .milliseconds(3_500))
             backup = store.snapshot()
@@ -81,7 +81,8 @@ struct SigningGateTests {
         func start(isRestored: Bool = false, newestBlock: UInt64? = nil) throws {
             if validator.isRunning { simulation.crash(validator) }
             try height.prepare(
-                validator.store, key: 0, at: simulation.now, isRestored: isRestored, resumeAfter: newestBlock)
+                validator.store, validator.chain.configuration.rules, key: 0, at: simulation.now,
+                isRestored: isRestored, resumeAfter: newestBlock)
             try simulation.restart(validator)
             simulation.run(for: .seconds(20))
         }
@@ -111,19 +112,19 @@ struct SigningGateTests {
         if !keepsHeight {
             // Nothing shows the only validator that the follower has its newest block.
             #expect(network.head == network.final.number)
-            network.simulation.handle(.chain(.resumeSigning(ReplyTo { _ in })), at: network.validator)
+            network.simulation.handle(.chain(.resumeSigning(isForced: false, ReplyTo { _ in })), at: network.validator)
             network.simulation.run(for: .seconds(5))
         }
         #expect(network.hasFinalBlock && network.head > network.final.number)
     }
 
-    @Test func anUndetectedRollbackCatchesUpWithAReachablePeer() throws {
+    @Test func aReachablePeerRevealsAnOutdatedRecord() throws {
         let network = try Network()
         try network.rollBack()
         network.height.write(SignedHeight(height: 3))
         try network.startFollower()
         try network.start()
-        #expect(network.hasFinalBlock && network.head > network.final.number)
+        #expect(network.hasFinalBlock && network.validator.chain.signing.isSuspended)
     }
 
     @Test func aWrongOverrideForksTheChainAndRaisesTheAlarm() throws {
@@ -163,7 +164,7 @@ struct SigningGateTests {
             let store = MemoryStore()
             node.chain.signedHeight = height
             try GenesisState.commit(genesis, into: ChainStore(store), networkID: 1)
-            try height.prepare(store, key: key, at: simulation.now, isRestored: isRestored)
+            try height.prepare(store, node.chain.rules, key: key, at: simulation.now, isRestored: isRestored)
             return try simulation.add(node, store: store)
         }
         // The first block's proposer has the lowest address.

@@ -25,7 +25,7 @@ struct LockTests {
                 let head = SigningRule.Head(
                     number: .random(in: 0...3, using: &random), timestamp: .random(in: 95...time, using: &random))
                 let key = Machine.keys[.random(in: 0..<keys, using: &random)].address
-                var rule = SigningRule(key: key, isFinalAtOnce: true, head: head)
+                var rule = SigningRule(key: key, head: head) { $0 == 2 }
                 isRestored = isRestored || Int.random(in: 0..<restoreOdds, using: &random) == 0
                 rule.isRestored = isRestored
                 let signed = SignedHeight(height: .random(in: 0...2, using: &random))

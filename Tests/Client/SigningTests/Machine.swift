@@ -1,12 +1,13 @@
 import Chain
 import EthCrypto
-import EthNode
 import EthService
 import Foundation
 import KeyValue
 import NodeCore
 import Primitives
 import SansIO
+
+@testable import EthNode
 
 /// A node's blocks from block 1 on, and its copy of the record.
 struct Database: Hashable {
@@ -35,6 +36,8 @@ final class Machine {
     var keyDirectory: String
     var heightDirectory: String?
     var isFinalAtOnce: Bool = true
+    /// Whether a node reports that another one with this node's ID is connected to it.
+    var isRefused: Bool = false
     var blocks: [Database.Block] = []
     private var store: MemoryStore = .init()
     private var files: SignedHeightFiles?
@@ -54,9 +57,13 @@ final class Machine {
 
     /// The paths at which the node looks for records.
     var recordPaths: [String] {
-        ["\(dataDirectory)/", "\(keyDirectory)/key.", heightDirectory.map { "\($0)/validator." }]
-            .compactMap { $0.map { $0 + "signed-height-test" } }
+        [dataDirectory, keyDirectory, heightDirectory].compactMap { $0.map { $0 + "/signed-height-test" } }
     }
+
+    /// The same paths, unless a record has the name that release 0.4.0 gave it beside a former key file.
+    var existingPaths: [String] { recordPaths.map { access(Self.renamed($0), F_OK) == 0 ? Self.renamed($0) : $0 } }
+
+    static func renamed(_ path: String) -> String { path.replacing("/signed-height", with: "/former.signed-height") }
 
     /// Replaces the database, as `db restore` does; nil deletes it.
     func install(_ database: Database?) throws {
@@ -69,19 +76,18 @@ final class Machine {
     func markRolledBack() { close(creat(marker, 0o644)) }
 
     /// - Parameter otherKey: a key to use in place of the machine's own.
-    func start(at time: UInt64, resumeAfter: UInt64? = nil, otherKey: Int? = nil) throws {
+    func start(at time: UInt64, override: SigningRule.Override? = nil, otherKey: Int? = nil) throws {
         stop()
-        var rule = SigningRule(key: Self.addresses[otherKey ?? key], isFinalAtOnce: isFinalAtOnce, head: head)
-        rule.resumeAfter = resumeAfter
-        let places: [SignedHeightFiles.Place] =
-            [.dataDirectory(dataDirectory), .besideKey(keyDirectory + "/key")]
-            + (heightDirectory.map { [.directory($0)] } ?? [])
+        let signer = otherKey ?? key
+        var rule = SigningRule(key: Self.addresses[signer], head: head) { [blocks] in
+            blocks[Int($0) - 1].signers.contains(signer)
+        }
+        rule.override = override
         files = try SignedHeightFiles(
-            rule, id: otherKey.map { "other\($0)" } ?? "test", store: store, database: dataDirectory, at: places,
-            unixTime: time)
+            rule, id: otherKey.map { "other\($0)" } ?? "test", store: store, database: dataDirectory,
+            in: [dataDirectory, heightDirectory].compactMap(\.self), optional: keyDirectory, unixTime: time)
         gate = SigningGate(
-            try SigningRecord.read(from: store), Self.node, isFinalAtOnce: isFinalAtOnce, hasFinality: isFinalAtOnce,
-            head: head.number,
+            try SigningRecord.read(from: store), Self.node, isFinalAtOnce: isFinalAtOnce, head: head.number,
             now: Instant(unixSeconds: time))
     }
 
@@ -92,15 +98,15 @@ final class Machine {
 
     /// Shows the gate the heads of the connected peers.
     func observe(peers: [Int], at time: UInt64) throws {
-        if !peers.isEmpty { gate?.peerJoined(head: head.number) }
-        let view = view(peers: peers, at: time)
+        var view = view(peers: peers, at: time)
+        if isRefused { view.witnesses = [Self.keys[15].nodeID] }
         _ = gate?.update(view)
         if gate?.takeWriteRequest() == true { try runJob(height: nil, signable: nil) }
     }
 
-    func resume(peers: [Int], at time: UInt64) throws -> SigningStatus.Outcome? {
+    func resume(peers: [Int], at time: UInt64, isForced: Bool = false) throws -> SigningStatus.Outcome? {
         let view = view(peers: peers, at: time)
-        let outcome = gate?.resume(view).outcome
+        let outcome = gate?.resume(view, isForced: isForced).outcome
         try observe(peers: peers, at: time)
         return outcome
     }
@@ -112,7 +118,7 @@ final class Machine {
 
     func importBlock(_ block: Database.Block, at time: UInt64) throws {
         blocks.append(block)
-        gate?.inspect(Self.header(head.number, block.timestamp), now: Instant(unixSeconds: time), unixTime: time) {
+        gate?.inspect(Self.header(head.number, block.timestamp), now: Instant(unixSeconds: time), unixTime: time) { _ in
             block.signers.contains(key)
         }
         try runJob(height: head.number, signable: nil)

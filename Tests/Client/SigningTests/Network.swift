@@ -1,9 +1,11 @@
-import EthNode
 import EthService
 import Files
 import Foundation
 
-/// Validators and a follower, on a chain with instant finality: any quorum that may sign finalizes a block on its head.
+@testable import EthNode
+
+/// Validators and a follower. With instant finality, any quorum that may sign finalizes a block on its head. Otherwise, as in
+/// Clique, any signer that hasn't signed recently extends its head, and the longest chain wins.
 final class Network {
     /// An operator's action on the chosen validators. Most operations leave them stopped, so that several can be combined
     /// before a start.
@@ -16,6 +18,14 @@ final class Network {
         case startSecondNode
         /// Runs them for a moment with a key that isn't a validator's, after they have signed a block that isn't final yet.
         case useWrongKey
+        /// Runs them as followers, among the other nodes.
+        case runWithoutKey
+        /// Starts them, and for each a replica with the same node ID and empty volumes, which the other nodes refuse.
+        case deployTwice
+        /// Imports the blocks of the follower's backup into a new data directory.
+        case importChain
+        /// Renames or encrypts the key, and leaves the record under the name of the former key file.
+        case renameKey
         case restoreOwnBackup, restorePeersBackup, restoreFollowersBackup, rewind, wipe, useNewDirectory
         case moveKeyWithRecord, moveKeyWithoutRecord, makeKeyReadOnly
     }
@@ -27,10 +37,14 @@ final class Network {
         var hasHeightDirectory: Bool = false
         /// Whether the validators start after every operation, and the operator ends every halt.
         var restartsAlways: Bool = false
+        var isFinalAtOnce: Bool = true
+        /// Whether the follower joins only after the first operation.
+        var startsAlone: Bool = false
 
         var description: String {
             "\(chosen) of \(validators)" + (hasHeightDirectory ? ", height directory" : "")
-                + (restartsAlways ? ", restarts" : "")
+                + (restartsAlways ? ", restarts" : "") + (isFinalAtOnce ? "" : ", Clique")
+                + (startsAlone ? ", alone" : "")
         }
     }
 
@@ -39,6 +53,7 @@ final class Network {
         let database: Database
         let isMarked: Bool
         let records: [SignedHeight?]
+        let isRenamed: Bool
         let isReadOnly: Bool
         let sharesKeyDirectory: Bool
     }
@@ -53,19 +68,22 @@ final class Network {
     private let shape: Shape
     private let scratch: Scratch = .init()
     private var secondNodes: [Machine] = []
+    private var replicas: [Machine] = []
+    private var hasFollower: Bool
     private var follower: [Database.Block] = []
     private var backups: [Database] = []
     private var readOnly: Set<String> = []
     private var runs: [Run] = []
     private var time: UInt64 = 1_000
     private var blockCount: Int = 0
-    private var finalized: [Int: Int] = [:]
+    /// The block of each height; without instant finality, of each height and signer.
+    private var finalized: [[Int]: Int] = [:]
     /// The highest block that each key has signed.
     private var signed: [Int: UInt64] = [:]
     private(set) var hasForked: Bool = false
     /// Whether the first fork came right after a start in a situation that recovery.md lists as undetectable.
     private(set) var wasUndetectable: Bool = false
-    /// Whether a validator with a peer has signed a block that one of its writable records lacks. So only the operations, and no
+    /// Whether a validator has signed a block that one of its writable records lacks. So only the operations, and no
     /// missed write, can make a record outdated.
     private(set) var hasMissedWrite: Bool = false
     private(set) var hasNeededOperator: Bool = false
@@ -73,14 +91,17 @@ final class Network {
 
     init(_ shape: Shape) throws {
         self.shape = shape
+        hasFollower = !shape.startsAlone
         validators = (0..<shape.validators).map { [scratch] key in
             let machine = Machine(key: key, dataDirectory: scratch.newDirectory(), keyDirectory: scratch.newDirectory())
             if shape.hasHeightDirectory { machine.heightDirectory = scratch.newDirectory() }
+            machine.isFinalAtOnce = shape.isFinalAtOnce
             return machine
         }
         for machine in validators { try machine.start(at: time) }
         try runConnected(steps: 2)
         try backUp()
+        hasFollower = true
     }
 
     private var chosen: [Machine] { Array(validators.prefix(shape.chosen)) }
@@ -93,14 +114,18 @@ final class Network {
     // MARK: Operations
 
     func perform(_ operation: Operation) throws {
-        if [.kill, .backUp, .startSecondNode].contains(operation) {
+        if [.kill, .backUp, .startSecondNode, .deployTwice].contains(operation) {
             runs.append(Run(operation: operation, disks: try chosen.map(disk)))
             try startChosen()
         }
         if operation == .backUp { try backUp() }
         for machine in chosen { try perform(operation, on: machine) }
         if operation == .kill { try startChosen() }
-        if operation == .startSecondNode { try runDivided() }
+        if operation == .startSecondNode || operation == .deployTwice { try runDivided() }
+        if operation == .runWithoutKey {
+            runs.append(Run(operation: operation, disks: try chosen.map(disk)))
+            try runConnected(steps: 2)
+        }
         guard shape.restartsAlways else { return }
         runs.append(Run(operation: nil, disks: try chosen.map(disk)))
         try recover()
@@ -108,13 +133,25 @@ final class Network {
 
     private func perform(_ operation: Operation, on machine: Machine) throws {
         if operation == .kill || operation == .useWrongKey, machine.gate?.isOpen == true { try sign(machine) }
-        if operation != .backUp, operation != .startSecondNode { machine.stop() }
+        if ![.backUp, .startSecondNode, .deployTwice].contains(operation) { machine.stop() }
         switch operation {
-        case .kill, .backUp: break
+        case .kill, .backUp, .runWithoutKey: break
+        case .deployTwice:
+            let replica = Machine(
+                key: machine.key, dataDirectory: scratch.newDirectory(), keyDirectory: scratch.newDirectory())
+            replica.isFinalAtOnce = shape.isFinalAtOnce
+            replica.isRefused = true
+            try replica.start(at: time)
+            replicas.append(replica)
+        case .importChain:
+            try replaceDirectory(of: machine, with: nil)
+            machine.blocks = backups[shape.validators].blocks
+        case .renameKey: rename(machine.recordPaths[1], Machine.renamed(machine.recordPaths[1]))
         case .startSecondNode:
             let second = Machine(
                 key: machine.key, dataDirectory: scratch.newDirectory(), keyDirectory: machine.keyDirectory)
             second.heightDirectory = machine.heightDirectory
+            second.isFinalAtOnce = shape.isFinalAtOnce
             try second.install(machine.database)
             try second.start(at: time)
             secondNodes.append(second)
@@ -134,14 +171,14 @@ final class Network {
         case .wipe: try machine.install(nil)
         case .useNewDirectory: try replaceDirectory(of: machine, with: nil)
         case .moveKeyWithRecord, .moveKeyWithoutRecord:
-            let former = machine.recordPaths
+            let former = machine.existingPaths
             machine.keyDirectory = scratch.newDirectory()
             machine.heightDirectory = machine.heightDirectory.map { _ in scratch.newDirectory() }
             for (old, new) in zip(former, machine.recordPaths).dropFirst() where operation == .moveKeyWithRecord {
                 if access(old, F_OK) == 0 { try AtomicFile.write(try InputFile.bytes(old, .key), to: new) }
             }
         case .makeKeyReadOnly:
-            chmod(machine.recordPaths[1], 0o444)
+            chmod(machine.existingPaths[1], 0o444)
             chmod(machine.keyDirectory, 0o555)
             readOnly.insert(machine.keyDirectory)
         }
@@ -160,7 +197,8 @@ final class Network {
     private func disk(_ machine: Machine) throws -> Disk {
         Disk(
             database: try machine.database, isMarked: access(machine.marker, F_OK) == 0,
-            records: try machine.recordPaths.map { access($0, F_OK) == 0 ? try SignedHeightFile.read($0) : nil },
+            records: try machine.existingPaths.map { access($0, F_OK) == 0 ? try SignedHeightFile.read($0) : nil },
+            isRenamed: machine.existingPaths != machine.recordPaths,
             isReadOnly: readOnly.contains(machine.keyDirectory),
             sharesKeyDirectory: secondNodes.contains { $0.keyDirectory == machine.keyDirectory })
     }
@@ -192,7 +230,10 @@ final class Network {
         hasNeededOperator = true
         for machine in secondNodes { machine.stop() }
         secondNodes = []
-        for machine in validators where machine.warning?.contains(SigningStatus.command) == true {
+        // The override gives up the blocks that no node has.
+        let kept = Set((validators.flatMap(\.blocks) + follower).map(\.id))
+        if shape.startsAlone { finalized = finalized.filter { kept.contains($0.value) } }
+        for machine in validators where machine.warning?.contains("resume") == true {
             _ = try machine.resume(peers: validators.map(\.blocks.count) + [follower.count], at: time)
         }
         if try !advances() { hasHalted = true }
@@ -222,6 +263,7 @@ final class Network {
             time += 4
             try step(chosen, hasFollower: false)
             try step(secondNodes, hasFollower: false)
+            try step(replicas, hasFollower: false)
             try step(Array(validators.dropFirst(shape.chosen)), hasFollower: true)
         }
         try runConnected(steps: 2)
@@ -230,7 +272,7 @@ final class Network {
     private func runConnected(steps: Int) throws {
         for _ in 0..<steps {
             time += 4
-            try step(validators + secondNodes, hasFollower: true)
+            try step(validators + secondNodes, hasFollower: hasFollower)
         }
     }
 
@@ -238,16 +280,29 @@ final class Network {
     private func step(_ machines: [Machine], hasFollower: Bool) throws {
         try sync(machines, hasFollower: hasFollower)
         let open = machines.filter { $0.gate?.isOpen == true }
-        for machine in open { try sign(machine) }
-        for voters in Dictionary(grouping: open, by: \.blocks.last?.id).values {
-            let signers = Set(voters.map(\.key))
-            guard 3 * signers.count >= 2 * shape.validators else { continue }
+        for voters in shape.isFinalAtOnce ? try quorums(among: open) : try nextSigner(among: open) {
             blockCount += 1
-            let block = Database.Block(id: blockCount, timestamp: time, signers: signers)
-            if finalized.updateValue(block.id, forKey: voters[0].blocks.count) != nil { hasForked = true }
+            let block = Database.Block(id: blockCount, timestamp: time, signers: Set(voters.map(\.key)))
+            let slot = [voters[0].blocks.count] + (shape.isFinalAtOnce ? [] : [voters[0].key])
+            if finalized.updateValue(block.id, forKey: slot) != nil { hasForked = true }
             for machine in voters { try machine.importBlock(block, at: time) }
         }
         try sync(machines, hasFollower: hasFollower)
+    }
+
+    private func quorums(among open: [Machine]) throws -> [[Machine]] {
+        for machine in open { try sign(machine) }
+        return Dictionary(grouping: open, by: \.blocks.last?.id).values.filter {
+            3 * Set($0.map(\.key)).count >= 2 * shape.validators
+        }
+    }
+
+    private func nextSigner(among open: [Machine]) throws -> [[Machine]] {
+        let allowed = open.filter { machine in
+            !machine.blocks.suffix(shape.validators / 2).contains { $0.signers.contains(machine.key) }
+        }
+        for machine in allowed { try sign(machine) }
+        return allowed.prefix(1).map { [$0] }
     }
 
     private func sign(_ machine: Machine) throws {
@@ -257,18 +312,24 @@ final class Network {
 
     private func sync(_ machines: [Machine], hasFollower: Bool) throws {
         let chains = machines.map(\.blocks) + (hasFollower ? [follower] : [])
-        func missing(from own: [Database.Block]) -> ArraySlice<Database.Block> {
-            let longer = chains.filter { $0.count > own.count && (own.isEmpty || $0[own.count - 1].id == own.last?.id) }
-            return longer.max { $0.count < $1.count }?.dropFirst(own.count) ?? []
+        /// Without instant finality, it first drops the blocks that the longest chain lacks.
+        func missing(from own: inout [Database.Block]) -> ArraySlice<Database.Block> {
+            let longer = chains.filter { [own] in $0.count > own.count && (!shape.isFinalAtOnce || $0.starts(with: own))
+            }
+            guard let best = longer.max(by: { $0.count < $1.count }) else { return [] }
+            while !best.starts(with: own) { own.removeLast() }
+            return best.dropFirst(own.count)
         }
         for (index, machine) in machines.enumerated() {
             let peers = chains.indices.filter { $0 != index }.map { chains[$0].count }
-            for block in missing(from: machine.blocks) {
+            for block in missing(from: &machine.blocks) {
                 try machine.observe(peers: peers, at: time)
                 try machine.importBlock(block, at: time)
             }
             try machine.observe(peers: peers, at: time)
         }
-        if hasFollower { follower += missing(from: follower) }
+        guard hasFollower else { return }
+        let blocks = missing(from: &follower)
+        follower += blocks
     }
 }

@@ -1,7 +1,8 @@
-import EthNode
 import EthService
 import Foundation
 import Testing
+
+@testable import EthNode
 
 @Suite("The signing rule for one validator")
 struct RuleTests {
@@ -28,7 +29,7 @@ struct RuleTests {
     }
 
     private func restart(at time: UInt64 = 200, peers: [Int] = [], resumeAfter: UInt64? = nil) throws {
-        try machine.start(at: time, resumeAfter: resumeAfter)
+        try machine.start(at: time, override: resumeAfter.map { .init(block: $0) })
         for time in [time, time + 10] { try machine.observe(peers: peers, at: time) }
     }
 
@@ -37,12 +38,65 @@ struct RuleTests {
         machine.markRolledBack()
     }
 
-    @Test(arguments: [false, true]) func aLoneValidatorWaitsOnlyIfAPeerHasHadItsBlocks(hasVisitor: Bool) throws {
+    @Test func aValidatorThatWasAlwaysAloneWaitsToo() throws {
         try signBlocks(peers: [])
-        try restart(peers: hasVisitor ? [0] : [])
         rewind(to: 2)
         try restart(at: 300)
-        #expect(isOpen == !hasVisitor)
+        #expect(machine.warning?.contains("peers supply block 5") == true)
+    }
+
+    @Test(arguments: [false, true]) func aRecordThatAnEarlierReleaseLeftAtZeroCoversItsDatabase(isRestored: Bool) throws
+    {
+        try machine.install(Database(blocks: [.init(id: 1, timestamp: 50, signers: [0])], record: SigningRecord()))
+        if !isRestored { unlink(machine.marker) }
+        let content = "00000000000000000000\n/chain\n"
+        try content.write(toFile: machine.recordPaths[0], atomically: true, encoding: .utf8)
+        try restart()
+        #expect(isOpen == !isRestored)
+    }
+
+    @Test(arguments: [(2_048, nil, true), (2_048, 1, false), (2_049, nil, false)] as [(Int, Int?, Bool)])
+    func aKeyIsNewOnlyIfTheChainLacksItsSeal(length: Int, sealed: Int?, isNew: Bool) throws {
+        machine.blocks = (1...length).map { .init(id: $0, timestamp: 50, signers: [$0 == sealed ? 0 : 1]) }
+        try restart()
+        #expect(isOpen == isNew)
+    }
+
+    @Test(arguments: [true, false]) func aDownloadedSealAboveTheRecordStopsTheValidator(isFinalAtOnce: Bool) throws {
+        machine.isFinalAtOnce = isFinalAtOnce
+        try restart()
+        try machine.importBlock(.init(id: 1, timestamp: 50, signers: [1]), at: 210)
+        #expect(isOpen)
+        try machine.importBlock(.init(id: 2, timestamp: 51, signers: [0]), at: 210)
+        try machine.observe(peers: [2], at: 210)
+        try restart(at: 300, peers: [2])
+        #expect(!isOpen)
+        try add(at: 311, signers: [1])
+        try machine.observe(peers: [3], at: 311)
+        #expect(isOpen)
+    }
+
+    @Test func onlyAValidatorWithoutBlocksHeedsAReportOfItsNodeID() throws {
+        machine.isRefused = true
+        try restart()
+        #expect(machine.warning?.hasPrefix("another node with this validator's ID") == true)
+        #expect(try machine.resume(peers: [], at: 210) == .resumed && isOpen)
+        try add(at: 211, signers: [1])
+        try restart(at: 300)
+        #expect(isOpen)
+    }
+
+    @Test(arguments: [(4, false, true), (3, false, false), (3, true, true)])
+    func withoutAPeerOnlyForceLowersTheRecordFar(head: Int, isForced: Bool, resumes: Bool) throws {
+        try signBlocks()
+        rewind(to: head)
+        try restart()
+        #expect(try machine.resume(peers: [], at: 210, isForced: isForced) == (resumes ? .resumed : .alone))
+        machine.blocks = []
+        machine.markRolledBack()
+        try machine.start(at: 300, override: .init(block: 0, isForced: isForced))
+        for time in [UInt64(300), 310] { try machine.observe(peers: [], at: time) }
+        #expect(isOpen == isForced)
     }
 
     @Test func aSecondRestoreDoesNotTrustTheFilesThatTheFirstCreated() throws {
@@ -114,14 +168,6 @@ struct RuleTests {
         #expect(!isOpen)
     }
 
-    @Test func aFormerRecordOfZeroSaysNothingAfterARestore() throws {
-        try signBlocks(peers: [])
-        try machine.start(at: 110, otherKey: 1)
-        try machine.install(machine.database)
-        try restart()
-        #expect(!isOpen)
-    }
-
     @Test func aNewKeyIgnoresARestoreOnceTheChainHasANewBlock() throws {
         try signBlocks()
         try machine.install(machine.database)
@@ -187,20 +233,20 @@ struct RuleTests {
         #expect(isOpen)
     }
 
-    @Test(arguments: [true, false]) func onlyInstantFinalityForbidsANewChainOrASecondNode(isFinalAtOnce: Bool) throws {
+    @Test(arguments: [true, false]) func noEngineAllowsANewChainOrASecondNode(isFinalAtOnce: Bool) throws {
         machine.isFinalAtOnce = isFinalAtOnce
         try signBlocks()
         try restart()
         let second = Machine(key: 0, dataDirectory: scratch.newDirectory(), keyDirectory: machine.keyDirectory)
         second.isFinalAtOnce = isFinalAtOnce
         try second.start(at: 200)
-        #expect(second.warning == (isFinalAtOnce ? SigningStatus.lockWarning : nil))
+        #expect(second.warning == SigningStatus.lockWarning)
         try machine.install(nil)
         try machine.start(at: 300)
         try machine.observe(peers: [0], at: 300)
         #expect(!isOpen)
         try machine.observe(peers: [0], at: 304)
-        #expect(isOpen == !isFinalAtOnce)
+        #expect(machine.warning?.hasSuffix("to start the network over, restart with --miner.resume-after 0") == true)
     }
 
     @Test func aLockedStartLeavesTheWaitOfARewindToTheNext() throws {
@@ -217,8 +263,9 @@ struct RuleTests {
 
     @Test(arguments: ["", "=00000000000000000007\n"]) func filesOfEarlierReleasesCount(thirdLine: String) throws {
         let content = "00000000000000000007\n/some/other/chain\n" + thirdLine
-        try content.write(toFile: machine.recordPaths[1], atomically: true, encoding: .utf8)
+        try content.write(toFile: Machine.renamed(machine.recordPaths[1]), atomically: true, encoding: .utf8)
         try restart()
         #expect(machine.warning?.contains("peers supply block 7") == true)
+        #expect(try FileManager.default.contentsOfDirectory(atPath: machine.keyDirectory) == ["signed-height-test"])
     }
 }

@@ -49,8 +49,6 @@ final class Desk {
     var now = Instant(unixSeconds: Committee.start + 100)
     private(set) var published: [[UInt8]] = []
     private(set) var faults: [String] = []
-    /// The finality that each session has declared to the node.
-    private(set) var finality: [Bool] = []
     private var verdict: TopicVerdict?
     private var host: any ConsensusHosting
     private var jobs: [Job] = []
@@ -177,7 +175,6 @@ final class Desk {
             }
         }
         for case .send(let bytes, _) in host.takeValidatorRequests() { published.append(bytes) }
-        for case .finality(let isFinal) in host.takeQueries() { finality.append(isFinal) }
         for request in host.takeRequests() {
             guard let response = response(to: request) else { continue }
             with { $0.handle(.chainChanged, &$1) }

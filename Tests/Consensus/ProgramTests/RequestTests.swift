@@ -88,11 +88,8 @@ struct RequestTests {
         #expect(try desk.ask(["request": "judge", "block": try desk.build(after: seconds)]).names == ["failed"])
     }
 
-    @Test func eachSessionSaysWhetherBlocksBecomeFinal() throws {
-        let desk = try Desk()
-        desk.restartProgram(answering: #"[{"request":"finality"}]"#)
-        desk.restartProgram(answering: "[]")
-        #expect(desk.finality == [false, true, false])
+    @Test func theFinalityRequestIsAccepted() throws {
+        #expect(try Desk().ask(["request": "finality"]).isEmpty)
     }
 
     @Test func aFailedRequestEndsNothing() throws {

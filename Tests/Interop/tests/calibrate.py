@@ -174,10 +174,9 @@ def start_nodes(network: Network, scenario: Scenario, accounts: list[keys.Privat
         command = ["nice", "-n", "19", *inside(index), network.starling, "node", "--genesis", genesis, "--datadir", node.folder]
         command += ["--addr", address(index), "--nodekeyhex", key.to_bytes().hex(), "--maxpeers", str(scenario["max_peers"])]
         command += ["--discovery", scenario["discovery"], "--bootnodes", ",".join(bootnodes[:index] + bootnodes[index + 1 :])]
+        command += ["--mine", "--miner.height-dir", f"{node.folder}-signing"] * (key in signers)
         with open(node.log, "ab") as log:
-            node.process = subprocess.Popen(
-                command + ["--mine"] * (key in signers), stdin=subprocess.DEVNULL, stdout=log, stderr=log
-            )
+            node.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
     return zero
 
 

@@ -85,7 +85,7 @@ def override(network: Validators) -> None:
     network.ok("the override lets a running validator sign")
 
     network.rewind(validator, 2)
-    assert "after its next start" in network.run("validators", "resume", "--datadir", validator.folder)
+    assert "after its next start" in network.run("validators", "resume", "--datadir", validator.folder, "--force")
     final = follower.block()
     validator.launch(validator.command)
     advances(follower)
@@ -95,8 +95,10 @@ def override(network: Validators) -> None:
     follower.stop()
     network.rewind(validator, 2)
     waits(validator.launch(validator.command))
+    assert "--force" in network.run("validators", "resume", "--datadir", validator.folder, status=1)
     validator.stop()
-    network.run("validators", "resume", "--datadir", validator.folder)
+    assert "--force" in network.run("validators", "resume", "--datadir", validator.folder, status=1)
+    network.run("validators", "resume", "--datadir", validator.folder, "--force")
     advances(validator.launch(validator.command))
     network.rewind(validator, 2)
     waits(validator.launch(validator.command))
@@ -108,6 +110,7 @@ def second_nodes(network: Validators) -> None:
     follower = network.start("follower")
     validator = network.start("validator", key=network.keys[0], peer=follower)
     advances(follower)
+    Path(network.folder, "elsewhere").mkdir()
     copy = shutil.copy(network.keys[0], f"{network.folder}/elsewhere")
     for name, key, text in [("beside", network.keys[0], "has locked"), ("elsewhere-node", copy, "another node has signed")]:
         network.run("db", "backup", "--datadir", follower.folder, f"{network.folder}/backup-{name}")
@@ -123,8 +126,48 @@ def second_nodes(network: Validators) -> None:
 
     for node in (validator, follower):
         node.stop()
-    waits(network.start("new-directory", key=network.keys[0]))
-    network.ok("a new data directory is not a new network")
+    renamed = Path(network.keys[0]).rename(f"{network.folder}/renamed")
+    waits(network.start("new-directory", key=str(renamed)), "--miner.resume-after 0")
+    network.ok("a new data directory and a renamed key are not a new network")
+
+
+def new_machines(network: Validators) -> None:
+    network.create("qbft", 1)
+    follower = network.start("follower")
+    validator = network.start("validator", key=network.keys[0], peer=follower)
+    advances(follower)
+
+    def copy_key(name: str, source: str) -> str:
+        Path(network.folder, name).mkdir()
+        return str(shutil.copy(source, f"{network.folder}/{name}"))
+
+    identity = ["--nodekey", copy_key("identity", f"{validator.folder}/nodekey")]
+    replica = network.start("replica", *identity, key=copy_key("replica-key", network.keys[0]), peer=follower)
+    waits(replica, "with this validator's ID")
+    assert replica.height == 0 and replica.call("starling_status")["waitingToSign"]
+    replica.stop()
+    network.ok("a replica that its peers refuse starts no chain")
+
+    network.run("db", "backup", "--datadir", validator.folder, f"{network.folder}/backup")
+    network.run("db", "restore", "--datadir", f"{network.folder}/trial", f"{network.folder}/backup")
+    trial = network.start("trial", peer=follower)
+    advances(trial)
+    original = validator.call("admin_nodeInfo")["id"]
+    for node in (trial, validator, follower):
+        node.stop()
+    assert trial.launch([*trial.command, "--miner.key", network.keys[0]]).call("admin_nodeInfo")["id"] == original
+    network.ok("a restored validator has its own node ID until it gets the validator key")
+
+    chain = ["--genesis", network.genesis, f"{network.folder}/blocks"]
+    network.run("db", "export", "--datadir", follower.folder, *chain)
+    network.run("db", "import", "--datadir", f"{network.folder}/imported", *chain)
+    waits(network.start("imported", key=copy_key("imported-key", network.keys[0])))
+    network.ok("an imported chain with the key's seals is not a new network")
+
+    secret = Path(network.keys[0]).read_text().strip()
+    options = ["--genesis", network.genesis, "--datadir", f"{network.folder}/hex", "--port", "0", "--no-http", "--nodiscover"]
+    assert "--miner.height-dir" in network.run("node", *options, "--mine", "--nodekeyhex", secret, status=1)
+    network.ok("a key without a place for its record is refused")
 
 
 def clique(network: Validators) -> None:
@@ -135,11 +178,13 @@ def clique(network: Validators) -> None:
     for node in (first, second):
         node.stop()
         shutil.rmtree(f"{node.folder}/chain")
-    first.launch(first.command)
-    wait_for(lambda: first.height == 1, "the first signer starts a new chain", 30)
-    advances(second.launch(second.command))
+    waits(first.launch(first.command), "to start the network over, restart with --miner.resume-after 0")
     assert "has vanished" in first.text()
-    network.ok("a wiped Clique network starts over, with a warning")
+    first.stop()
+    for node in (first, second):
+        node.launch([*node.command, "--miner.resume-after", "0"])
+    advances(second)
+    network.ok("a wiped Clique network starts over only on request")
 
 
 def files(network: Validators) -> None:
@@ -171,7 +216,9 @@ def files(network: Validators) -> None:
     network.ok("a new secret is reported, and refused tokens are counted and logged once")
 
 
-CHECKS: dict[str, Callable[[Validators], None]] = {check.__name__: check for check in (override, second_nodes, clique, files)}
+CHECKS: dict[str, Callable[[Validators], None]] = {
+    check.__name__: check for check in (override, second_nodes, new_machines, clique, files)
+}
 
 
 def main(program: str, *names: str) -> None:

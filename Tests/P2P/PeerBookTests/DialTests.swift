@@ -13,7 +13,7 @@ import Testing
         let targets = rounds.dials()
         #expect(targets.map(\.id) == [Node(1).id])
         #expect(targets.first?.endpoint == Endpoint("34.1.0.1:30303"))
-        #expect(rounds.book.dialingCount == 1)
+        #expect(rounds.book.connections.dialingCount == 1)
         // It isn't dialed again while the dial is pending.
         #expect(rounds.dials(after: .seconds(100)).isEmpty)
     }
@@ -113,9 +113,9 @@ import Testing
         rounds.book.addCandidate(Node(2).contact, from: .peerExchange(by: Node(3).id), now: rounds.now)
         for _ in 0..<20 {
             let targets = rounds.dials()
-            #expect(targets.count == 2 && rounds.book.dialingCount == 2)
+            #expect(targets.count == 2 && rounds.book.connections.dialingCount == 2)
             for target in targets { rounds.book.dialPostponed(target.connection, now: rounds.now) }
-            #expect(rounds.book.dialingCount == 0)
+            #expect(rounds.book.connections.dialingCount == 0)
             #expect(rounds.dials(after: .seconds(9)).isEmpty)
             rounds.now = rounds.now + .seconds(1)
         }

@@ -1,10 +1,11 @@
 import DevP2P
 import EthCrypto
 import NodeRecord
-import PeerBook
 import Primitives
 import SansIO
 import Testing
+
+@testable import PeerBook
 
 @Suite struct InboundTests {
     @Test func anAddressMayTryOnceIn30Seconds() {
@@ -95,7 +96,7 @@ import Testing
         let target = rounds.dials()[0]
         let reason = rounds.book.identified(target.connection, as: Node(2).key.publicKey, now: rounds.now)
         #expect(reason == .unexpectedIdentity)
-        #expect(rounds.book.dialingCount == 0)
+        #expect(rounds.book.connections.dialingCount == 0)
     }
 
     @Test func aRefusedConnectionTakesNoSlot() {

@@ -1,10 +1,11 @@
 import DevP2P
 import EthCrypto
 import NodeRecord
-import PeerBook
 import Primitives
 import SansIO
 import Testing
+
+@testable import PeerBook
 
 /// A connection holds no slot between Hello and the end of its capability handshake.
 @Suite("Pending sessions")
@@ -103,7 +104,7 @@ struct SessionTests {
             #expect(rounds.book.identified(target.connection, as: target.publicKey, now: rounds.now) == nil)
             #expect(rounds.book.greeted(target.connection, now: rounds.now) == nil)
         }
-        #expect(rounds.book.dialingCount == 2 && rounds.book.dialedCount == 0)
+        #expect(rounds.book.connections.dialingCount == 2 && rounds.book.dialedCount == 0)
         #expect(rounds.dials().isEmpty)
         rounds.book.disconnected(targets[0].connection, .local(.timeout), now: rounds.now)
         #expect(rounds.dials().count == 1)

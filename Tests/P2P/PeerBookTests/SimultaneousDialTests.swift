@@ -93,6 +93,17 @@ import Testing
         }
     }
 
+    @Test(arguments: [false, true]) func onlyARefusalWithoutAnotherConnectionRevealsASharedKey(isDialedBack: Bool) {
+        let b = Node(2, ip: "10.0.0.2")
+        var side = Self.side(Node(1, ip: "10.0.0.1"), b, dial: 1, accepted: 2)
+        let steps: [Step] = [.accept, .identifyAccepted, .readyAccepted]
+        for step in steps.prefix(isDialedBack ? 2 : 0) { Self.run(step, &side, other: b, now: .start) }
+        side.book.disconnected(side.dial, .remote(.alreadyConnected), now: .start)
+        #expect(side.book.witnesses == (isDialedBack ? [] : [b.id]))
+        for step in steps.dropFirst(isDialedBack ? 2 : 0) { Self.run(step, &side, other: b, now: .start) }
+        #expect(side.book.witnesses.isEmpty)
+    }
+
     @Test func theWinningConnectionTakesTheLosersSlot() throws {
         let local = Node(0)
         // This node's dial wins over the accepted connection from a node with a higher ID. All three slots are taken.

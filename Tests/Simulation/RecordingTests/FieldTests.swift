@@ -129,7 +129,7 @@ struct FieldTests {
             guard case .build(let copy) = try Self.copy(ChainRequest.build(draft)) else { throw MalformedField() }
             #expect(copy.transactions == draft.transactions && copy.allowsSkipping == allowsSkipping)
         }
-        try Self.check([.chain(.allowSenders([.zero])), .chain(.resumeSigning(ReplyTo { _ in }))])
+        try Self.check([.chain(.allowSenders([.zero])), .chain(.resumeSigning(isForced: true, ReplyTo { _ in }))])
         let account = PoolAccount(nonce: 3, balance: 5, isDelegated: true)
         let candidate = PoolCandidate(pooled[0], sender: DevAccounts.address(0), account: account)
         let check = Submission.Check(candidate, head: hash, fork: .prague)

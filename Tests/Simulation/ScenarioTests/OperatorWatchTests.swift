@@ -120,7 +120,8 @@ struct OperatorWatchTests {
         for (restoredAt, isExcused) in [([1: 10], true), ([1: 9], false), ([2: UInt64(10)], false)] {
             let violations = try violated("qbft,empty-block-period", restoredAt: restoredAt) {
                 $1.height = 10
-                if $0 == 1 { $1.healthProblems = [SigningStatus.command] }
+                $1.isSuspended = $0 == 1
+                if $0 == 1 { $1.healthProblems = ["it may not sign"] }
             }
             #expect(violations == (isExcused ? [] : [.health]))
         }

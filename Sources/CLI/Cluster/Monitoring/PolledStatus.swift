@@ -67,8 +67,7 @@ struct PolledStatus: Sendable {
             isSyncing: status["syncing"] == .bool(true), arrivals: arrivals,
             timestamp: quantity(status["timestamp"]?.string) ?? 0,
             skipsEmptyBlocks: quantity(status["emptyBlockPeriod"]?.string) != nil,
-            isWaitingToSign: status["problems"]?.array?.compactMap(\.string).contains(where: SigningStatus.isWait)
-                == true,
+            isWaitingToSign: status["waitingToSign"] == .bool(true),
             finalized: finalized
         )
     }

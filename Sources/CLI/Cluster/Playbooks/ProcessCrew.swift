@@ -31,7 +31,7 @@ struct ProcessCrew: Sendable {
             try? FileManager.default.removeItem(atPath: backupPath(of: node))
             try await copyDatabase("backup", of: node)
         case .restore(let source): try await restore(node, from: source)
-        case .resumeSigning: try await chain.call(node, "admin_resumeSigning", [])
+        case .resumeSigning: try await chain.call(node, "admin_resumeSigning", [true])
         case .vote(let method, let subject, let adds):
             try await chain.call(node, method, [.string("\(subject)"), .bool(adds)])
         case .setPeer(let peer, let adds):

@@ -99,7 +99,9 @@ extension RPCClient {
         header.extraData = head["extraData"]?.string.flatMap { [UInt8](hex: $0) } ?? []
         reading.inspect(header)
         reading.hash = head["hash"]?.string.flatMap { Hash32(hex: $0) }
-        reading.healthProblems = (try? await call("starling_status"))?.json["problems"]?.array?.compactMap(\.string)
+        let summary = (try? await call("starling_status"))?.json
+        reading.healthProblems = summary?["problems"]?.array?.compactMap(\.string)
+        reading.isSuspended = summary.map { $0["waitingToSign"] == .bool(true) }
         if let quorum = await ValidatorQuorum.request(ConsensusName(title: status.consensus ?? ""), from: self) {
             reading.validators = Survey.Validators(
                 quorum.validators.compactMap { Address(hex: $0) }, needed: quorum.needed ?? 1,

@@ -1,3 +1,5 @@
+import EthNode
+import EthService
 import Faults
 import Files
 import Foundation
@@ -106,6 +108,9 @@ struct ClusterMember {
                 throw .folder("\(path) can't be removed: \(error.localizedDescription)")
             }
         }
+        // The cluster owns every node that can have blocks of the validator's key.
+        guard wanted == .wiped, access(datadir, F_OK) == 0 else { return }
+        do { try SigningRule.Override.atPeersHead.leave(in: datadir) } catch { throw .folder("\(error)") }
     }
 
     private func kill() async {

@@ -1,5 +1,6 @@
 import CommandSupport
 import EthCrypto
+import EthNode
 import EthService
 import Files
 import Foundation
@@ -71,13 +72,14 @@ struct DataDirectoryCopy {
             try DatabaseImage.Part($0, in: source)
         }
         var hashes = try copyDatabase(to: partial) { progress(0.25 + $0 / 2) }
-        let head: UInt64
+        let (head, isValidators): (UInt64, Bool)
         do {
             try DatabaseCheck(path: partial).checkAll { share, _ in progress(0.75 + share / 4) }
-            head = try self.head(at: partial)
+            (head, isValidators) = try inspect(partial)
         } catch let error as StorageError {
             throw SetupError("\(error.withRepairHint)".replacing(partial, with: source + "/chain"))
         }
+        if !isBackup, !keepsKey, isValidators { try NodeFiles(directory: target).makeTrialKey() }
         for part in own where !files.fileExists(atPath: "\(target)/\(part.name)") {
             try Folder.makePrivate(NSString(string: "\(target)/\(part.name)").deletingLastPathComponent)
             hashes["../" + part.name] = try part.copy(to: target)
@@ -114,10 +116,10 @@ struct DataDirectoryCopy {
         return hashes
     }
 
-    private func head(at path: String) throws -> UInt64 {
+    private func inspect(_ path: String) throws -> (head: UInt64, isValidators: Bool) {
         let store = try RocksStore.openForReading(path: path, columns: DatabaseCommand.Target.columns)
         defer { store.close() }
         guard let head = try ChainStore(store).head() else { throw SetupError("there is no chain in \(source)") }
-        return head.number
+        return (head.number, try SigningRecord.read(from: store) != nil)
     }
 }

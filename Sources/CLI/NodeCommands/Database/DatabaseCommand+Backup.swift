@@ -37,7 +37,10 @@ extension DatabaseCommand {
             commandName: "restore", abstract: "Restore a backup into a data directory that has no chain.",
             usage: "\(Program.name) db restore [<options>] <directory>",
             discussion:
-                "An existing node key is kept. Never run the original node and the restored one at the same time.")
+                """
+                An existing node key is kept. A validator's backup runs under a node ID of its own until it starts with \
+                the validator key. Any other backup has the original's ID, so pass --nodekey to run both at once.
+                """)
 
         @Argument(
             help: ArgumentHelp("The directory that 'db backup' wrote.", valueName: "directory"), completion: .directory)

@@ -15,6 +15,7 @@ struct NodeFiles {
 
     private var keyPath: String { directory + "/nodekey" }
     private var idPath: String { keyPath + ".id" }
+    private var trialPath: String { keyPath + ".trial" }
     private var databaseMarker: String { directory + DataDirectory.databaseMarker }
     private var storedID: String? { try? InputFile.text(idPath, .key).bare }
 
@@ -45,6 +46,20 @@ struct NodeFiles {
         guard isNew, former != nil else { return nil }
         return
             "this node has lost \(keyPath), and so has a new ID; to keep the former one, restore the file from a backup"
+    }
+
+    /// Generates the key for a restored copy of a validator, which would otherwise take the original's peers.
+    func makeTrialKey() throws { _ = try KeyFile.readOrMake(trialPath) }
+
+    /// Returns the key of `makeTrialKey` with a notice, until the node first starts as a validator.
+    func trialKey(isValidator: Bool) throws -> (key: PrivateKey, warning: String?)? {
+        guard FileManager.default.fileExists(atPath: trialPath) else { return nil }
+        guard isValidator else {
+            let notice = "this restored copy of a validator has a node ID of its own; to use the original's, delete "
+            return (try KeyFile.read(trialPath), notice + trialPath)
+        }
+        try FileManager.default.removeItem(atPath: trialPath)
+        return nil
     }
 
     /// Returns a warning if the database has vanished since the last call.

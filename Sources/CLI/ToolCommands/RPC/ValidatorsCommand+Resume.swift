@@ -24,11 +24,11 @@ extension ValidatorsCommand {
                 have later blocks.
                 """)
 
-        /// How often to ask a node that has just started, or is fetching the newest block.
-        private static let attempts: Int = 40
-
         @Option(help: ArgumentHelp("Data directory of the node.", valueName: "directory"), completion: .directory)
         var datadir: String?
+
+        @Flag(help: "Lower the signed height by more than one block although no peer was compared.")
+        var force: Bool = false
 
         @OptionGroup var target: RPCTarget
 
@@ -42,30 +42,31 @@ extension ValidatorsCommand {
                 throw CleanExit.failure(
                     "starling: there is no directory \(target.endpoint.rpc); pass the node's --datadir")
             }
+            let result: JSON
             if isDirectory.boolValue, (try? await target.endpoint.client().call("web3_clientVersion", [])) == nil {
-                do { return show(try Self.resume(stopped: directory)) } catch {
-                    throw CleanExit.failure("starling: \(error)")
-                }
+                do { result = try resume(stopped: directory) } catch { throw CleanExit.failure("starling: \(error)") }
+            } else {
+                result = try await resume(running: target)
             }
-            let result = try await Self.resume(running: target)
             show(result)
             if let refusal = result["refusal"]?.string { throw CleanExit.failure("starling: \(refusal)") }
         }
 
-        private static func resume(running target: RPCTarget) async throws -> JSON {
-            for _ in 1..<attempts {
-                let result = try await target.call("admin_resumeSigning").json
-                let outcome = result["outcome"]?.string.flatMap(SigningStatus.Outcome.init)
-                guard outcome == .starting || outcome == .behind else { return result }
-                try await Task.sleep(for: .milliseconds(250))
+        /// Asks again while the node has just started, or is fetching the newest block.
+        private func resume(running target: RPCTarget, attempts: Int = 40) async throws -> JSON {
+            let result = try await target.withClient {
+                try await $0.call("admin_resumeSigning", json: force ? [true] : []).json
             }
-            return try await target.call("admin_resumeSigning").json
+            let outcome = result["outcome"]?.string.flatMap(SigningStatus.Outcome.init)
+            guard attempts > 1, outcome == .starting || outcome == .behind else { return result }
+            try await Task.sleep(for: .milliseconds(250))
+            return try await resume(running: target, attempts: attempts - 1)
         }
 
         /// The database is only read, so that root leaves no files in it that the node's user can't write.
-        private static func resume(stopped directory: String) throws -> JSON {
+        private func resume(stopped directory: String) throws -> JSON {
             let folder = ChainFolder(path: directory + "/chain", columns: DatabaseCommand.Target.columns) { warn($0) }
-            guard !isLocked(folder.path + "/LOCK") else {
+            guard !Self.isLocked(folder.path + "/LOCK") else {
                 throw SetupError(
                     "a node runs in \(directory), but doesn't answer there; pass its URL or its --ipcpath as --rpc")
             }
@@ -78,9 +79,11 @@ extension ValidatorsCommand {
             guard store != nil || !files.isEmpty else {
                 throw SetupError("\(directory) has neither a chain nor a signed height; pass the validator's --datadir")
             }
-            try PendingOverride(directory: directory).leave(head: head)
+            let isRefused = !force && records.contains { $0.isFar(above: head) }
+            if !isRefused { try SigningRule.Override(block: head, isForced: force).leave(in: directory) }
             return [
-                "outcome": "pending", "refusal": .null,
+                "outcome": isRefused ? "alone" : "pending",
+                "refusal": .optional(isRefused ? SigningStatus.Outcome.alone.refusal : nil) { .string($0) },
                 "signedHeight": records.map(\.height).max().map { .number("\($0)") } ?? .null,
                 // Only the node knows the other places, such as that beside its key.
                 "isComplete": .bool(false), "head": .number("\(head)"),
@@ -103,11 +106,8 @@ extension ValidatorsCommand {
             print("signed height  \(number(result["signedHeight"]))\(isIncomplete ? " or higher" : "")")
             print("head           \(number(result["head"]))")
             let peers = result["peers"]?.array
-            if peers?.isEmpty != false {
-                print(
-                    "peers          \(peers == nil ? "unknown: the node is stopped" : "none, so no other node's head was compared")"
-                )
-            }
+            if peers == nil { print("peers          unknown: the node is stopped") }
+            if peers == [] { print("peers          none, so no other node's head was compared") }
             for peer in peers ?? [] {
                 let note = peer["isAhead"] == .bool(true) ? ", ahead" : ""
                 print("peer           \(peer["id"]?.string ?? ""): head \(number(peer["head"]))\(note)")
@@ -115,10 +115,7 @@ extension ValidatorsCommand {
             switch result["outcome"]?.string.map(SigningStatus.Outcome.init) {
             case .some(.resumed): print("The validator signs again.")
             case .some(.notWaiting): print("The validator isn't waiting, so nothing has changed.")
-            case .some(nil):
-                print(
-                    "The validator signs after its next start. If its peers have later blocks, it may need this command again."
-                )
+            case .some(nil): print("The validator signs after its next start, unless it finds later blocks.")
             default: break
             }
         }

@@ -18,9 +18,8 @@ extension ChainQuery {
             var candidates = pool.candidates(after: node.head).filter { takesBlobs || $0.transaction.type != .blob }
             slow.removePostponed(from: &candidates, now: node.now)
             node.notifyConsensus(.listed(candidates), pool)
-        case .finality(let hasFinality): signing.hasFinality = hasFinality
         case .ownSignature(let header):
-            signing.inspect(header, now: node.now, unixTime: node.unixTime.unixSeconds) { true }
+            signing.inspect(votedOn: header, now: node.now, unixTime: node.unixTime.unixSeconds)
         }
     }
 }

@@ -22,7 +22,7 @@ struct ChainJob: Sendable {
     /// Whether to read the validators after a new head, for `PieceRelay`.
     var readsValidators: Bool = false
     /// Nil unless the node records its validator's signed height.
-    var signing: SigningWrite?
+    var signing: SigningGate.Write?
     var signedHeight: (any SignedHeightStore)?
 
     var importer: ChainImporter { updater.importer }

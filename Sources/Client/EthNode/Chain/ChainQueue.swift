@@ -35,7 +35,7 @@ struct ChainQueue: Sendable {
         case resetState
         /// A change that the user of a development chain has requested.
         case change(DevelopmentChange, ChangeReceiver)
-        /// Only performs the `SigningWrite`, as every job does.
+        /// Only performs the `SigningGate.Write`, as every job does.
         case signingWrite
 
         /// Whether the work must not overlap with indexing: it may replace the indexes, or change a block's data

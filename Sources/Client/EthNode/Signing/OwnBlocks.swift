@@ -1,9 +1,9 @@
-package import Chain
+import Chain
 import Primitives
 import SansIO
 
 /// The undecided blocks that this node has built or validated, and so may have signed. Its key's signature on any other
-/// new block was made by another node.
+/// block above the record was made by another node, or is missing from the record.
 struct OwnBlocks: Sendable {
     /// Identifies a block before and after it is sealed.
     private struct Content: Equatable, Sendable {
@@ -44,19 +44,12 @@ struct OwnBlocks: Sendable {
         blocks.removeAll { $0.number <= number }
     }
 
-    /// Whether a block was made after the start, and without this node.
-    func isForeign(_ header: Header, now: Instant, unixTime: UInt64) -> Bool {
-        header.number > floor && isNew(SigningRule.Head(header), now: now, unixTime: unixTime)
-            && !blocks.contains(Content(header))
-    }
+    /// Whether neither the record nor this node's work covers a block.
+    func lacks(_ header: Header) -> Bool { header.number > floor && !blocks.contains(Content(header)) }
 
     /// Whether a block was made after the start.
     func isNew(_ block: SigningRule.Head, now: Instant, unixTime: UInt64) -> Bool {
         // Derived from the monotonic clock, so that it follows corrections of the wall clock.
         block.isNewer(than: unixTime - min(unixTime, UInt64(clamping: (now - start).components.seconds)))
     }
-}
-
-extension SigningRule.Head {
-    package init(_ header: Header) { self.init(number: header.number, timestamp: header.timestamp) }
 }

@@ -19,8 +19,7 @@ package struct SignedHeight: Hashable, Sendable {
         }
     }
 
-    /// The highest block that the key may have signed. It stays 0 until the validator has had a peer, because before
-    /// that no other node can have its blocks.
+    /// The highest block that the key may have signed.
     package var height: UInt64
     /// The Unix time until which the key may have signed blocks above `height`; nil if the record is complete.
     package var incompleteUntil: UInt64?
@@ -29,6 +28,9 @@ package struct SignedHeight: Hashable, Sendable {
         self.height = height
         self.incompleteUntil = incompleteUntil
     }
+
+    /// Whether more than the undecided block is missing, so that another node probably has final ones.
+    package func isFar(above head: UInt64) -> Bool { height > head &+ 1 }
 }
 
 /// The destination of a running validator's `SignedHeight`.

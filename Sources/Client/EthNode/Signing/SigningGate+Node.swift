@@ -18,10 +18,10 @@ extension SigningGate {
         let stored = producer == nil ? nil : try SigningRecord.read(from: store.store)
         self.init(
             stored.flatMap { $0.owner ?? producer == producer ? $0 : nil }, producer == nil ? nil : node,
-            isFinalAtOnce: chain.rules.isFinalAtOnce, hasFinality: chain.rules.hasFinality, head: head.number, now: now)
+            isFinalAtOnce: chain.rules.isFinalAtOnce, head: head.number, now: now)
         // The node may have imported its head while it ran without the key.
-        inspect(head.header, now: now, unixTime: head.timestamp) {
-            producer.map(head.header.bftSealers.contains) ?? false
+        inspect(head.header, now: now, unixTime: head.timestamp) { needsProof in
+            producer.map { chain.rules.isSigned(head.header, by: $0, needsProof: needsProof) } ?? false
         }
     }
 
@@ -31,15 +31,17 @@ extension SigningGate {
     }
 
     mutating func update(_ chain: inout ChainQueue, _ downloader: BlockDownloader, _ node: inout ChainContext) {
-        if !isOpen, update(View(chain.head, downloader, node)) { node.emit(.signingResumed(head: chain.head.number)) }
+        if !isOpen || node.kernel.witnesses != nil, update(View(chain.head, downloader, node)) {
+            node.emit(.signingResumed(head: chain.head.number))
+        }
         if takeWriteRequest() { chain.enqueueSigningWrite() }
     }
 
     mutating func resume(
-        for receiver: ReplyTo<SigningStatus>, _ chain: ChainQueue, _ downloader: BlockDownloader,
+        isForced: Bool, for receiver: ReplyTo<SigningStatus>, _ chain: ChainQueue, _ downloader: BlockDownloader,
         _ node: inout ChainContext
     ) {
-        let status = resume(View(chain.head, downloader, node))
+        let status = resume(View(chain.head, downloader, node), isForced: isForced)
         if status.outcome == .resumed { node.emit(.signingResumed(head: status.head)) }
         node.reply(status, to: receiver)
     }
@@ -51,10 +53,11 @@ extension SigningGate {
 
     /// Called before `chain.head` moves to the job's blocks.
     mutating func jobCompleted(_ result: ChainJobResult, _ chain: ChainQueue, _ node: inout ChainContext) {
-        for block in result.outcome.imported {
-            // The rules have limited the number of seals.
-            inspect(block.header, now: node.now, unixTime: node.unixTime.unixSeconds) {
-                node.configuration.producer.map(block.header.bftSealers.contains) ?? false
+        // Recovering seals is slow, so only the end of a long batch is read. The rules have limited their number.
+        for block in result.outcome.imported.suffix(64) {
+            inspect(block.header, now: node.now, unixTime: node.unixTime.unixSeconds) { needsProof in
+                node.configuration.producer.map { node.rules.isSigned(block.header, by: $0, needsProof: needsProof) }
+                    == true
             }
         }
         if let conflict = result.outcome.conflict, node.configuration.producer.map(conflict.signers.contains) == true {
@@ -74,7 +77,8 @@ extension SigningGate.View {
             SigningStatus.Peer(
                 key: $0.publicKey, head: downloader.head(of: $0)?.number, isAhead: downloader.claimsBetterChain($0))
         }
-        self.init(head: SigningRule.Head(head.header), peers: peers, now: node.now, unixTime: node.unixTime.unixSeconds)
+        self.init(head: head.header.signingHead, peers: peers, now: node.now, unixTime: node.unixTime.unixSeconds)
+        witnesses = node.kernel.witnesses ?? []
     }
 }
 

@@ -1,4 +1,6 @@
 package import Chain
+import EthCrypto
+package import KeyValue
 package import NodeCore
 import Primitives
 package import SansIO
@@ -10,14 +12,28 @@ package struct SigningGate: Sendable {
     package struct View: Sendable {
         let head: SigningRule.Head
         let peers: [SigningStatus.Peer]
+        /// The nodes that have refused this one, because another node with its ID is connected to them.
+        var witnesses: Set<NodeID> = []
         let now: Instant
         let unixTime: UInt64
+    }
 
-        package init(head: SigningRule.Head, peers: [SigningStatus.Peer], now: Instant, unixTime: UInt64) {
-            self.head = head
-            self.peers = peers
-            self.now = now
-            self.unixTime = unixTime
+    /// A chain job's update of the record. It precedes the engine's signature.
+    package struct Write: Sendable {
+        let record: SigningRecord
+        let written: SigningRecord?
+        let isSuspended: Bool
+
+        /// - Parameter height: the number of the job's built block, validated proposal or new head.
+        /// - Returns: the record that was written; nil if it hasn't changed.
+        package func perform(
+            height: UInt64?, in store: any KeyValueStore, and external: (any SignedHeightStore)?
+        ) throws(StorageError) -> SigningRecord? {
+            var record = record
+            if !isSuspended, let height { record.height = max(record.height, height) }
+            guard record != written else { return nil }
+            try record.write(to: store, and: external)
+            return record
         }
     }
 
@@ -27,43 +43,36 @@ package struct SigningGate: Sendable {
     private var written: SigningRecord?
     private var requested: SigningRecord?
     private var startup: StartupWait
-    private var hasHadPeer: Bool
-    var hasFinality: Bool
-    private let wasEmpty: Bool
+    private let isFinalAtOnce: Bool
     /// The highest block that the engine has been given to sign since the start.
     private var highest: UInt64 = 0
-    /// Nil without instant finality.
-    private var ownBlocks: OwnBlocks?
+    private var ownBlocks: OwnBlocks
     /// The block on which another node has put this key's signature.
     private var foreignBlock: UInt64?
+    /// The witnesses whose chains are unknown. Nil once the node has a block, because seals are then the evidence.
+    private var witnesses: Set<NodeID>?
 
     /// - Parameter node: nil for a node that doesn't sign.
-    package init(
-        _ record: SigningRecord?, _ node: NodeConfiguration?, isFinalAtOnce: Bool, hasFinality: Bool, head: UInt64,
-        now: Instant
-    ) {
+    package init(_ record: SigningRecord?, _ node: NodeConfiguration?, isFinalAtOnce: Bool, head: UInt64, now: Instant)
+    {
         self.record = record
         written = record
-        hasHadPeer = record.map { $0.height > 0 || $0.awaited != .unneeded } ?? false
-        startup = StartupWait(node, head: head, hasHadPeer: hasHadPeer)
-        self.hasFinality = hasFinality
-        wasEmpty = head == 0
-        if let record, isFinalAtOnce { ownBlocks = OwnBlocks(above: max(record.height, head), since: now) }
+        self.isFinalAtOnce = isFinalAtOnce
+        startup = StartupWait(node, head: head, hasSigned: record.map { $0.height > 0 || $0.isWaiting } ?? false)
+        ownBlocks = OwnBlocks(above: max(record?.height ?? 0, head), since: now)
+        witnesses = record == nil ? nil : []
     }
 
     /// Whether the validator waits without a time limit.
-    package var isSuspended: Bool { record.map { $0.isLocked || $0.awaited != .unneeded } ?? false }
+    package var isSuspended: Bool { record?.isWaiting == true || witnesses?.isEmpty == false }
     package var isOpen: Bool { startup.isOver && !isSuspended }
     var deadline: Instant? { startup.deadline }
-    /// Without finality a competing block is only a reorg, so an empty database may start a new chain.
-    private var mayStartOver: Bool { wasEmpty && !hasFinality }
 
     // MARK: The record
 
     /// The write of the next chain job; nil if there is no record to keep.
-    package var nextWrite: SigningWrite? {
-        guard let record, !record.isLocked else { return nil }
-        return SigningWrite(record: record, written: written, advances: hasHadPeer && !isSuspended)
+    package var nextWrite: Write? {
+        record.flatMap { $0.isLocked ? nil : Write(record: $0, written: written, isSuspended: $0.isWaiting) }
     }
 
     /// Returns true once for each change of the record that no job has written. If that write fails, later jobs repeat it.
@@ -73,122 +82,128 @@ package struct SigningGate: Sendable {
         return true
     }
 
-    package mutating func peerJoined(head: UInt64) {
-        hasHadPeer = true
-        cover(head)
-    }
-
-    /// Called after a chain job.
-    ///
-    /// - Parameters:
-    ///   - written: the record that the job has written, if any.
-    ///   - signable: the block that the job has built or validated, if any.
+    /// Called after a chain job, with the record that it has written and the block that it has built or validated.
     package mutating func jobCompleted(written: SigningRecord?, signable: Header?, head: UInt64) {
+        guard let current = record else { return }
+        highest = max(highest, signable?.number ?? 0)
         // The record may have changed while the job ran. That must not undo what the job has added.
-        if let written, let height = record?.height, written.height > self.written?.height ?? 0 {
-            record?.height = max(height, written.height)
-        }
+        let added = written.flatMap { $0.height > self.written?.height ?? 0 ? $0.height : nil } ?? 0
+        record?.height = max(current.height, added, current.isWaiting ? 0 : max(head, highest))
         self.written = written ?? self.written
-        if let signable {
-            highest = max(highest, signable.number)
-            ownBlocks?.add(signable)
-        }
-        ownBlocks?.exempt(upTo: head)
-        cover(head)
-    }
-
-    /// Raises the record to all that a peer can get from this node.
-    private mutating func cover(_ head: UInt64) {
-        guard hasHadPeer, !isSuspended, let height = record?.height else { return }
-        record?.height = max(height, head, highest)
+        if let signable { ownBlocks.add(signable) }
+        ownBlocks.exempt(upTo: head)
     }
 
     // MARK: Waiting
 
     /// - Returns: whether the validator has stopped being suspended.
     package mutating func update(_ view: View) -> Bool {
+        let wasSuspended = isSuspended
         startup.update(view)
-        guard let record, isSuspended, !record.isLocked, foreignBlock == nil else { return false }
-        let hasNewBlock = view.head.isNewer(than: record.since)
-        let hasCaughtUp = view.head.number >= record.height && (record.awaited != .newBlock || hasNewBlock)
-        // A running chain has passed the operator's block by now. Its new blocks show that this node is current.
-        let isPassed = record.resumeAfter.map { $0 < view.head.number && hasNewBlock } ?? false
-        let mayLower =
-            (record.resumeAfter == view.head.number || mayStartOver) && !view.peers.contains(where: \.isAhead)
-        guard hasCaughtUp || startup.isOver && (isPassed || mayLower) else { return false }
-        reopen(at: view)
-        return true
+        if view.head.number > 0 { witnesses = nil }
+        witnesses = witnesses?.union(view.witnesses).subtracting(view.peers.filter { !$0.isAhead }.map(\.key.nodeID))
+        if let record, record.isWaiting, !record.isLocked, foreignBlock == nil {
+            let hasNewBlock = view.head.isNewer(than: record.since)
+            let hasCaughtUp = view.head.number >= record.height && (record.awaited != .newBlock || hasNewBlock)
+            // A running chain has passed the operator's block by now. Its new blocks show that this node is current.
+            let isPassed = record.resumeAfter.map { $0 < view.head.number && hasNewBlock } ?? false
+            let mayLower = record.mayResume(at: view.head.number) && !view.peers.contains(where: \.isAhead)
+            if hasCaughtUp || startup.isOver && (isPassed || mayLower) { reopen(at: view) }
+        }
+        return wasSuspended && !isSuspended
     }
 
     /// The operator's override: lowers the record to the head, unless the node knows of later blocks.
-    package mutating func resume(_ view: View) -> SigningStatus {
+    package mutating func resume(_ view: View, isForced: Bool) -> SigningStatus {
         let outcome: SigningStatus.Outcome =
             switch record {
             case nil: .noRecord
             case let record? where record.isLocked: .locked
             case _ where !isSuspended: .notWaiting
             case _ where view.peers.contains(where: \.isAhead): .behind
-            case _: startup.isOver ? .resumed : .starting
+            case _ where !startup.isOver: .starting
+            case let record?:
+                isForced || !view.peers.isEmpty || !record.signed.isFar(above: view.head.number) ? .resumed : .alone
             }
         let status = SigningStatus(outcome: outcome, signed: record?.signed, head: view.head.number, peers: view.peers)
-        if outcome == .resumed { reopen(at: view) }
+        guard outcome == .resumed else { return status }
+        witnesses = nil
+        reopen(at: view)
         return status
     }
 
     private mutating func reopen(at view: View) {
         let height = max(view.head.number, highest)
-        record = record.map { SigningRecord(owner: $0.owner, height: height, past: $0.past) }
+        record = record.map { SigningRecord(owner: $0.owner, height: height, since: view.unixTime, past: $0.past) }
         foreignBlock = nil
         // Votes for the next block that were made before now may still be under way.
-        ownBlocks = ownBlocks.map { _ in OwnBlocks(above: max(view.head.number &+ 1, height), since: view.now) }
+        ownBlocks = OwnBlocks(above: max(view.head.number &+ 1, height), since: view.now)
     }
 
-    /// Suspends the validator if a block has a signature of its key that this node hasn't made.
+    /// Suspends the validator if a block has a signature of its key that the record lacks.
     ///
-    /// - Parameter isSigned: whether the key has signed the block. It is called only for new blocks of other nodes.
-    package mutating func inspect(_ header: Header, now: Instant, unixTime: UInt64, isSigned: () -> Bool) {
-        guard let record, !record.isLocked, let ownBlocks else { return }
-        let isForeign = ownBlocks.isForeign(header, now: now, unixTime: unixTime)
-        // Only a block without this key's signature may end the wait for the other validators.
-        let wouldEndWait = record.awaited == .newBlock && SigningRule.Head(header).isNewer(than: record.since)
-        guard isForeign || wouldEndWait, isSigned() else { return }
-        suspend(after: SigningRule.Head(header), isForeign: isForeign)
+    /// - Parameter isSigned: whether the key has signed the block. Its argument says whether that must be proven.
+    package mutating func inspect(_ header: Header, now: Instant, unixTime: UInt64, isSigned: (Bool) -> Bool) {
+        guard let record, !record.isLocked else { return }
+        let block = header.signingHead
+        let isNew = ownBlocks.isNew(block, now: now, unixTime: unixTime)
+        // Without instant finality, a second block for a height is an ordinary reorg.
+        if isNew, isFinalAtOnce, ownBlocks.lacks(header), isSigned(true) {
+            suspend(since: block.timestamp, foreignBlock: block.number)
+        } else if record.awaited == .newBlock {
+            // Only a block without this key's signature may end the wait for the other validators.
+            if block.isNewer(than: record.since), isSigned(false) { suspend(since: block.timestamp) }
+        } else if !isNew, ownBlocks.lacks(header), isSigned(false) {
+            suspend(since: unixTime)
+        }
     }
 
-    /// Suspends the validator if a final block of another branch, which has its key's signature, was made since the start.
+    /// Suspends the validator if a block that isn't in its chain, and has its key's signature, was made since the start.
     package mutating func inspect(conflicting block: SigningRule.Head, now: Instant, unixTime: UInt64) {
-        guard record?.isLocked == false, ownBlocks?.isNew(block, now: now, unixTime: unixTime) == true else { return }
-        suspend(after: block, isForeign: true)
+        guard record?.isLocked == false, isFinalAtOnce, ownBlocks.isNew(block, now: now, unixTime: unixTime) else {
+            return
+        }
+        suspend(since: block.timestamp, foreignBlock: block.number)
     }
 
-    private mutating func suspend(after block: SigningRule.Head, isForeign: Bool) {
-        guard let since = record?.since else { return }
-        // The record lacks what the other node signs, so a restart doesn't end the wait.
+    /// Anybody can replay an old proposal or vote, so only a new one is evidence.
+    mutating func inspect(votedOn header: Header, now: Instant, unixTime: UInt64) {
+        if ownBlocks.lacks(header) { inspect(conflicting: header.signingHead, now: now, unixTime: unixTime) }
+    }
+
+    /// The record is incomplete, so a restart doesn't end the wait.
+    private mutating func suspend(since time: UInt64, foreignBlock number: UInt64? = nil) {
+        let since = max(record?.since ?? 0, time)
         record?.awaited = .newBlock
-        record?.since = max(since, block.timestamp)
-        guard isForeign else { return }
-        foreignBlock = foreignBlock ?? block.number
-        record?.resumeAfter = nil
+        record?.since = since
+        foreignBlock = foreignBlock ?? number
+        if number != nil { record?.resumeAfter = nil }
     }
 
     /// Returns what the validator waits for, and the remedy; nil unless it is suspended.
     package func warning(head: UInt64) -> String? {
         guard let record, isSuspended else { return nil }
         if record.isLocked { return SigningStatus.lockWarning }
-        let command = "run 'starling \(SigningStatus.command) --datadir DIR'"
-        if let foreignBlock {
-            return "another node has signed block \(foreignBlock) with this validator's key, so this one has stopped "
-                + "signing; stop one of the two, and if the remaining one doesn't sign, \(command) for it"
+        let command = "run 'starling validators resume --datadir DIR'"
+        let twin =
+            foreignBlock.map { "has signed block \($0) with this validator's key, so this one has stopped signing" }
+            ?? witnesses?.min().map {
+                "with this validator's ID is connected to node \($0.short), so this one doesn't sign"
+            }
+        if let twin {
+            return "another node \(twin); stop one of the two, and if the remaining one doesn't sign, \(command) for it"
         }
         let evidence =
-            if mayStartOver || record.resumeAfter == head {
-                "the start-up wait has ended, and no peer is ahead"
-            } else if head < record.height {
-                "peers supply block \(record.height), which its key may have signed"
-            } else {
-                "the other validators seal a new block"
-            }
+            record.mayResume(at: head)
+            ? "the start-up wait has ended, and no peer is ahead"
+            : head < record.height
+                ? "peers supply block \(record.height), which its key may have signed"
+                : "the other validators seal a new block"
+        let remedy =
+            head == 0
+            ? "to start the network over,"
+            : "if no other node uses the key or has a block after \(head), \(command), or"
         return "this validator's database may lack blocks that its key has signed, so it doesn't sign until "
-            + "\(evidence); if no other node uses the key or has a block after \(head), \(command), or restart with --miner.resume-after \(head)"
+            + "\(evidence); \(remedy) restart with --miner.resume-after \(head)"
     }
 }

@@ -34,13 +34,17 @@ package struct SigningRecord: Hashable, Sendable {
     var owner: Address?
     package var height: UInt64 = 0
     package var awaited: Evidence = .unneeded
-    /// The Unix time at which the wait began. Restarts keep it.
+    /// The Unix time at which the last wait began or ended, or of the first start; 0 in some records of earlier releases.
     var since: UInt64 = 0
     /// Whether another process held a record's lock when the node started.
     package var isLocked: Bool = false
     /// The operator's assurance, at this start, that no node has a block after this one.
     var resumeAfter: UInt64?
     var past: Past = .init()
+
+    var isWaiting: Bool { isLocked || awaited != .unneeded }
+
+    func mayResume(at head: UInt64) -> Bool { [head, SigningRule.Override.atPeersHead.block].contains(resumeAfter) }
 
     package var signed: SignedHeight {
         SignedHeight(height: height, incompleteUntil: awaited == .newBlock ? since : nil)

@@ -1,76 +1,91 @@
+import Chain
+package import Consensus
+package import KeyValue
 package import Primitives
+package import Storage
 
 /// Decides at a validator's start what it must wait for: **it signs only if its database has caught up with every record
 /// of what its key has signed.** `SigningGate` then enforces the result.
 package struct SigningRule: Sendable {
     /// The number and the timestamp of a block.
     package struct Head: Hashable, Sendable {
-        package let number: UInt64
-        package let timestamp: UInt64
+        let number: UInt64
+        let timestamp: UInt64
 
-        package init(number: UInt64, timestamp: UInt64) {
-            self.number = number
-            self.timestamp = timestamp
+        /// Whether the block was made after a Unix time. Blocks are accepted up to a second before their timestamp.
+        func isNewer(than unixTime: UInt64) -> Bool { timestamp > unixTime &+ 1 }
+    }
+
+    /// The operator's assurance that no node has a block after this one.
+    package struct Override: Sendable {
+        /// For the owner of all nodes: the validator signs once no peer is ahead.
+        package static let atPeersHead: Override = .init(block: .max)
+
+        package let block: UInt64
+        /// Whether it may lower the record by more than one block.
+        package let isForced: Bool
+
+        package init(block: UInt64, isForced: Bool = true) {
+            self.block = block
+            self.isForced = isForced
         }
     }
 
-    package let key: Address
-    package let isFinalAtOnce: Bool
-    package let head: Head
+    /// The number of blocks that a start searches for seals. If more are missing from the record, it assumes one.
+    private static let searchDepth: UInt64 = 2_048
+
+    let key: Address
+    let head: Head
+    /// Whether the key has signed the block with this number; true if its header is missing.
+    let hasSigned: @Sendable (UInt64) throws(StorageError) -> Bool
     /// Whether the database was restored or rewound since a validator last started on it.
     package var isRestored: Bool = false
-    /// The operator's assurance that no node has a block after this one.
-    package var resumeAfter: UInt64?
+    package var override: Override?
 
-    package init(key: Address, isFinalAtOnce: Bool, head: Head) {
-        self.key = key
-        self.isFinalAtOnce = isFinalAtOnce
-        self.head = head
-    }
-
-    /// Returns the record to store before the node starts.
-    ///
-    /// - Parameters:
-    ///   - stored: the record in the database.
-    ///   - found: the records that exist outside it.
-    package func record(from stored: SigningRecord?, _ found: [SignedHeight.Copy], unixTime: UInt64) -> SigningRecord {
+    /// Returns the record to store before the node starts, given the database's record and those found outside it.
+    package func record(
+        from stored: SigningRecord?, _ found: [SignedHeight.Copy], unixTime: UInt64
+    ) throws(StorageError) -> SigningRecord {
         let stored = stored?.withoutLock
         // A record belongs to a key. One that doesn't name its key could be anybody's once it has been restored.
         let own = stored?.ofAllKeys.first { $0.owner == key || $0.owner == nil && !isRestored }
         var record = own ?? SigningRecord()
         record.owner = key
         // The other process keeps raising its records, so the decision is left to a start without it.
-        if isFinalAtOnce, found.contains(where: { $0.access == .locked }) { return record.locked(over: stored) }
+        if found.contains(where: { $0.access == .locked }) { return record.locked(over: stored) }
 
-        record.isLocked = false
+        let isLost = found.isEmpty && record.height > 0
+        // Earlier releases left the record at 0 until the validator had a peer.
+        if own != nil, record.height == 0, record.since == 0, !isRestored { record.height = head.number }
+        if record.since == 0 { record.since = unixTime }
         record.past = past(after: stored, unixTime: unixTime)
         // The first start after a restore may have had another key.
         let isStale =
             isRestored || own == nil && record.past.restoredAt > 0 && !head.isNewer(than: record.past.restoredAt)
-        record.resumeAfter = resumeAfter
-        // Release 0.3.0 didn't store when a wait for the signed height began.
-        if record.awaited == .signedHeight, record.since == 0 { record.since = unixTime }
-
-        let copies = found.filter { $0.access != .locked }
-        guard let outside = copies.map(\.signed.height).max() else {
-            if isStale || record.height > 0 { return waiting(record, for: .newBlock, since: unixTime) }
-            // A first start. If the database has blocks, nothing shows that no peer has them too.
-            if own == nil { record.height = head.number }
-            return record
+        let isRolledBack = isStale || found.contains { $0.signed.height > record.height }
+        record.height = found.map(\.signed.height).reduce(record.height, max)
+        record.resumeAfter = override.flatMap {
+            $0.isForced || !record.signed.isFar(above: head.number) ? $0.block : nil
         }
-        let isRolledBack = isStale || outside > record.height
-        record.height = max(record.height, outside)
-        // A record that can't be written, or that another one exceeds, has missed signatures.
-        let current = copies.filter { $0.access == .writable && $0.signed.height == record.height }
-        // A record of 0 says that no peer has had the blocks of its own database, and nothing about those of another.
-        let isOwnDatabase = stored.map { $0.owner ?? key == key && $0.height == 0 } ?? false
-        if isRolledBack, current.isEmpty || outside == 0 && !isOwnDatabase {
+        // A record that can't be written, or that another one or a seal exceeds, has missed signatures.
+        let current = found.filter { $0.access == .writable && $0.signed.height == record.height }
+        let isSealed = record.awaited == .newBlock ? false : try hasSeal(above: record.height)
+        if isLost || isSealed || isRolledBack && current.isEmpty {
             return waiting(record, for: .newBlock, since: unixTime)
         }
         if let until = current.compactMap(\.signed.incompleteUntil).max() {
             return waiting(record, for: .newBlock, since: until)
         }
-        return isRolledBack ? waiting(record, for: .signedHeight, since: unixTime) : record
+        if isRolledBack, record.height > 0 { return waiting(record, for: .signedHeight, since: unixTime) }
+        if !record.isWaiting { record.height = max(record.height, head.number) }
+        return record
+    }
+
+    private func hasSeal(above height: UInt64) throws(StorageError) -> Bool {
+        guard height < head.number else { return false }
+        guard head.number - height <= Self.searchDepth else { return true }
+        for number in (height + 1...head.number).reversed() where try hasSigned(number) { return true }
+        return false
     }
 
     /// A restore outdates the records of the other keys.
@@ -84,9 +99,29 @@ package struct SigningRule: Sendable {
     private func waiting(_ record: SigningRecord, for evidence: SigningRecord.Evidence, since: UInt64) -> SigningRecord
     {
         var record = record
-        record.awaited = evidence == .signedHeight && record.height == 0 ? .unneeded : evidence
+        record.awaited = evidence
         // The head's timestamp guards against a clock that is behind.
         record.since = max(since, head.timestamp)
         return record
+    }
+}
+
+extension SigningRule {
+    package init(key: Address, _ rules: any ConsensusRules, _ chain: ChainStore) throws(StorageError) {
+        guard let head = try chain.head() else { throw .damaged(reason: "the head block is missing") }
+        self.init(key: key, head: head.header.signingHead) { (number) throws(StorageError) in
+            try chain.header(number: number).map { rules.isSigned($0, by: key, needsProof: false) } ?? true
+        }
+    }
+}
+
+extension Header {
+    var signingHead: SigningRule.Head { .init(number: number, timestamp: timestamp) }
+}
+
+extension ConsensusRules {
+    /// Whether a key has sealed a block. Without `needsProof`, being the author of a block without BFT seals counts too.
+    func isSigned(_ header: Header, by key: Address, needsProof: Bool) -> Bool {
+        header.bft == nil ? !needsProof && (try? author(of: header)) == key : header.bftSealers.contains(key)
     }
 }

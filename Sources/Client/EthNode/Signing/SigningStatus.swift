@@ -8,16 +8,10 @@ package struct SigningStatus: Hashable, Sendable {
         /// Nil if the peer hasn't announced the number.
         package let head: UInt64?
         package let isAhead: Bool
-
-        package init(key: PublicKey, head: UInt64?, isAhead: Bool) {
-            self.key = key
-            self.head = head
-            self.isAhead = isAhead
-        }
     }
 
     package enum Outcome: String, Sendable {
-        case resumed, notWaiting, noRecord, locked, starting, behind
+        case resumed, notWaiting, noRecord, locked, starting, behind, alone
 
         /// Why the request was refused, with the remedy; nil if the validator may sign.
         package var refusal: String? {
@@ -28,18 +22,16 @@ package struct SigningStatus: Hashable, Sendable {
             case .starting: "the node has just started, and still waits for its peers; try again in a few seconds"
             case .behind:
                 "a peer has later blocks; try again once the node has them, or ban a peer that doesn't deliver them"
+            case .alone:
+                "the key has signed later blocks, and no peer was compared; connect the nodes that may have them, "
+                    + "or pass --force if there are none"
             }
         }
     }
 
-    /// The override, without the program's name.
-    package static let command: String = "validators resume"
     package static let lockWarning: String =
         "another running node uses this validator key, and has locked its signed height, so this one doesn't sign; "
         + "stop this node, or stop the other one and restart this one"
-
-    /// Whether a problem of `/health` says that the validator may not sign.
-    package static func isWait(_ problem: String) -> Bool { problem.contains(command) || problem.contains(lockWarning) }
 
     package let outcome: Outcome
     /// The record before the request; nil for `noRecord`.

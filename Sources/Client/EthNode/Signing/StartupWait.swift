@@ -25,12 +25,12 @@ struct StartupWait: Sendable {
     private(set) var deadline: Instant?
 
     /// - Parameter node: nil for a node that doesn't sign.
-    init(_ node: NodeConfiguration?, head: UInt64, hasHadPeer: Bool) {
+    init(_ node: NodeConfiguration?, head: UInt64, hasSigned: Bool) {
         staticPeers = node?.staticPeers.map(\.publicKey) ?? []
         timeoutScale = node?.timeoutScale ?? 1
         firstHead = head
-        isNew = head == 0 && !hasHadPeer
-        isOver = !hasHadPeer && node?.hasConfiguredPeers != true
+        isNew = head == 0 && !hasSigned
+        isOver = !hasSigned && node?.hasConfiguredPeers != true
     }
 
     mutating func update(_ view: SigningGate.View) {
@@ -48,11 +48,6 @@ struct StartupWait: Sendable {
         isOver = hasNewBlock || hasHeardAll && !isBehind || end <= view.now
         deadline = isOver ? nil : end
     }
-}
-
-extension SigningRule.Head {
-    /// Whether the block was made after a Unix time. Blocks are accepted up to a second before their timestamp.
-    func isNewer(than unixTime: UInt64) -> Bool { timestamp > unixTime &+ 1 }
 }
 
 extension NodeConfiguration {

@@ -255,7 +255,7 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
             return end(ProgramFault("it sent a response without a pending event"), &node)
         }
         do {
-            try life?.answered(with: ProgramRequest.all(in: answer), &chain)
+            try life?.answered(with: ProgramRequest.all(in: answer))
         } catch {
             end(error, &node)
         }

@@ -29,7 +29,6 @@ struct ProgramLife: Sendable {
     private static let maxMessageBytes = 16 << 20
 
     var state = State.new
-    private var hasAnswered: Bool = false
     /// When the plugin got its last event.
     private(set) var told = Instant(nanoseconds: 0)
     /// The requests of its last response that haven't been performed yet.
@@ -49,11 +48,7 @@ struct ProgramLife: Sendable {
     private var timers = DeadlineHeap<String>()
     private var events = BoundedQueue<ProgramEvent>(maxCount: 2 * Self.maxMessages)
 
-    /// Takes a response. The first one says whether the plugin's blocks become final.
-    mutating func answered(with requests: [ProgramRequest], _ chain: inout ChainPort) {
-        let declaresFinality = requests.contains { if case .finality = $0 { true } else { false } }
-        if !hasAnswered { chain.queries.append(.finality(declaresFinality)) }
-        hasAnswered = true
+    mutating func answered(with requests: [ProgramRequest]) {
         self.requests = requests[...]
         state = .idle
     }

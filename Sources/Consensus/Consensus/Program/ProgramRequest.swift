@@ -11,6 +11,7 @@ enum ProgramRequest: Sendable {
     case fetch(Hash32, from: Address?)
     case cancelFetch(Hash32)
     case faultBound(FaultBound)
+    /// It has no effect.
     case finality
     case pool
     case judge(Hash32)

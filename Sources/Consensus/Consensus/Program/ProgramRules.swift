@@ -27,9 +27,6 @@ package struct ProgramRules: ConsensusRules {
         signers = (validators.members, validators.members)
     }
 
-    /// Assumed until a plugin starts without declaring it.
-    package var hasFinality: Bool { true }
-
     /// The maximum number of quotes in a message. It can't depend on the current validators, because nodes with
     /// different heads must agree on it.
     var maxQuotes: Int { epochs == nil ? 2 * validators.accounts.count : 2_048 }

@@ -53,8 +53,6 @@ package enum ChainQuery: Sendable {
     case transactions
     /// A peer has sent a proposal or a vote for this block, signed with this validator's key. There is no callback.
     case ownSignature(Header)
-    /// The engine has learned whether blocks become final, which overrides its rules' `hasFinality`. There is no callback.
-    case finality(Bool)
 }
 
 extension ChainResponse {

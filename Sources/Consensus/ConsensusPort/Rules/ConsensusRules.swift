@@ -56,10 +56,6 @@ public protocol ConsensusRules: Sendable {
     /// default.
     var isFinalAtOnce: Bool { get }
 
-    /// Whether blocks become final, at once or by `ChainPort.declare`. If so, a validator with an empty database signs no second
-    /// chain below its key's signed height. The default is `isFinalAtOnce`.
-    var hasFinality: Bool { get }
-
     /// The time between blocks in seconds; nil, the default, if the rules don't define it. It determines when the node
     /// announces its head again, and when it warns the operator that the chain has stalled.
     var period: UInt64? { get }
@@ -99,7 +95,6 @@ extension ConsensusRules {
 
     public func strippingUnsignedBytes(from header: Header) -> Header { header }
     public var isFinalAtOnce: Bool { false }
-    public var hasFinality: Bool { isFinalAtOnce }
     public var period: UInt64? { nil }
     public func blockInterval(after head: ChainHead, hasTransactions: Bool) -> UInt64? { period }
     public func isInTurn(_ header: Header) -> Bool { true }

@@ -1,4 +1,5 @@
 public import KeyValue
+package import Primitives
 public import SansIO
 
 /// The node state that a host can access during one call, and the effects that the call produces.
@@ -16,6 +17,9 @@ public struct HostContext<Event: Sendable>: Sendable {
     /// The time at which each peer's slow transfer last progressed (`TransferProgress`); nil if there is no such
     /// transfer. `lend` doesn't pass it on.
     @usableFromInline package var transfers: [ConnectionID: Instant]? = nil
+    /// The nodes that refuse this one because another node with its ID is connected to them; nil if there are none.
+    /// `lend` doesn't pass it on.
+    package var witnesses: Set<NodeID>? = nil
     /// The details of the offences in `effects`, in the same order; nil if there are none.
     @usableFromInline package var violations: [OffenceDetail]? = nil
     /// The `received` calls for the same host that are queued behind the current one. The host may remove and handle

@@ -105,6 +105,9 @@ struct ConnectionTable: Sendable {
     private(set) var browserCount: Int = 0
     /// Dialed connections that aren't peers yet.
     private(set) var dialingCount = 0
+    /// Up to 16 nodes that have refused a dial as a duplicate while this node had no other connection to them. Until they
+    /// accept one, another node probably has this node's key.
+    private(set) var witnesses: Set<NodeID> = []
     private var pendingByStage: [Link.Stage: Int] = [:]
     private var pendingByOrigin: [Origin: Int] = [:]
 
@@ -228,17 +231,21 @@ struct ConnectionTable: Sendable {
         link.since = now
         links[connection] = link
         count(link, 1)
+        if phase == .ready, let node = link.node { witnesses.remove(node) }
     }
 
     /// Removes a connection; nil if it is unknown.
     @discardableResult
-    mutating func close(_ connection: ConnectionID) -> Link? {
+    mutating func close(_ connection: ConnectionID, _ cause: CloseCause? = nil) -> Link? {
         guard let link = links.removeValue(forKey: connection) else { return nil }
         count(link, -1)
         if !link.isInbound { dialedSubnets.remove(link.endpoint.ip) }
         if let node = link.node {
             byNode[node]?.removeAll { $0 == connection }
             if byNode[node]?.isEmpty == true { byNode[node] = nil }
+            if cause == .remote(.alreadyConnected), !link.isInbound, byNode[node] == nil, witnesses.count < 16 {
+                witnesses.insert(node)
+            }
         }
         return link
     }

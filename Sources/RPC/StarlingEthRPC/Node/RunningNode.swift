@@ -220,8 +220,10 @@ extension RunningNode: NodeAccess {
         do throws(NodeServiceError) { try await service.send(command) } catch { throw .failed("\(error)") }
     }
 
-    package func resumeSigning() async throws(RPCError) -> SigningStatus {
-        do throws(NodeServiceError) { return try await service.requestSigning() } catch { throw .failed("\(error)") }
+    package func resumeSigning(isForced: Bool) async throws(RPCError) -> SigningStatus {
+        do throws(NodeServiceError) { return try await service.requestSigning(isForced: isForced) } catch {
+            throw .failed("\(error)")
+        }
     }
 
     package func dropOnReorganization(_ hashes: [Hash32]) async throws(RPCError) {

@@ -103,7 +103,7 @@ package protocol NodeAccess: Sendable {
     var traces: MessageTraces { get async throws(RPCError) }
 
     /// Asks a waiting validator to sign again (admin_resumeSigning).
-    func resumeSigning() async throws(RPCError) -> SigningStatus
+    func resumeSigning(isForced: Bool) async throws(RPCError) -> SigningStatus
 
     /// Sets the mined transactions that don't return to the pool if their blocks leave the chain.
     func dropOnReorganization(_ hashes: [Hash32]) async throws(RPCError)
@@ -129,7 +129,9 @@ extension NodeAccess {
 
     package var traces: MessageTraces { get async throws(RPCError) { throw .failed("this node has no peers") } }
 
-    package func resumeSigning() async throws(RPCError) -> SigningStatus { throw .failed("this node doesn't sign") }
+    package func resumeSigning(isForced: Bool) async throws(RPCError) -> SigningStatus {
+        throw .failed("this node doesn't sign")
+    }
 
     package func followChain(_ changed: @Sendable () -> Void) async {}
     package func readyTransactions(after count: UInt64?) async -> ReadyTransactions { ReadyTransactions(count: 0) }

@@ -70,10 +70,12 @@ extension RPCMethod {
             return true
         },
         RPCMethod(
-            "admin_resumeSigning", [],
-            "Lets a waiting validator sign, unless a peer has later blocks. Returns the `outcome` and the known heights.",
+            "admin_resumeSigning", ["force?"],
+            "Lets a waiting validator sign, as `validators resume` does. Returns the `outcome` and the known heights.",
             changesNode: true
-        ) { (context, _) async throws(RPCError) in try await context.node.resumeSigning().json },
+        ) { (context, arguments) async throws(RPCError) in
+            try await context.node.resumeSigning(isForced: arguments.flag(0)).json
+        },
         RPCMethod(
             "admin_dropOnReorg", ["hashes"],
             "Sets the mined transactions that are dropped if a reorganization removes them, for `cluster reorg --drop`.",

@@ -25,7 +25,8 @@ extension RPCMethod {
                 + "`period` is the block time in seconds, 0 if blocks are produced on demand, or null. "
                 + "`emptyBlockPeriod` is the longer block time of an idle chain, or null. "
                 + "`slotTime` is the slot time of a proof-of-stake cluster, or null. "
-                + "`problems` lists the reasons why `GET /health` fails. `unknownFork` is a fork that "
+                + "`problems` lists the reasons why `GET /health` fails. "
+                + "`waitingToSign` is true while a validator may not sign. `unknownFork` is a fork that "
                 + "other nodes announce but this node's configuration lacks, or null. `reach` reports "
                 + "inbound reachability (docs/guides/nat.md), and is null on loopback or behind a proxy."
         ) { (context, _) async throws(RPCError) in
@@ -38,7 +39,7 @@ extension RPCMethod {
                 "peers": .quantity(node.status.peerCount), "pending": .quantity(status.pendingCount),
                 "queued": .quantity(status.queuedCount), "syncing": .bool(status.sync != nil),
                 "network": .optional(profile.networkName) { .string($0) },
-                "sealing": .bool(profile.isSealing),
+                "sealing": .bool(profile.isSealing), "waitingToSign": .bool(chain.stallFacts.awaitedEvidence != nil),
                 "period": .optional(
                     profile.config.period(
                         after: status.head.number, time: status.head.timestamp, initial: profile.period)

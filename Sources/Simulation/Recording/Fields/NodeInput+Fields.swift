@@ -81,7 +81,7 @@ extension NodeInput {
         case 48: try .command(fields.take(), ChainCommand.allowSenders(fields.take()))
         case 81: try .command(fields.take(), ChainCommand.dropOnReorganization(fields.take()))
         case 82: try .command(fields.take(), ChainCommand.diskLow(fields.take()))
-        case 49: try .command(fields.take(), ChainCommand.resumeSigning(ReplyTo { _ in }))
+        case 49: try .command(fields.take(), ChainCommand.resumeSigning(isForced: fields.take(), ReplyTo { _ in }))
         default: throw MalformedField()
         }
     }
@@ -140,7 +140,7 @@ extension ChainCommand {
         case .awaitReady(let count, _): out.byte(80).put(name).put(count)
         case .dropOnReorganization(let hashes): out.byte(81).put(name).put(hashes)
         case .diskLow(let isLow): out.byte(82).put(name).put(isLow)
-        case .resumeSigning: out.byte(49).put(name)
+        case .resumeSigning(let isForced, _): out.byte(49).put(name).put(isForced)
         case .historyStored: out.byte(38).put(name)
         case .development: throw UnrecordableCommand(type: DevelopmentCommand.self, recipient: name)
         }

@@ -94,9 +94,8 @@ final class SimulatedCrew {
     {
         guard let record = records[node], let address = addresses[node] else { return }
         let chain = ChainStore(store)
-        let genesis = try GenesisState.commit(network.genesis, into: chain, networkID: ScenarioNetwork.chainID)
-        let head = SigningRule.Head(try chain.head()?.header ?? genesis.header)
-        var rule = SigningRule(key: address, isFinalAtOnce: rules.isFinalAtOnce, head: head)
+        try GenesisState.commit(network.genesis, into: chain, networkID: ScenarioNetwork.chainID)
+        var rule = try SigningRule(key: address, rules, chain)
         rule.isRestored = isRestored
         let copies = record.signed.withLock { $0.map { [SignedHeight.Copy($0, .writable)] } ?? [] }
         try rule.record(from: SigningRecord.read(from: store), copies, unixTime: simulation.unixTime.unixSeconds)
@@ -162,6 +161,7 @@ final class SimulatedCrew {
         }
         reading.hasPendingTransactions = chain.status.pendingCount > 0
         reading.healthProblems = HealthCheck(snapshot, chain, now: snapshot.unixTime).reasons
+        reading.isSuspended = chain.stallFacts.awaitedEvidence != nil
         reading.peerNodes = Set(node.core.peerStatuses.compactMap { indices[$0.peer.publicKey.nodeID] })
         guard var world = try? WorldState(after: head.hash, in: store) else { return }
         reading.nonces = try? Submitter.senders.map { try world.account($0)?.nonce ?? 0 }
@@ -211,7 +211,7 @@ final class SimulatedCrew {
             try ChainControl.checkOffset(UInt64(simulation.clockOffset.inSeconds) + seconds)
             try simulation.advanceClocks(by: .seconds(seconds))
         case _ where !node.isRunning || node.isPaused: throw Misstatement(Order.unanswered)
-        case .resumeSigning: simulation.handle(.chain(.resumeSigning(ReplyTo { _ in })), at: node)
+        case .resumeSigning: simulation.handle(.chain(.resumeSigning(isForced: true, ReplyTo { _ in })), at: node)
         case .setPeer(let peer, true): simulation.handle(.addPeer(.contact(network.contact(peer))), at: node)
         case .setPeer(let peer, _):
             // As `NodeService.removeStaticPeer`, which serves `admin_removePeer`.

@@ -47,6 +47,8 @@ package struct Survey: Sendable {
         package var hasPendingTransactions: Bool = false
         /// The reasons that `/health` gives; empty if it reports a healthy node.
         package var healthProblems: [String]?
+        /// Whether the validator has suspended signing until it has caught up, or its operator runs `validators resume`.
+        package var isSuspended: Bool?
         package var peerNodes: Set<Int>?
         /// The QBFT round that decided the head.
         var round: UInt64?
@@ -64,9 +66,6 @@ package struct Survey: Sendable {
             let bytes = header.extraData.count - extra.rlp.count
             if bytes > padding?.bytes ?? -1 { padding = (bytes, header.number) }
         }
-
-        /// Whether the validator has suspended signing until it has caught up, or its operator runs `validators resume`.
-        var isSuspended: Bool? { healthProblems?.contains(where: SigningStatus.isWait) }
     }
 
     /// The validators of the next block.
