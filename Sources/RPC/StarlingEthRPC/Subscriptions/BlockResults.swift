@@ -7,9 +7,9 @@ import Storage
 ///
 /// Each log is encoded once, when a filter first matches it.
 struct BlockResults {
-    /// The number of blocks for which a missing block or missing receipts are awaited, since peers may supply them
+    /// The number of blocks for which a missing body or missing receipts are awaited, since peers may supply them
     /// later.
-    static let maxBlocksToWait: UInt64 = 64
+    private static let maxBlocksToWait: UInt64 = 64
 
     private struct Entry {
         let log: Log

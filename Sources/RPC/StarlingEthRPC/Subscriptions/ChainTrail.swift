@@ -21,7 +21,7 @@ package struct ChainTrail: Hashable, Sendable {
         case atHead
         /// A rewind is changing the database, so the cursor can't move yet.
         case blocked
-        /// The database lacks the next block for this reason, and the cursor has jumped to the head.
+        /// The cursor can't follow the chain for this reason, and has jumped to the head.
         case gap(String)
     }
 
@@ -90,12 +90,7 @@ package struct ChainTrail: Hashable, Sendable {
             guard let next = try store.canonicalHash(number + 1),
                 let header = try store.header(number: number + 1, hash: next)
             else {
-                guard let head = try store.head(), head.number > number + BlockResults.maxBlocksToWait else {
-                    return .atHead
-                }
-                // An import may have added the block between the reads.
-                guard try store.canonicalHash(number + 1) == nil else { return .atHead }
-                return skip(to: head, "a sync has skipped block \(number + 1)")
+                return .atHead
             }
             // The chain may have changed between the reads.
             guard header.parentHash == hash else { continue }

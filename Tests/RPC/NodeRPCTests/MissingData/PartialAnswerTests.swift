@@ -113,6 +113,7 @@ struct PartialAnswerTests {
                 _ = try await socket.subscribe(#""newHeads""#)
                 var batch = WriteBatch()
                 try ChainTail(node.chain).deleteBlocks(from: 2, in: &batch)
+                for number: UInt64 in [2, 3] { batch.deleteCanonical(number, transactions: []) }
                 batch.putHead(try #require(try node.chain.canonicalHash(1)))
                 try node.chain.store.write(batch, durable: false)
                 node.chainChanged()
