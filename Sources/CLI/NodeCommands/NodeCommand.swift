@@ -246,7 +246,7 @@ struct SealingOptions: ParsableArguments {
     @Option(
         "miner.height-dir", value: "directory",
         help:
-            "Directory for the highest signed height that outlives the data directory. Default: that of the validator key.",
+            "Further directory for the highest signed height. Required if the validator key has no writable directory.",
         completion: .directory)
     var heightDirectory: String?
 

@@ -27,8 +27,10 @@ package struct NodeSetup {
     let chain: EthConfiguration
     /// The validator key; nil for a node that produces no blocks.
     let signer: PrivateKey?
-    /// The path of the validator key, or `-` if it has none. Nil if it is the data directory's or the devnet's own key.
+    /// The path of the validator key, or `-` if it has none. Nil for the devnet's key, and on a node that doesn't sign.
     let signerSource: String?
+    /// Whether no node has run in the data directory yet.
+    let isNew: Bool
     /// The data directory.
     let folder: String
     let chainFolder: String
@@ -66,8 +68,8 @@ package struct NodeSetup {
         let password = try command.sealing.password.read()
         let (key, keyWarning) = try Self.key(command, folder: folder, password: password)
         signer = try Self.sealingKey(command, network, nodeKey: key, password: password)
-        let keySource = peers.nodekeyhex == nil ? peers.nodekey : "-"
-        signerSource = command.sealing.key ?? (signer?.publicKey == key.publicKey ? keySource : nil)
+        isNew = !NodeFiles(directory: folder).hasHadDatabase
+        signerSource = command.sealing.key ?? (signer?.publicKey == key.publicKey ? peers.keySource(in: folder) : nil)
         let choice = try ConsensusChoice(
             network, key: signer, executor: try command.executor(of: network),
             keepsUnexecuted: !command.following.executes && command.programs.executorPath == nil)
@@ -341,4 +343,9 @@ extension NodeSetup {
         _ = try command.admission.accounts()
         _ = try peers.capability.map(reservation)
     }
+}
+
+extension PeerOptions {
+    /// The path of the node key, or `-` if it has none.
+    fileprivate func keySource(in folder: String) -> String { nodekeyhex == nil ? nodekey ?? folder + "/nodekey" : "-" }
 }

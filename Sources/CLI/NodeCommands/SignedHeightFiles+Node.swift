@@ -1,3 +1,4 @@
+import CommandSupport
 import EthNode
 import EthService
 import Files
@@ -10,25 +11,21 @@ extension SignedHeightFiles {
     init?(_ setup: NodeSetup, _ options: SealingOptions, _ store: any KeyValueStore, warn: (String) -> Void) throws {
         let folder = UserPath(setup.folder).resolvingLinks + "/"
         func survives(_ path: String) -> Bool { !(UserPath(path).resolvingLinks + "/").hasPrefix(folder) }
-        let source = setup.signerSource
-        let isFile = source.map { !["-", "/dev/stdin"].contains($0) && !$0.hasPrefix("/dev/fd/") } ?? false
-        let beside = isFile ? source.map { UserPath($0).directory } : nil
+        let beside = setup.signerSource.flatMap(KeyFile.directory)
         let chosen = options.heightDirectory.map(UserPath.expandingTilde)
         if let chosen, setup.signer != nil { try Folder.make(chosen) }
         let outside = [chosen, beside].compactMap(\.self).first(where: survives)
-        if outside == nil, let source, !isFile || survives(source) {
+        if outside == nil, let source = setup.signerSource, beside == nil || survives(source) {
             throw SignedHeightError(unrecorded: "the validator key has no directory outside the data directory")
         }
-        let override = try SigningRule.Override.take(from: setup.folder) ?? options.resumeBlock.map { .init(block: $0) }
+        let pending = try SigningRule.Override.take(from: setup.folder)
+        // The devnet owns its key, so a new data directory follows its peers, or starts the chain over.
+        let isNewDevnet = setup.signerSource == nil && setup.isNew
+        let override = options.resumeBlock.map { .init(block: $0) } ?? pending ?? (isNewDevnet ? .atPeersHead : nil)
         try self.init(
             setup.chain, store: store, in: [setup.folder, chosen, outside].compactMap(\.self), optional: beside,
             override: override)
         for file in files where file.copy.access == .locked { warn("\(SignedHeightError(locked: file.path))") }
-        for file in files where file.copy.access == .readOnly && record.awaited != .unneeded {
-            warn(
-                "\(file.path) is read-only, so an override lasts only until the next start; after one, delete that file"
-            )
-        }
         guard let block = options.resumeBlock else { return }
         warn("remove --miner.resume-after \(block) before the next start, or it could fork the chain after a restore")
     }

@@ -7,7 +7,7 @@ extension SigningRule.Override {
     private static let fileName: String = "/resume-after"
 
     package func leave(in directory: String) throws(FileError) {
-        try AtomicFile.write("\(block)\(isForced ? " force" : "")\n".utf8, to: directory + Self.fileName)
+        try AtomicFile.write("\(block)\(isForced ? "" : " unforced")\n".utf8, to: directory + Self.fileName)
     }
 
     /// Deletes the file, and returns its override; nil if there is no file.
@@ -20,6 +20,6 @@ extension SigningRule.Override {
         }
         guard unlink(path) == 0 else { throw FileError(errno, path) }
         try AtomicFile.sync(directory)
-        return SigningRule.Override(block: block, isForced: words.last == "force")
+        return SigningRule.Override(block: block, isForced: words.count == 1)
     }
 }

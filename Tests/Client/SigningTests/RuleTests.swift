@@ -76,11 +76,33 @@ struct RuleTests {
         #expect(isOpen)
     }
 
+    @Test(arguments: [[], [1]]) func aLateReportOfItsNodeIDCountsUntilAPeerHasItsBlocks(peers: [Int]) throws {
+        try restart()
+        try machine.sign(at: 210)
+        try add(at: 210, signers: [0])
+        machine.isRefused = true
+        try machine.observe(peers: peers, at: 211)
+        #expect(isOpen == !peers.isEmpty)
+    }
+
+    @Test func theOwnersOverrideLastsUntilTheNextStart() throws {
+        try machine.start(at: 200, override: .atPeersHead)
+        for number in [1, 3] {
+            try machine.importBlock(.init(id: number, timestamp: 50, signers: [0]), at: 210)
+            try machine.observe(peers: [number + 1], at: 210)
+            #expect(!isOpen)
+            for time in [UInt64(220), 230] { try machine.observe(peers: [number], at: time) }
+            #expect(isOpen)
+            try machine.importBlock(.init(id: 9, timestamp: 51, signers: [1]), at: 230)
+        }
+    }
+
     @Test func onlyAValidatorWithoutBlocksHeedsAReportOfItsNodeID() throws {
         machine.isRefused = true
         try restart()
         #expect(machine.warning?.hasPrefix("another node with this validator's ID") == true)
-        #expect(try machine.resume(peers: [], at: 210) == .resumed && isOpen)
+        #expect(try machine.resume(peers: [], at: 210) == .alone)
+        #expect(try machine.resume(peers: [], at: 210, isForced: true) == .resumed && isOpen)
         try add(at: 211, signers: [1])
         try restart(at: 300)
         #expect(isOpen)

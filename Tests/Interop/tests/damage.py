@@ -103,6 +103,8 @@ class Laboratory(Network):
         if not is_copied:
             assert ALARM.search(said) and not is_verified and not (datadir / "chain").exists(), said
             return "restore refused"
+        # The restored node replaces the original, and so keeps its node ID.
+        (datadir / "nodekey.trial").unlink(missing_ok=True)
         node = self.start("case", *(self.sealing if "signed" in kind else []))
         answers = self.answers(node)
         node.stop()

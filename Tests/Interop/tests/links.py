@@ -10,6 +10,7 @@ import contextlib
 import json
 import os
 import re
+import shutil
 import socket
 import statistics
 import subprocess
@@ -115,7 +116,7 @@ def by_kernel(network, info):
             run(f"{prefix}ip {command}")
     first, second, old = network.folder + "/first", network.folder + "/second", info["nodes"][0]
     node = [network.starling, "node", "--genesis", info["genesis"], "--metrics", "--datadir"]
-    sealing = ["--nodekey", old["datadir"] + "/nodekey", "--mine", "--miner.key", old["datadir"] + "/signerkey"]
+    sealing = ["--nodekey", old["datadir"] + "/nodekey", "--mine", "--miner.key", shutil.copy(old["datadir"] + "/signerkey", network.folder)]
     start(*there.split(), *node, first, "--addr", SENDER, *sealing)
     wait_for(lambda: os.path.exists(first + "/starling.ipc"), "the first node is up")
     receiver = start(*node, second, "--addr", RECEIVER, "--staticnodes", old["enode"].split("@")[0] + f"@{SENDER}:30303")

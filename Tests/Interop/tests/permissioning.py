@@ -134,6 +134,7 @@ def operation(network: Network) -> None:
     starling(network, "db", "restore", "--datadir", f"{network.folder}/restored", backup)
     restored = host.node("restored", *keys)
     assert restored.enode == enode and restored.call("eth_getTransactionReceipt", sent)
+    starling(network, "validators", "resume", "--datadir", restored.folder, "--force")
     wait_for(lambda: restored.height > height + 2, "the restored validator produces blocks", 20)
     network.ok("a validator resumes from a backup that was taken while it ran")
 

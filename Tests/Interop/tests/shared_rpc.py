@@ -42,7 +42,8 @@ def start(network: Network, name: str, *options: str) -> Node:
     node.is_up = Path(node.folder, "starling.ipc").exists
     command = [network.starling, "node", "--genesis", network.write("genesis.json", genesis(1, SIGNER)), "--datadir", node.folder]
     command += ["--nodiscover", "--nat", "none", "--port", str(node.port), "--http.port", str(node.http)]
-    return node.launch([*command, "--miner.key", network.write(name + ".key", SIGNER.key.hex()), *options])
+    Path(node.folder).mkdir(exist_ok=True)
+    return node.launch([*command, "--miner.key", network.write(f"{node.folder}/signer.key", SIGNER.key.hex()), *options])
 
 
 def start_nginx(network: Network, node: Node) -> str:

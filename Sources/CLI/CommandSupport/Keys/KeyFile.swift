@@ -62,6 +62,15 @@ package enum KeyFile {
         }
     }
 
+    /// The directory that stores a key file; nil for a stream, and for a file that is mounted by itself.
+    package static func directory(of path: String) -> String? {
+        let real = UserPath(path).resolvingLinks
+        let type = (try? FileManager.default.attributesOfItem(atPath: real))?[.type] as? FileAttributeType
+        let mounts = (try? String(contentsOfFile: "/proc/self/mounts", encoding: .utf8)) ?? ""
+        let isStream = ["-", "/dev/stdin"].contains(path) || path.hasPrefix("/dev/fd/") || type != .typeRegular
+        return isStream || mounts.contains(" \(real) ") ? nil : UserPath(path).directory
+    }
+
     /// Reads the node's key from a file, and generates it if the file doesn't exist.
     ///
     /// - Parameter work: the minimum proof of work of a new node id, in bits.

@@ -19,6 +19,7 @@ struct NodeFiles {
     private var databaseMarker: String { directory + DataDirectory.databaseMarker }
     private var storedID: String? { try? InputFile.text(idPath, .key).bare }
 
+    var hasHadDatabase: Bool { FileManager.default.fileExists(atPath: databaseMarker) }
     var hasKey: Bool { FileManager.default.fileExists(atPath: keyPath) }
 
     /// A message for each damaged file, with the remedy.
@@ -66,7 +67,7 @@ struct NodeFiles {
     ///
     /// - Parameter wasPresent: whether the database existed before the node opened it.
     func checkDatabase(wasPresent: Bool) -> String? {
-        guard FileManager.default.fileExists(atPath: databaseMarker) else {
+        guard hasHadDatabase else {
             try? AtomicFile.write([], to: databaseMarker)
             return nil
         }

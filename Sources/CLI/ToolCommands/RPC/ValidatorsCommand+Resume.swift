@@ -27,7 +27,7 @@ extension ValidatorsCommand {
         @Option(help: ArgumentHelp("Data directory of the node.", valueName: "directory"), completion: .directory)
         var datadir: String?
 
-        @Flag(help: "Lower the signed height by more than one block although no peer was compared.")
+        @Flag(help: "Resume without comparing a peer, although more than one block may be missing.")
         var force: Bool = false
 
         @OptionGroup var target: RPCTarget
@@ -115,7 +115,7 @@ extension ValidatorsCommand {
             switch result["outcome"]?.string.map(SigningStatus.Outcome.init) {
             case .some(.resumed): print("The validator signs again.")
             case .some(.notWaiting): print("The validator isn't waiting, so nothing has changed.")
-            case .some(nil): print("The validator signs after its next start, unless it finds later blocks.")
+            case .some(nil): print("The validator signs after its next start, unless it then learns of later blocks.")
             default: break
             }
         }

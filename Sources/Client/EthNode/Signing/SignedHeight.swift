@@ -29,8 +29,8 @@ package struct SignedHeight: Hashable, Sendable {
         self.incompleteUntil = incompleteUntil
     }
 
-    /// Whether more than the undecided block is missing, so that another node probably has final ones.
-    package func isFar(above head: UInt64) -> Bool { height > head &+ 1 }
+    /// Whether the key may have signed more than the undecided block, so that another node may have final ones.
+    package func isFar(above head: UInt64) -> Bool { height > head &+ 1 || incompleteUntil != nil }
 }
 
 /// The destination of a running validator's `SignedHeight`.

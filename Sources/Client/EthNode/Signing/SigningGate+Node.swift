@@ -31,7 +31,7 @@ extension SigningGate {
     }
 
     mutating func update(_ chain: inout ChainQueue, _ downloader: BlockDownloader, _ node: inout ChainContext) {
-        if !isOpen || node.kernel.witnesses != nil, update(View(chain.head, downloader, node)) {
+        if !isOpen || watchesWitnesses, update(View(chain.head, downloader, node)) {
             node.emit(.signingResumed(head: chain.head.number))
         }
         if takeWriteRequest() { chain.enqueueSigningWrite() }

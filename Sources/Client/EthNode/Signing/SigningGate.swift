@@ -49,7 +49,7 @@ package struct SigningGate: Sendable {
     private var ownBlocks: OwnBlocks
     /// The block on which another node has put this key's signature.
     private var foreignBlock: UInt64?
-    /// The witnesses whose chains are unknown. Nil once the node has a block, because seals are then the evidence.
+    /// The witnesses whose chains are unknown. Nil once the node has shared a block, because seals are then the evidence.
     private var witnesses: Set<NodeID>?
 
     /// - Parameter node: nil for a node that doesn't sign.
@@ -60,12 +60,13 @@ package struct SigningGate: Sendable {
         self.isFinalAtOnce = isFinalAtOnce
         startup = StartupWait(node, head: head, hasSigned: record.map { $0.height > 0 || $0.isWaiting } ?? false)
         ownBlocks = OwnBlocks(above: max(record?.height ?? 0, head), since: now)
-        witnesses = record == nil ? nil : []
+        witnesses = record == nil || head > 0 || record?.resumeAfter != nil ? nil : []
     }
 
     /// Whether the validator waits without a time limit.
     package var isSuspended: Bool { record?.isWaiting == true || witnesses?.isEmpty == false }
     package var isOpen: Bool { startup.isOver && !isSuspended }
+    var watchesWitnesses: Bool { witnesses != nil }
     var deadline: Instant? { startup.deadline }
 
     // MARK: The record
@@ -100,7 +101,7 @@ package struct SigningGate: Sendable {
     package mutating func update(_ view: View) -> Bool {
         let wasSuspended = isSuspended
         startup.update(view)
-        if view.head.number > 0 { witnesses = nil }
+        if view.head.number > 0, !view.peers.isEmpty { witnesses = nil }
         witnesses = witnesses?.union(view.witnesses).subtracting(view.peers.filter { !$0.isAhead }.map(\.key.nodeID))
         if let record, record.isWaiting, !record.isLocked, foreignBlock == nil {
             let hasNewBlock = view.head.isNewer(than: record.since)
@@ -122,8 +123,8 @@ package struct SigningGate: Sendable {
             case _ where !isSuspended: .notWaiting
             case _ where view.peers.contains(where: \.isAhead): .behind
             case _ where !startup.isOver: .starting
-            case let record?:
-                isForced || !view.peers.isEmpty || !record.signed.isFar(above: view.head.number) ? .resumed : .alone
+            case _ where isForced || !view.peers.isEmpty: .resumed
+            case let record?: record.signed.isFar(above: view.head.number) || !record.isWaiting ? .alone : .resumed
             }
         let status = SigningStatus(outcome: outcome, signed: record?.signed, head: view.head.number, peers: view.peers)
         guard outcome == .resumed else { return status }
@@ -134,7 +135,7 @@ package struct SigningGate: Sendable {
 
     private mutating func reopen(at view: View) {
         let height = max(view.head.number, highest)
-        record = record.map { SigningRecord(owner: $0.owner, height: height, since: view.unixTime, past: $0.past) }
+        record?.reopen(at: height, unixTime: view.unixTime)
         foreignBlock = nil
         // Votes for the next block that were made before now may still be under way.
         ownBlocks = OwnBlocks(above: max(view.head.number &+ 1, height), since: view.now)
@@ -201,7 +202,7 @@ package struct SigningGate: Sendable {
                 : "the other validators seal a new block"
         let remedy =
             head == 0
-            ? "to start the network over,"
+            ? "if no other node has blocks, and you want to start the network over,"
             : "if no other node uses the key or has a block after \(head), \(command), or"
         return "this validator's database may lack blocks that its key has signed, so it doesn't sign until "
             + "\(evidence); \(remedy) restart with --miner.resume-after \(head)"

@@ -46,6 +46,12 @@ package struct SigningRecord: Hashable, Sendable {
 
     func mayResume(at head: UInt64) -> Bool { [head, SigningRule.Override.atPeersHead.block].contains(resumeAfter) }
 
+    /// Ends the wait. An override for one block counts once.
+    mutating func reopen(at height: UInt64, unixTime: UInt64) {
+        let lasting = resumeAfter == SigningRule.Override.atPeersHead.block ? resumeAfter : nil
+        self = SigningRecord(owner: owner, height: height, since: unixTime, resumeAfter: lasting, past: past)
+    }
+
     package var signed: SignedHeight {
         SignedHeight(height: height, incompleteUntil: awaited == .newBlock ? since : nil)
     }

@@ -64,20 +64,19 @@ package struct SigningRule: Sendable {
             isRestored || own == nil && record.past.restoredAt > 0 && !head.isNewer(than: record.past.restoredAt)
         let isRolledBack = isStale || found.contains { $0.signed.height > record.height }
         record.height = found.map(\.signed.height).reduce(record.height, max)
-        record.resumeAfter = override.flatMap {
-            $0.isForced || !record.signed.isFar(above: head.number) ? $0.block : nil
-        }
         // A record that can't be written, or that another one or a seal exceeds, has missed signatures.
         let current = found.filter { $0.access == .writable && $0.signed.height == record.height }
         let isSealed = record.awaited == .newBlock ? false : try hasSeal(above: record.height)
-        if isLost || isSealed || isRolledBack && current.isEmpty {
-            return waiting(record, for: .newBlock, since: unixTime)
+        let isIncomplete = isLost || isSealed || isRolledBack && current.isEmpty
+        let incompleteUntil = isIncomplete ? unixTime : current.compactMap(\.signed.incompleteUntil).max()
+        if incompleteUntil != nil || isRolledBack && record.height > 0 {
+            record.awaited = incompleteUntil == nil ? .signedHeight : .newBlock
+            // The head's timestamp guards against a clock that is behind.
+            record.since = max(incompleteUntil ?? unixTime, head.timestamp)
         }
-        if let until = current.compactMap(\.signed.incompleteUntil).max() {
-            return waiting(record, for: .newBlock, since: until)
-        }
-        if isRolledBack, record.height > 0 { return waiting(record, for: .signedHeight, since: unixTime) }
         if !record.isWaiting { record.height = max(record.height, head.number) }
+        record.resumeAfter =
+            override?.isForced == false && record.signed.isFar(above: head.number) ? nil : override?.block
         return record
     }
 
@@ -94,15 +93,6 @@ package struct SigningRule: Sendable {
         guard let stored else { return SigningRecord.Past() }
         let others = stored.ofAllKeys.filter { $0.owner ?? key != key }.prefix(SigningRecord.Past.maxRecords)
         return SigningRecord.Past(restoredAt: stored.past.restoredAt, records: Array(others))
-    }
-
-    private func waiting(_ record: SigningRecord, for evidence: SigningRecord.Evidence, since: UInt64) -> SigningRecord
-    {
-        var record = record
-        record.awaited = evidence
-        // The head's timestamp guards against a clock that is behind.
-        record.since = max(since, head.timestamp)
-        return record
     }
 }
 

@@ -23,7 +23,7 @@ package struct SigningStatus: Hashable, Sendable {
             case .behind:
                 "a peer has later blocks; try again once the node has them, or ban a peer that doesn't deliver them"
             case .alone:
-                "the key has signed later blocks, and no peer was compared; connect the nodes that may have them, "
+                "the key may have signed later blocks, and no peer was compared; connect the nodes that may have them, "
                     + "or pass --force if there are none"
             }
         }
