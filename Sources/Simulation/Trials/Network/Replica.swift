@@ -186,7 +186,7 @@ package final class Replica {
             case .cancelFetch(let hash): chain.cancelFetch(hash)
             case .transactions: at(network.now + Self.workTime) { self.notify(.listed([])) }
             // Twins must keep signing: they stand for a Byzantine validator.
-            case .ownSignature, .finality: break
+            case .ownSignature: break
             }
         }
         host = consume driver
