@@ -71,7 +71,7 @@ package struct PeerBook: Sendable {
     package var peerCount: Int { connections.peerCount }
     package var inboundCount: Int { connections.inboundCount }
     package var dialedCount: Int { connections.dialedCount }
-    package var witnesses: Set<NodeID> { connections.witnesses }
+    package var witnesses: Set<NodeID> { connections.witnesses.nodes }
     /// The number of inbound connections that have exchanged no Hello yet.
     package var pendingInboundCount: Int { connections.pendingInboundCount(in: .handshake) }
     /// The number of inbound connections that have exchanged Hellos, but whose session isn't open.

@@ -229,6 +229,8 @@ struct RuleTests {
 
     @Test func aNewSignatureOfAnotherNodeStopsTheValidatorAcrossRestarts() throws {
         try signBlocks()
+        try restart(at: 150)
+        try machine.sign(at: 160)
         try restart()
         // Its own earlier signatures, and other keys' new ones, say nothing.
         try machine.importBlock(.init(id: 6, timestamp: 199, signers: [0]), at: 210)

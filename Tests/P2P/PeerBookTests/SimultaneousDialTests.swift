@@ -1,10 +1,11 @@
 import DevP2P
 import EthCrypto
 import NodeRecord
-import PeerBook
 import Primitives
 import SansIO
 import Testing
+
+@testable import PeerBook
 
 /// Two nodes dial each other at the same moment: whatever the order of events, one connection must be left at the end,
 /// the same one on both sides.
@@ -102,6 +103,15 @@ import Testing
         #expect(side.book.witnesses == (isDialedBack ? [] : [b.id]))
         for step in steps.dropFirst(isDialedBack ? 2 : 0) { Self.run(step, &side, other: b, now: .start) }
         #expect(side.book.witnesses.isEmpty)
+    }
+
+    @Test(arguments: [1, 3], ["10.0.0.2:30303", "10.0.0.2:40000", "10.0.0.3:30303"])
+    func aWitnessesTwinDoesNotWithdrawItsReport(refusals: Int, address: String) throws {
+        var witnesses = Witnesses()
+        for _ in 0..<refusals { witnesses.refused(by: Node(2).id, at: try #require(Endpoint("10.0.0.2:30303"))) }
+        witnesses.accepted(by: Node(2).id, at: try #require(Endpoint(address)))
+        #expect(
+            witnesses.nodes.isEmpty == (address == "10.0.0.2:30303" || address == "10.0.0.2:40000" && refusals == 1))
     }
 
     @Test func theWinningConnectionTakesTheLosersSlot() throws {

@@ -102,7 +102,7 @@ package struct SigningGate: Sendable {
         let wasSuspended = isSuspended
         startup.update(view)
         if view.head.number > 0, !view.peers.isEmpty { witnesses = nil }
-        witnesses = witnesses?.union(view.witnesses).subtracting(view.peers.filter { !$0.isAhead }.map(\.key.nodeID))
+        witnesses = witnesses?.subtracting(view.peers.filter { !$0.isAhead }.map(\.key.nodeID)).union(view.witnesses)
         if let record, record.isWaiting, !record.isLocked, foreignBlock == nil {
             let hasNewBlock = view.head.isNewer(than: record.since)
             let hasCaughtUp = view.head.number >= record.height && (record.awaited != .newBlock || hasNewBlock)

@@ -105,9 +105,7 @@ struct ConnectionTable: Sendable {
     private(set) var browserCount: Int = 0
     /// Dialed connections that aren't peers yet.
     private(set) var dialingCount = 0
-    /// Up to 16 nodes that have refused a dial as a duplicate while this node had no other connection to them. Until they
-    /// accept one, another node probably has this node's key.
-    private(set) var witnesses: Set<NodeID> = []
+    private(set) var witnesses: Witnesses = .init()
     private var pendingByStage: [Link.Stage: Int] = [:]
     private var pendingByOrigin: [Origin: Int] = [:]
 
@@ -231,7 +229,7 @@ struct ConnectionTable: Sendable {
         link.since = now
         links[connection] = link
         count(link, 1)
-        if phase == .ready, let node = link.node { witnesses.remove(node) }
+        if phase == .ready, let node = link.node { witnesses.accepted(by: node, at: link.endpoint) }
     }
 
     /// Removes a connection; nil if it is unknown.
@@ -243,8 +241,8 @@ struct ConnectionTable: Sendable {
         if let node = link.node {
             byNode[node]?.removeAll { $0 == connection }
             if byNode[node]?.isEmpty == true { byNode[node] = nil }
-            if cause == .remote(.alreadyConnected), !link.isInbound, byNode[node] == nil, witnesses.count < 16 {
-                witnesses.insert(node)
+            if cause == .remote(.alreadyConnected), !link.isInbound, byNode[node] == nil {
+                witnesses.refused(by: node, at: link.endpoint)
             }
         }
         return link
