@@ -13,11 +13,11 @@ struct SequenceTests {
     ]
 
     @Test(arguments: shapes) func neitherForksNorHalts(_ shape: Network.Shape) throws {
-        try Self.check(shape, operations: 3, minimum: 200)
+        try Self.check(shape, operations: 3)
     }
 
     /// Of the sequences that lead to the same state, only one is continued.
-    static func check(_ shape: Network.Shape, operations: Int, minimum: Int) throws {
+    static func check(_ shape: Network.Shape, operations: Int) throws {
         var prefixes: [[Network.Operation]] = [[]]
         var seen: Set<[Network.Run]> = []
         var failures: [String] = []
@@ -46,7 +46,7 @@ struct SequenceTests {
         print("\(shape): \(counts)")
         #expect(failures.count == 0, "\(failures.prefix(5))")
         // The exemption must stay the exception, and the model must be able to show a fork and a halt.
-        #expect(counts.checked > minimum && counts.undetectable < counts.checked / 5)
+        #expect(counts.checked > 1_000 && counts.undetectable < counts.checked / 5)
         let isQuorum = 3 * shape.chosen >= 2 * shape.validators
         if isQuorum, !shape.restartsAlways { #expect(counts.forked > 0 && counts.overridden > 0) }
     }
@@ -71,6 +71,6 @@ struct SequenceTests {
 @Suite("Every sequence of up to four operations on validators")
 struct LongSequenceTests {
     @Test(arguments: SequenceTests.shapes) func neitherForksNorHalts(_ shape: Network.Shape) throws {
-        try SequenceTests.check(shape, operations: 4, minimum: 1_000)
+        try SequenceTests.check(shape, operations: 4)
     }
 }
