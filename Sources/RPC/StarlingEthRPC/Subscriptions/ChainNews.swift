@@ -39,6 +39,7 @@ struct ChainNews: Sendable {
             case .gap(let reason):
                 news.fail(Array(topics.keys), reason)
                 return news.batch(upTo: next, again: .zero)
+            case .lostLogs: news.fail(Array(news.topics.compactMapValues(\.filter).keys), ChainTrail.lostLogsReason)
             case .atHead: return news.batch(upTo: next, again: nil)
             case .blocked: return news.batch(upTo: next, again: rewindPause)
             case .removed(let block):

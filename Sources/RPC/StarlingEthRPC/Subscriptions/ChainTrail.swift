@@ -18,6 +18,8 @@ package struct ChainTrail: Hashable, Sendable {
         case step(Step)
         /// A rewind of a development chain has removed a block with logs.
         case removed(RewindLog.RemovedBlock)
+        /// A rewind has removed logs that are no longer known. The cursor has moved to the last block that stays.
+        case lostLogs
         case atHead
         /// A rewind is changing the database, so the cursor can't move yet.
         case blocked
@@ -25,6 +27,7 @@ package struct ChainTrail: Hashable, Sendable {
         case gap(String)
     }
 
+    static let lostLogsReason: String = "a rewind has removed more logs than the node keeps"
     /// The lag in blocks that ends a subscription. Without it, a whole sync would be reported block by block.
     private static let maxDistance: UInt64 = 10_000
 
@@ -59,12 +62,14 @@ package struct ChainTrail: Hashable, Sendable {
             case .wait: return .blocked
             case .follow(let rewind, let index):
                 followedRewinds = index
-                if let removed = rewind.lastRemoved(upTo: number) {
+                let hasLostLogs = number > rewind.lastComplete
+                if !hasLostLogs, let removed = rewind.lastRemoved(upTo: number) {
                     (number, hash) = (removed.block.number - 1, removed.block.header.parentHash)
                     return .removed(removed)
                 }
                 if number > rewind.ancestor.number { (number, hash) = (rewind.ancestor.number, rewind.ancestor.hash) }
                 followedRewinds += 1
+                if hasLostLogs { return .lostLogs }
             case .nothing:
                 var moved: ChainTrail = self
                 let step: Result<Move, StorageError> = Result { () throws(StorageError) in try moved.advance(store) }

@@ -42,6 +42,10 @@ struct ChangeScan: Scan {
         case .gap(let reason):
             guard count == 0 else { return false }
             throw .failed("\(reason): create a new filter")
+        case .lostLogs:
+            guard filter != nil else { break }
+            guard count == 0 else { return false }
+            throw .failed("\(ChainTrail.lostLogsReason): create a new filter")
         case .atHead, .blocked:
             trail = next
             return false

@@ -26,6 +26,8 @@ package final class RewindLog: Sendable {
         package let ancestor: BlockID
         /// The abandoned blocks that have logs, by ascending number.
         fileprivate var removed: [RemovedBlock]
+        /// Abandoned blocks above this one may have logs that `removed` lacks.
+        package fileprivate(set) var lastComplete: UInt64
 
         /// The last removed block whose number is at most `number`.
         package func lastRemoved(upTo number: UInt64) -> RemovedBlock? {
@@ -57,7 +59,7 @@ package final class RewindLog: Sendable {
         var isRewinding: Bool = false
     }
 
-    /// The memory for removed blocks. The oldest are released first, and their logs are then not reported as removed.
+    /// The memory for removed blocks. The oldest are released first, and a cursor that needs them then reports a gap.
     package static let maxBytes: Int = 32 << 20
     /// The maximum number of stored rewinds: far more than can happen in the five minutes that an idle filter lives.
     private static let maxCount: Int = 1 << 20
@@ -70,14 +72,21 @@ package final class RewindLog: Sendable {
     package var count: Int { state.withLock { $0.first + $0.rewinds.count } }
 
     /// Records a rewind. Call it before the database changes, and call `end` afterwards.
+    ///
+    /// - Parameter blocks: those with logs. The list may end once it has `maxBytes`.
     package func begin(to ancestor: BlockID, removing blocks: [RemovedBlock]) {
         state.withLock { state in
             state.isRewinding = true
-            state.rewinds.append(Rewind(ancestor: ancestor, removed: blocks))
-            state.bytes += blocks.reduce(0) { $0 + $1.heldBytes }
+            let bytes = blocks.reduce(0) { $0 + $1.heldBytes }
+            let lastComplete = bytes < Self.maxBytes ? .max : blocks[blocks.count - 1].block.number
+            state.rewinds.append(Rewind(ancestor: ancestor, removed: blocks, lastComplete: lastComplete))
+            state.bytes += bytes
             let excess: Int = state.rewinds.count > Self.maxCount ? Self.maxCount / 2 : 0
             while state.released < excess || state.bytes > Self.maxBytes && state.released < state.rewinds.count - 1 {
                 state.bytes -= state.rewinds[state.released].removed.reduce(0) { $0 + $1.heldBytes }
+                if let first = state.rewinds[state.released].removed.first {
+                    state.rewinds[state.released].lastComplete = first.block.number - 1
+                }
                 state.rewinds[state.released].removed = []
                 state.released += 1
             }

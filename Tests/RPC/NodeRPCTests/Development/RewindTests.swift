@@ -57,6 +57,24 @@ struct RewindTests {
         }
     }
 
+    @Test func aLogFilterFailsIfARewindHasRemovedMoreThanIsKept() async throws {
+        try await DevelopmentFixture.run { dev in
+            let logs = try await dev.text("eth_newFilter", "{}")
+            let blocks = try await dev.text("eth_newBlockFilter")
+            // Logs 1.4 MB of zeros.
+            try await dev.install("621500005fa000")
+            let snapshot = try await dev.text("evm_snapshot")
+            for _ in 0..<27 {
+                try await dev.send(",'gas':'0xff0000'")
+                _ = try await Self.changes(blocks, dev)
+                #expect(try await Self.changes(logs, dev).count == 1)
+            }
+            try await Self.rewind(.revert, snapshot, dev)
+            #expect(try await dev.error("eth_getFilterChanges", "'\(logs)'").contains("create a new filter"))
+            #expect(try await Self.changes(blocks, dev).isEmpty)
+        }
+    }
+
     @Test("subscriptions continue", arguments: Way.allCases)
     func subscriptions(way: Way) async throws {
         try await DevelopmentFixture.run { dev in
