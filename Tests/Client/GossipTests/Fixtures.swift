@@ -2,10 +2,11 @@ import Chain
 import DevP2P
 import EthCrypto
 import EthWire
-import Gossip
 import Primitives
 import SansIO
 import Testing
+
+@testable import Gossip
 
 extension Instant {
     static let start = Instant(unixSeconds: 1_700_000_000)
@@ -63,13 +64,12 @@ extension UInt256 {
     static func + (left: UInt256, right: UInt256) -> UInt256 { left &+ right }
 }
 
-extension TransactionGossipLimits {
-    /// The limits of a program that sets its own wait and intervals, so that they don't adapt.
-    static var fixed: TransactionGossipLimits {
-        var limits = TransactionGossipLimits()
-        limits.arrivalWait = .milliseconds(500)
-        limits.broadcastInterval = .milliseconds(20)
-        return limits
+extension GossipRounds {
+    /// A node that late pushes have taught to wait for all of `arrivalWait`.
+    static func afterLatePushes(limits: TransactionGossipLimits = TransactionGossipLimits()) -> GossipRounds {
+        var rounds = GossipRounds(limits: limits)
+        while !rounds.gossip.fetcher.pushDelay.isAtLimit { rounds.gossip.fetcher.pushDelay.pushWasLate() }
+        return rounds
     }
 }
 

@@ -72,6 +72,21 @@ import Testing
         #expect((10..<20).map { offer($0, isPushed: false) }.suffix(5).allSatisfy { $0 })
     }
 
+    @Test(arguments: [500, 2_000]) mutating func settingTheLimitsKeepsTheFastPaths(milliseconds: Int) {
+        var limits = TransactionGossipLimits()
+        limits.arrivalWait = .milliseconds(milliseconds)
+        limits.broadcastInterval = .milliseconds(20)
+        limits.announceInterval = .milliseconds(100)
+        rounds = GossipRounds(limits: limits)
+        rounds.join(peers)
+        announce(wallet.transfer(99), by: peers[0])
+        #expect(rounds.actions().requests.count == 1, "no push has been late, so the node doesn't wait")
+        for nonce in 0..<3 as Range<UInt64> {
+            rounds.add(wallet, [wallet.transfer(nonce)])
+            #expect(rounds.actions().messages == peers.count, "an idle node doesn't batch")
+        }
+    }
+
     @Test mutating func aSilentFirstAnnouncerCostsAtMostTheArrivalWait() {
         for nonce in 0..<2 as Range<UInt64> {
             for peer in [peers[0], peers[Int(nonce) + 1]] { announce(wallet.large(nonce), by: peer) }

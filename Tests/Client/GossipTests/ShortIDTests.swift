@@ -17,8 +17,8 @@ import Testing
     let theirs = ShortIDSalt(key0: 3, key1: 4)
 
     /// A node whose peers have sent their salt, and the node's own salt.
-    private func node(limits: TransactionGossipLimits = .fixed) throws -> (GossipRounds, ShortIDSalt) {
-        var rounds = GossipRounds(limits: limits)
+    private func node(_ start: GossipRounds = .afterLatePushes()) throws -> (GossipRounds, ShortIDSalt) {
+        var rounds = start
         rounds.join(peers)
         for peer in peers { rounds.receive(.salt(theirs), from: peer) }
         let salts = rounds.gossip.takeShortIDMessages().compactMap { sent -> ShortIDSalt? in
@@ -79,7 +79,7 @@ import Testing
     }
 
     @Test func aSilentPeerGainsNothingByAnnouncingAnIDFirst() throws {
-        var (rounds, salt) = try node(limits: TransactionGossipLimits())
+        var (rounds, salt) = try node(GossipRounds())
         let transaction = wallet.large(0)
         rounds.receive(.newIDs(first: 0, ack: 0, [salt.id(of: transaction.hash)]), from: peers[0])
         rounds.wait(.milliseconds(1))

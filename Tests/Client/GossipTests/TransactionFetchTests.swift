@@ -13,9 +13,9 @@ import Testing
     let peers = (1...4).map { makePeer(UInt64($0)) }
 
     func rounds(_ change: (inout TransactionGossipLimits) -> Void = { _ in }) -> GossipRounds {
-        var limits = TransactionGossipLimits.fixed
+        var limits = TransactionGossipLimits()
         change(&limits)
-        var rounds = GossipRounds(limits: limits)
+        var rounds = GossipRounds.afterLatePushes(limits: limits)
         rounds.join(peers)
         return rounds
     }

@@ -1,10 +1,11 @@
 import Chain
 import DevP2P
 import EthWire
-import Gossip
 import Primitives
 import SansIO
 import Testing
+
+@testable import Gossip
 
 /// A gossip with a pool and a clock.
 struct GossipRounds {
@@ -170,8 +171,15 @@ struct Sent {
         #expect(rounds.actions().announced == [1: transactions.map(\.hash)], "the queued one isn't ready")
     }
 
+    /// A node that has just had a burst of transactions, and so batches its messages.
+    private func busyNode() -> GossipRounds {
+        var rounds = GossipRounds()
+        rounds.gossip.egress.load.record(transactions: 80, now: rounds.now)
+        return rounds
+    }
+
     @Test func underLoadMessagesGetLonger() {
-        var rounds = GossipRounds(limits: .fixed)
+        var rounds = busyNode()
         rounds.join([peers[0]])
         var sent = 0
         for nonce in 0..<200 {
@@ -186,7 +194,7 @@ struct Sent {
 
     /// Adds 100 transactions that are only announced. Returns the number of messages, and how many were sent without delay.
     private func announce(every gap: Duration) -> (messages: Int, immediate: Int) {
-        var rounds = GossipRounds(limits: .fixed)
+        var rounds = busyNode()
         rounds.join([peers[0]])
         var (immediate, delayed, hashes) = (0, 0, 0)
         for nonce in 0..<100 as Range<UInt64> {

@@ -6,12 +6,9 @@ import EthWire
 /// is wasted, and a node whose peers only announce doesn't wait at all. Peers can't make it longer than `arrivalWait`.
 struct PushDelay: Sendable {
     private let limits: TransactionGossipLimits
-    private(set) var wait: Duration
+    private(set) var wait: Duration = .zero
 
-    init(limits: TransactionGossipLimits) {
-        self.limits = limits
-        wait = limits.hasFixedWait ? limits.arrivalWait : .zero
-    }
+    init(limits: TransactionGossipLimits) { self.limits = limits }
 
     /// Hashes that become due within this time join the current request.
     var slack: Duration { isAtLimit ? limits.gatherSlack : limits.gatherSlack * (wait / limits.arrivalWait) }
@@ -19,14 +16,11 @@ struct PushDelay: Sendable {
     var isAtLimit: Bool { wait >= limits.arrivalWait }
 
     /// Whether the node waits for a transaction of this size.
-    func applies(toBytes size: UInt32) -> Bool { limits.hasFixedWait || size <= EthLimits.maxBroadcastTransactionBytes }
+    func applies(toBytes size: UInt32) -> Bool { size <= EthLimits.maxBroadcastTransactionBytes }
 
     /// Records a message with a push that came after the node had stopped waiting for it.
     mutating func pushWasLate() { wait = min(limits.arrivalWait, max(wait * 2, limits.arrivalWait / 32)) }
 
     /// Records a response with a transaction that could have been pushed, and wasn't.
-    mutating func requestWasNeeded() {
-        guard !limits.hasFixedWait else { return }
-        wait = wait > limits.arrivalWait / 64 ? wait * 7 / 8 : .zero
-    }
+    mutating func requestWasNeeded() { wait = wait > limits.arrivalWait / 64 ? wait * 7 / 8 : .zero }
 }

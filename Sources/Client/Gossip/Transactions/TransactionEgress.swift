@@ -39,7 +39,7 @@ struct TransactionEgress: Sendable {
     /// The node's own head; nil if the heads of peers don't matter.
     var head: ChainPosition?
     var isSyncing: Bool = false
-    private var load: GossipLoad = .init()
+    var load: GossipLoad = .init()
     private var waiting = WaitingRequests()
     private var broadcastDue: Instant?
     private var announceDue: Instant?
@@ -77,7 +77,7 @@ struct TransactionEgress: Sendable {
         guard !peers.isEmpty, !hashes.isEmpty else { return }
         let isBusy = schedule.recordArrival(now: now)
         load.record(transactions: hashes.count, now: now)
-        if load.isIdle, !limits.hasFixedIntervals {
+        if load.isIdle {
             lastBroadcast = nil
             broadcastDue = nil
             announceDue = nil

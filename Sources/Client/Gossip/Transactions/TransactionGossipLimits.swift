@@ -10,12 +10,11 @@ public struct TransactionGossipLimits: Hashable, Sendable {
     /// the peer gets them from a paced pass over the pool.
     public var queuePerPeer = 4_096
     /// The minimum interval between batches of transactions: under load messages get longer, not more frequent. An idle node
-    /// doesn't wait, unless you set this or `announceInterval`.
-    public var broadcastInterval = Duration.milliseconds(20) { didSet { hasFixedIntervals = true } }
+    /// doesn't wait.
+    public var broadcastInterval = Duration.milliseconds(20)
     /// The interval between batches of announcements under load. After a small batch it is shorter, down to a fifth.
     /// On a busy node with many peers, most peers get a batch only once in ten intervals.
-    public var announceInterval = Duration.milliseconds(100) { didSet { hasFixedIntervals = true } }
-    private(set) var hasFixedIntervals: Bool = false
+    public var announceInterval = Duration.milliseconds(100)
     /// The number of randomly chosen peers whose announcements are never staggered.
     var promptPeers: Int = 3
     /// The maximum number of messages to one peer in a batch.
@@ -30,10 +29,9 @@ public struct TransactionGossipLimits: Hashable, Sendable {
     public var announcementBurst = 32_768
     /// The number of announcements that one peer may send per second.
     public var announcementsPerSecond = 8_192
-    /// How long an announced transaction may still arrive without a request. Unless you set it, this is only the maximum: the
-    /// node waits as long as pushes have recently taken.
-    public var arrivalWait = Duration.milliseconds(500) { didSet { hasFixedWait = true } }
-    private(set) var hasFixedWait: Bool = false
+    /// The maximum time that an announced transaction may still arrive without a request. Within it, the node waits as long as
+    /// pushes have recently taken.
+    public var arrivalWait = Duration.milliseconds(500)
     /// Hashes that become due within this time are requested along with those that are due. It shrinks with the wait.
     public var gatherSlack = Duration.milliseconds(100)
     /// The timeout of a request.
