@@ -42,8 +42,7 @@ struct AncestorHashes: Sendable {
         enter(context)
         let depth = Int(context.number - wanted)
         if depth <= executed.count { return executed[executed.count - depth] }
-        // A state that isn't read from a chain (`StateReader.empty`) has no ancestors.
-        guard !base.isZero, !reader.block.hash.isZero else { return .zero }
+        guard !base.isZero else { return .zero }
         let (page, offset) = wanted.quotientAndRemainder(dividingBy: Self.pageSize)
         if pages[page] == nil {
             let first = page * Self.pageSize

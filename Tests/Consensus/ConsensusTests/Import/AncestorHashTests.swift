@@ -22,15 +22,17 @@ struct AncestorHashTests {
         }
     }
 
-    @Test func aStateWithoutAChainHasNoAncestors() throws {
+    @Test func aMissingAncestorIsAnError() throws {
         let config = try CliqueFixture(signers: "AB", fork: .prague).genesis.config
         let block = try branch(of: "X", count: 2)[1]
         var state = WorldState()
         let transaction = try RecoveredTransaction(recovering: block.transactions[0], at: .prague)
         try state.setAccount(Account(nonce: 1, balance: UInt256(UInt64.max)), at: transaction.sender)
         let context = BlockContext(block, author: .zero, config: config)
-        let receipt = try EVMExecutor().apply(transaction, on: &state, in: context, gasUsed: 0, config: config)
-        #expect(receipt.status == .succeeded)
+        let error = #expect(throws: ExecutionError.self) {
+            try EVMExecutor().apply(transaction, on: &state, in: context, gasUsed: 0, config: config)
+        }
+        #expect(error == .storage(.damaged(reason: "block \(context.parentHash) is missing")))
     }
 
     @Test func aSideBranchSeesItsOwnBlocks() throws {
