@@ -99,12 +99,16 @@ public struct ApplicationExecutor: ContractExecutor {
         limited(to: time, contracts.forNewBlock(within: time))
     }
 
-    package func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor {
+    public var limitsProposalTime: Bool { true }
+
+    public var contractEVM: EVMExecutor? { contracts.contractEVM }
+
+    public func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor {
         // Ignore `fillTime` with plugins: one that hangs could use it up before any contract runs.
         let hasPlugins = runs.values.contains { $0.application is any RemoteApplication }
         return limited(
             to: hasPlugins ? time : fillTime,
-            contracts.forFirstAttempt(within: time, fillTime: hasPlugins ? time : fillTime))
+            contracts.forNewBlock(within: time, fillTime: hasPlugins ? time : fillTime))
     }
 
     private func limited(to time: Duration, _ blocks: any BlockExecutor) -> any BlockExecutor {
@@ -127,5 +131,3 @@ public struct ApplicationExecutor: ContractExecutor {
         return transaction.to.flatMap { runs[$0] }
     }
 }
-
-extension ApplicationExecutor: TimedExecutor, CompositeExecutor {}

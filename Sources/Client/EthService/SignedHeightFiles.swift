@@ -34,7 +34,7 @@ package struct SignedHeightFiles: SignedHeightStore {
         rule.override = override
         let id = Keccak256.hash(Array("\(producer) \(genesis) \(configuration.genesis.config.chainID)".utf8))
         try self.init(
-            rule, id: Hex.encode(id.bytes.prefix(6)), store: store, database: (store as? any KeptInDirectory)?.path,
+            rule, id: Hex.encode(id.bytes.prefix(6)), store: store, database: store.directoryPath,
             in: directories, optional: optional, unixTime: UInt64(clamping: time(nil)))
     }
 

@@ -1,5 +1,5 @@
 import Dispatch
-package import KeyValue
+public import KeyValue
 import Synchronization
 
 /// The prefetch threads that all stores in the process share. They mostly wait for I/O, so they may outnumber the
@@ -23,14 +23,14 @@ enum PrefetchThreads {
     }
 }
 
-extension RocksStore: PrefetchingStore {
-    package func exceedsCache(_ columns: [Column]) -> Bool {
+extension RocksStore {
+    public func exceedsCache(_ columns: [Column]) -> Bool {
         guard gate.enter() else { return false }
         defer { gate.leave() }
         return columns.reduce(0) { $0 + table($1).fileBytes } > options.cacheBytes
     }
 
-    package func prefetch(count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch {
+    public func prefetch(count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch {
         PrefetchThreads.start(count: count, read)
     }
 }

@@ -30,7 +30,7 @@ extension RocksStore {
     }
 
     /// A consistent view of the store. Reads throw `closed` once the store is closed.
-    private final class Snapshot: ObjectCachingReader, MonitoredStore {
+    private final class Snapshot: KeyValueReader {
         private let store: RocksStore
         private let address: UInt
         private let options: ReadOptions
@@ -41,9 +41,8 @@ extension RocksStore {
             (self.store, self.address, self.options, self.versions) = (store, address, options, versions)
         }
 
-        var objects: HashCache<any AnyObject & Sendable> { store.objects }
-        var readFailures: ReadFailures { store.readFailures }
-        var stalledTime: Duration { store.stalledTime }
+        var objectCache: HashCache<any AnyObject & Sendable>? { store.objectCache }
+        var readFailures: ReadFailures? { store.readFailures }
 
         deinit { store.release(snapshot: address) }
 

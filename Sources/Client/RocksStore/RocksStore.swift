@@ -20,7 +20,7 @@ import Synchronization
 ///
 /// `@unchecked Sendable`: the handles are set once, in the initializer, and destroyed in `close`, which waits for calls
 /// in progress and refuses later ones. RocksDB allows every call made in between from any thread.
-public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReader, @unchecked Sendable {
+public final class RocksStore: KeyValueStore, @unchecked Sendable {
     let database: OpaquePointer
     /// The database's directory.
     package let path: String
@@ -35,7 +35,8 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
     let gate = CallGate()
     let options: RocksOptions
     let rows: RowCache
-    package let objects: HashCache<any AnyObject & Sendable>
+    /// Decoded values, within their share of `RocksOptions.cacheBytes`.
+    public let objectCache: HashCache<any AnyObject & Sendable>?
     /// The addresses of the open snapshots, which must be released before RocksDB is closed.
     let snapshots = Mutex<Set<UInt>>([])
     /// The counter that makes the names of `SortedFile`s unique.
@@ -49,7 +50,7 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
     private var batchNumber: UInt64 = 0
     /// The number of batches that weren't durable, and were missing when the store was opened.
     package private(set) var lostBatches: UInt64 = 0
-    package let readFailures: ReadFailures = .init()
+    private let failedReads: ReadFailures = .init()
     package let writeStalls: WriteStalls = .init()
     /// The error of the last write; nil if it succeeded.
     private let obstacle = Mutex<StorageError?>(nil)
@@ -59,7 +60,9 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
     let hasFailed = Atomic(false)
     private let onChange: @Sendable (StorageError?) -> Void
 
-    package var stalledTime: Duration { writeStalls.total }
+    public var directoryPath: String? { path }
+    public var readFailures: ReadFailures? { failedReads }
+    public var stalledTime: Duration { writeStalls.total }
     public var failure: StorageError? { obstacle.withLock { $0 } }
 
     /// Opens the database in the directory `path`, and creates both if they don't exist.
@@ -150,7 +153,7 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
         self.ownTable = ownTable
         self.options = options
         rows = RowCache(bytes: options.cacheShares.rows, columns: Array(columns.keys))
-        objects = HashCache(maxBytes: options.cacheShares.objects)
+        objectCache = HashCache(maxBytes: options.cacheShares.objects)
         reading = ReadOptions(snapshot: nil)
         writing = rocksdb_writeoptions_create()
         writingDurably = rocksdb_writeoptions_create()
@@ -206,7 +209,7 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
         defer { gate.leave() }
         func read() throws(StorageError) -> [UInt8]? {
             guard has(column) else { return nil }
-            return try readFailures.counting { () throws(StorageError) in try table(column).get(key, options) }
+            return try failedReads.counting { () throws(StorageError) in try table(column).get(key, options) }
         }
         guard let table = rows[column], let version = versions.map({ $0[table.number] }) ?? table.version else {
             return try read()
@@ -287,7 +290,7 @@ public final class RocksStore: KeyValueStore, MonitoredStore, ObjectCachingReade
         guard has(column) else { return }
         let table = table(column)
         guard let files = boundaries[column] else { preconditionFailure("each open table has boundaries") }
-        try readFailures.counting { () throws(StorageError) in
+        try failedReads.counting { () throws(StorageError) in
             try table.scan(from: start, reverse: reverse, limit: limit, options, files, body)
         }
     }

@@ -1,4 +1,4 @@
-package import KeyValue
+public import KeyValue
 import Synchronization
 
 /// Caches point reads, including those of absent keys, for the columns with `isCached`. RocksDB's block cache saves the
@@ -143,8 +143,8 @@ final class RowCache: Sendable {
     private func shard(_ key: RowRing.Key) -> Shard { shards[Int(key.hash >> 16) % Self.shardCount] }
 }
 
-extension RocksStore: CachingStore {
-    package func cachedValue(of key: [UInt8], in column: Column) -> [UInt8]? {
+extension RocksStore {
+    public func cachedValue(of key: [UInt8], in column: Column) -> [UInt8]? {
         rows[column].flatMap { rows.currentValue(of: key, in: $0) }
     }
 }

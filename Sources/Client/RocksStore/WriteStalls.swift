@@ -41,8 +41,8 @@ package final class WriteStalls: Sendable {
     }
 }
 
-extension RocksStore: CompactingStore {
-    package func yieldToCompactions() {
+extension RocksStore {
+    public func yieldToCompactions() {
         guard gate.enter() else { return }
         defer { gate.leave() }
         let deadline = ContinuousClock.now + .seconds(2)

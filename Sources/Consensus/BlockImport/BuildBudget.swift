@@ -21,7 +21,7 @@ struct BuildBudget {
     init(_ base: any BlockExecutor, time: Duration, fillTime: Duration? = nil) {
         self.base = base
         self.time = time
-        executor = base.forFirstAttempt(within: time, fillTime: min(time, fillTime ?? time))
+        executor = base.forNewBlock(within: time, fillTime: min(time, fillTime ?? time))
     }
 
     /// Returns the executor for a transaction; nil if it has to wait for another block.

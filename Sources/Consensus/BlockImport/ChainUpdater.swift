@@ -107,7 +107,7 @@ package struct ChainUpdater: Sendable {
     /// Validates a proposal. If gas doesn't bound its execution, a time limit does: otherwise one proposal with an
     /// infinite loop would occupy every validator for ever.
     private func judge(_ block: Block) throws(ImportError.Reason) -> BlockExecution {
-        guard let executor = importer.executor as? any TimedExecutor,
+        guard let executor = importer.executor, executor.limitsProposalTime,
             block.header.gasLimit > RecoveredTransaction.maxBoundingGas
         else {
             return try importer.judge(block, known: known)

@@ -4,7 +4,7 @@ import Synchronization
 /// A thread-safe cache of values that a hash determines, so that no entry becomes stale.
 ///
 /// It has two generations. When the newer one is full, the entries that weren't used since it began are evicted.
-package final class HashCache<Value: Sendable>: Sendable {
+public final class HashCache<Value: Sendable>: Sendable {
     private typealias Entry = (value: Value, bytes: Int)
 
     private struct Generations {

@@ -34,9 +34,19 @@ public protocol KeyValueReader: Sendable {
         _ column: Column, from start: [UInt8], within prefix: [UInt8], limit: Int,
         _ body: (_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool
     ) throws(StorageError)
+
+    /// Decoded values by the hash of their encoding, which a store shares with its snapshots. The default is nil.
+    var objectCache: HashCache<any AnyObject & Sendable>? { get }
+
+    /// The count of the store's failed reads. The default is nil.
+    var readFailures: ReadFailures? { get }
 }
 
 extension KeyValueReader {
+    public var objectCache: HashCache<any AnyObject & Sendable>? { nil }
+
+    public var readFailures: ReadFailures? { nil }
+
     /// The default implementation compares each key with the prefix.
     public func scanInPlace(
         _ column: Column, from start: [UInt8], within prefix: [UInt8], limit: Int,

@@ -30,9 +30,41 @@ public protocol KeyValueStore: KeyValueReader, AnyObject {
     /// Closes the store: waits for running calls, and writes everything to disk. Later calls throw `closed`. It may be
     /// called more than once, but not within a `scan`.
     func close()
+
+    /// The directory of the store's files. The default is nil.
+    var directoryPath: String? { get }
+
+    /// The total time that writes have waited for the disk to catch up. The default is zero.
+    var stalledTime: Duration { get }
+
+    /// Blocks for up to two seconds while more writes would bring on or prolong a stall. Call it before work that nothing
+    /// waits for. The default returns at once.
+    func yieldToCompactions()
+
+    /// Returns what `get` would, if that is cached, and otherwise nil, which is the default. It never blocks, so an event
+    /// loop may call it.
+    func cachedValue(of key: [UInt8], in column: Column) -> [UInt8]?
+
+    /// Whether the columns are too large for the cache, so that `prefetch` is worthwhile. The default is false.
+    func exceedsCache(_ columns: [Column]) -> Bool
+
+    /// Calls `read` with each index below `count`, on several threads, and returns at once. The default reads nothing.
+    func prefetch(count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch
 }
 
 extension KeyValueStore {
+    public var directoryPath: String? { nil }
+
+    public var stalledTime: Duration { .zero }
+
+    public func yieldToCompactions() {}
+
+    public func cachedValue(of key: [UInt8], in column: Column) -> [UInt8]? { nil }
+
+    public func exceedsCache(_ columns: [Column]) -> Bool { false }
+
+    public func prefetch(count: Int, _ read: @escaping @Sendable (Int) -> Void) -> Prefetch { Prefetch {} }
+
     /// A store in memory can always be written.
     public var failure: StorageError? { nil }
 

@@ -1,9 +1,10 @@
 import Synchronization
 
 /// An in-memory store, for tests, the simulator, and nodes that persist nothing.
-public final class MemoryStore: KeyValueStore, ObjectCachingReader {
+public final class MemoryStore: KeyValueStore {
     private let tables = Mutex<[Column: SortedTable]>([:])
-    package let objects: HashCache<any AnyObject & Sendable> = HashCache(maxBytes: 32 << 20)
+    /// Up to 32 MiB of decoded values.
+    public let objectCache: HashCache<any AnyObject & Sendable>? = HashCache(maxBytes: 32 << 20)
 
     /// Creates an empty store.
     public init() {}
@@ -49,7 +50,7 @@ public final class MemoryStore: KeyValueStore, ObjectCachingReader {
         table.scan(from: start, reverse: reverse, limit: limit, body)
     }
 
-    public func snapshot() -> any KeyValueReader { Snapshot(tables: tables.withLock { $0 }, objects: objects) }
+    public func snapshot() -> any KeyValueReader { Snapshot(tables: tables.withLock { $0 }, objectCache: objectCache) }
 
     /// Replaces tables by those of a snapshot. Returns false if it is another store's.
     func adopt(_ columns: [Column], of snapshot: any KeyValueReader) -> Bool {
@@ -59,9 +60,9 @@ public final class MemoryStore: KeyValueStore, ObjectCachingReader {
     }
 
     /// A copy of references: a write copies the part of a table that it changes.
-    private struct Snapshot: ObjectCachingReader {
+    private struct Snapshot: KeyValueReader {
         let tables: [Column: SortedTable]
-        let objects: HashCache<any AnyObject & Sendable>
+        let objectCache: HashCache<any AnyObject & Sendable>?
 
         func get(_ key: [UInt8], in column: Column) -> [UInt8]? { tables[column]?[key] }
 

@@ -1,7 +1,7 @@
 import Synchronization
 
 /// The reads of a store that have failed since it was opened. The store counts them, because some readers only retry, or send a peer less.
-package final class ReadFailures: Sendable {
+public final class ReadFailures: Sendable {
     private struct State {
         var count: Int = 0
         var damage: StorageError?
@@ -38,11 +38,4 @@ package final class ReadFailures: Sendable {
         }
         if count.nonzeroBitCount == 1 { observer?(error, count) }
     }
-}
-
-/// A store that counts its failed reads and its stalled writes.
-package protocol MonitoredStore: Sendable {
-    var readFailures: ReadFailures { get }
-    /// The total time that writes have waited for the disk to catch up.
-    var stalledTime: Duration { get }
 }

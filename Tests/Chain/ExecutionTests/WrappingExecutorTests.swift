@@ -37,7 +37,7 @@ private final class CountingExecutor: BlockExecutor {
 }
 
 /// Prefetches synchronously, and counts the reads of storage slots.
-private final class SlotCountingStore: PrefetchingStore {
+private final class SlotCountingStore: KeyValueStore {
     private let memory: MemoryStore
     let slotReads: Mutex<Int> = Mutex(0)
 

@@ -7,10 +7,9 @@ import Testing
 @testable import Storage
 
 /// A store that counts failures, and writes a batch just before one of its lookups.
-private final class RacingStore: KeyValueStore, MonitoredStore {
+private final class RacingStore: KeyValueStore {
     let base = MemoryStore()
-    let readFailures = ReadFailures()
-    let stalledTime = Duration.zero
+    let readFailures: ReadFailures? = ReadFailures()
     let pending = Mutex<(lookups: Int, batch: WriteBatch)?>(nil)
 
     func get(_ key: [UInt8], in column: Column) -> [UInt8]? {
@@ -76,7 +75,7 @@ struct MissingRecordTests {
         write { $0.delete(column, Schema.numberKey(block.number) + (column == .headers ? block.hash.bytes : [])) }
         #expect(throws: StorageError.self) { try chain.header(number: block.number) }
         #expect(throws: StorageError.self) { try scannedHashes() }
-        #expect(store.readFailures.count == 2 && store.readFailures.damage != nil)
+        #expect(store.readFailures?.count == 2 && store.readFailures?.damage != nil)
         #expect(try chain.header(number: 4) == nil)
     }
 
@@ -100,7 +99,7 @@ struct MissingRecordTests {
             #expect([nil, block.header].contains(try chain.header(number: 4)))
             #expect([nil, block.header].contains(try chain.head(block.hash)?.header))
         }
-        #expect(store.pending.withLock { $0 == nil } && store.readFailures.count == 0)
+        #expect(store.pending.withLock { $0 == nil } && store.readFailures?.count == 0)
     }
 
     @Test func sideBranchesDoNotEndAScan() throws {

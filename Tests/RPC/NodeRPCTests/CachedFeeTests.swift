@@ -8,7 +8,7 @@ import TestVectors
 import Testing
 
 /// Caches each read until the next write, as RocksStore does.
-private final class RowCachingStore: CachingStore {
+private final class RowCachingStore: KeyValueStore {
     let inner = WatchedStore()
     private let rows = Mutex<[Column: [[UInt8]: [UInt8]]]>([:])
 

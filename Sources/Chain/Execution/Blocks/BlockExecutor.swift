@@ -174,18 +174,38 @@ public protocol BlockExecutor: Sendable {
     /// - Parameter time: how long all of the block's transactions together should take.
     func forNewBlock(within time: Duration) -> any BlockExecutor
 
+    /// Returns the executor for a block in which no transaction starts after `fillTime`. A transaction is abandoned after
+    /// `time`, but not before it has used `RecoveredTransaction.maxBoundingGas`. The default ignores `fillTime`.
+    func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor
+
+    /// Whether a validator also checks proposals with `forNewBlock(within:)`, if gas doesn't bound their execution. The
+    /// default is false.
+    var limitsProposalTime: Bool { get }
+
     /// The built-in EVM that this executor wraps. The default is nil.
     ///
     /// Return it only if every transaction that this executor accepts has the same result as in that EVM, and `check` never blocks.
     /// The node then uses the built-in EVM directly to prefetch state, and for JSON-RPC calls, gas estimates and traces.
     /// Importing and building blocks always use this executor's own `apply` and `callAsSystem`.
     var underlyingEVM: EVMExecutor? { get }
+
+    /// The built-in EVM, if it runs this executor's contracts. Unlike `underlyingEVM`, which is the default, it may not run
+    /// all transactions.
+    var contractEVM: EVMExecutor? { get }
 }
 
 extension BlockExecutor {
     public var underlyingEVM: EVMExecutor? { nil }
 
     public func forNewBlock(within time: Duration) -> any BlockExecutor { self }
+
+    public func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor {
+        forNewBlock(within: time)
+    }
+
+    public var limitsProposalTime: Bool { false }
+
+    public var contractEVM: EVMExecutor? { underlyingEVM }
 
     public func callAsSystem(
         _ contract: Address, _ input: [UInt8], on state: inout WorldState, in context: BlockContext, config: ChainConfig

@@ -137,8 +137,10 @@ public struct EVMExecutor: ContractExecutor {
     }
 }
 
-extension EVMExecutor: TimedExecutor {
-    package func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor {
+extension EVMExecutor {
+    public var limitsProposalTime: Bool { true }
+
+    public func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor {
         var executor = self
         executor.isLate = timer?(fillTime)
         executor.transactionTimeout = time

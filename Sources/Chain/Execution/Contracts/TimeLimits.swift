@@ -57,17 +57,3 @@ extension ExecutionError {
         }
     }
 }
-
-/// An executor that limits the time of a new block and that of a single transaction separately.
-package protocol TimedExecutor: BlockExecutor {
-    /// Returns the executor for a block in which no transaction starts after `fillTime`. A transaction is abandoned after `time`,
-    /// but not before it has used `RecoveredTransaction.maxBoundingGas`.
-    func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor
-}
-
-extension BlockExecutor {
-    /// Calls `TimedExecutor.forNewBlock(within:fillTime:)`. Other executors ignore `fillTime`, and get all of `time`.
-    package func forFirstAttempt(within time: Duration, fillTime: Duration) -> any BlockExecutor {
-        (self as? any TimedExecutor)?.forNewBlock(within: time, fillTime: fillTime) ?? forNewBlock(within: time)
-    }
-}

@@ -26,7 +26,7 @@ package struct StatePrefetch: Sendable {
     private static let slotsPerPart: Int = 32
 
     private let reader: StateReader
-    private let store: any PrefetchingStore
+    private let store: any KeyValueStore
     /// Runs transactions speculatively. It is never a wrapper or another virtual machine, which may have side effects.
     private let executor: EVMExecutor?
     private let context: BlockContext
@@ -37,9 +37,7 @@ package struct StatePrefetch: Sendable {
         _ state: WorldState, in store: any KeyValueStore, _ executor: any BlockExecutor, _ context: BlockContext,
         _ config: ChainConfig
     ) {
-        guard let store = store as? any PrefetchingStore, store.exceedsCache([.accounts, .slots, .trieNodes]) else {
-            return nil
-        }
+        guard store.exceedsCache([.accounts, .slots, .trieNodes]) else { return nil }
         reader = state.reader
         self.store = store
         self.executor = executor.contractEVM

@@ -17,7 +17,7 @@ extension KeyValueReader {
         if let value = try snapshot.get(key, in: column) { return value }
         guard try isRequired(snapshot) else { return nil }
         let error = StorageError.damaged(reason: "record \(Hex.encode(key)) of \(column.name) is missing")
-        (self as? any MonitoredStore)?.readFailures.record(error)
+        readFailures?.record(error)
         throw error
     }
 

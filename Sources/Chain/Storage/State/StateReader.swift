@@ -123,7 +123,7 @@ public struct StateReader: Sendable {
     }
 
     /// The store's cache of decoded and computed values; nil if it has none.
-    package var objects: HashCache<any AnyObject & Sendable>? { (store as? any ObjectCachingReader)?.objects }
+    package var objects: HashCache<any AnyObject & Sendable>? { store.objectCache }
 
     /// A code in decoded form, which the store caches; nil if the code is unknown.
     ///

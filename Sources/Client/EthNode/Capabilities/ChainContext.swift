@@ -289,7 +289,7 @@ struct ChainContext: Sendable {
     mutating func run(
         _ name: StaticString, isBackground: Bool = false, _ work: @escaping @Sendable () -> EthJobResult
     ) {
-        let database = isBackground ? store.store as? any CompactingStore : nil
+        let database = isBackground ? store.store : nil
         var job = jobs.add(name) {
             database?.yieldToCompactions()
             return work()

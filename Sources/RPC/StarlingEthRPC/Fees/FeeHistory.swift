@@ -54,7 +54,7 @@ struct FeeHistory: Scan {
         cached count: UInt64, _ chain: ChainReader, _ cache: HashCache<BlockFees>, percentiles: [Double]
     ) throws(RPCError) {
         try self.init(chain, cache, percentiles: percentiles, count: 0, newest: .latest)
-        guard let head = (chain.store.store as? any CachingStore)?.cachedHeadHash else { return nil }
+        guard let head = chain.store.store.cachedHeadHash else { return nil }
         var blocks: [BlockFees] = []
         while blocks.count < count, blocks.last?.header.number != 0 {
             let hash = blocks.last?.header.parentHash ?? head

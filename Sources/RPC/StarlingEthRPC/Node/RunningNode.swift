@@ -44,7 +44,7 @@ public struct RunningNode: Sendable {
             period: configuration.rules.period)
         profile.databaseFolder = databaseFolder
         profile.servesBlobs = configuration.pool.retainsBlobs
-        profile.database = service.store as? any MonitoredStore
+        profile.database = service.store
         profile.backfillFloor =
             configuration.sync == .headers ? .max : configuration.backfillFloor(ofGenesis: profile.genesisHash)
         profile.accounts = KnownAccounts(in: configuration.genesis)

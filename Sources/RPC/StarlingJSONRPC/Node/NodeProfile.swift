@@ -44,8 +44,8 @@ package struct NodeProfile: Sendable {
     package var slotSeconds: UInt64?
     /// The database directory; nil if the chain is in memory.
     package var databaseFolder: String?
-    /// Nil if the chain is in memory.
-    package var database: (any MonitoredStore)?
+    /// The chain's store, for its health figures.
+    package var database: (any KeyValueStore)?
     /// The oldest block whose body and receipts the node downloads, whatever `history` is; `.max` if it downloads none.
     package var backfillFloor: UInt64 = 0
 

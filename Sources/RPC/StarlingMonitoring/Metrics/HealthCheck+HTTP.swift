@@ -19,7 +19,7 @@ extension HealthCheck {
     package init(_ node: NodeSnapshot, _ chain: ChainSnapshot, of access: any NodeAccess, now: Instant) {
         self.init(node, chain, now: now)
         forkchoiceAge = access.clients.forkchoiceAge
-        damage = access.profile.database?.readFailures.damage?.description
+        damage = access.profile.database?.readFailures?.damage?.description
         if access.profile.isAlone { thresholds.minPeers = 0 }
     }
 

@@ -131,7 +131,7 @@ extension NodeMetrics {
         if let disk {
             text.add(
                 .counter, "starling_database_read_failures_total", "Reads of the database that have failed.",
-                [.init(profile.database?.readFailures.count ?? 0)])
+                [.init(profile.database?.readFailures?.count ?? 0)])
             text.add(
                 .counter, "starling_database_write_stall_seconds_total",
                 "Time that writes have waited for the database's flushes and compactions.",

@@ -80,10 +80,12 @@ final class Ledger: Sendable {
 }
 
 /// Wraps a node's executor, and reports each transaction that the node sees to the `Ledger`.
-struct ObservedExecutor: TimedExecutor {
+struct ObservedExecutor: BlockExecutor {
     var executor: any BlockExecutor
     let ledger: Ledger
     let node: Int
+
+    var limitsProposalTime: Bool { true }
 
     func forNewBlock(within time: Duration) -> any BlockExecutor { forNewBlock(within: time, fillTime: time) }
 

@@ -4,7 +4,7 @@ import Primitives
 import Synchronization
 
 /// The EVM of a simulated node on which contract creations take virtual time. The time limits of blocks apply to it.
-struct SlowExecutor: TimedExecutor {
+struct SlowExecutor: BlockExecutor {
     private final class Meter: Sendable {
         let elapsed: Mutex<Duration> = Mutex(.zero)
     }
@@ -28,6 +28,8 @@ struct SlowExecutor: TimedExecutor {
     /// The virtual time of all executions so far.
     var elapsed: Duration { meter.elapsed.withLock { $0 } }
 
+    var limitsProposalTime: Bool { true }
+
     func forNewBlock(within time: Duration) -> any BlockExecutor {
         var limited = self
         limited.executor = executor.forNewBlock(within: time)
@@ -36,7 +38,7 @@ struct SlowExecutor: TimedExecutor {
 
     func forNewBlock(within time: Duration, fillTime: Duration) -> any BlockExecutor {
         var limited = self
-        limited.executor = executor.forFirstAttempt(within: time, fillTime: fillTime)
+        limited.executor = executor.forNewBlock(within: time, fillTime: fillTime)
         return limited
     }
 

@@ -13,7 +13,7 @@ import Testing
 
 struct PrefetchTests {
     /// Prefetches at once, and records the keys of the state that are first read outside a prefetch.
-    private final class Store: PrefetchingStore {
+    private final class Store: KeyValueStore {
         private let memory = MemoryStore()
         let reads = Mutex<(isPrefetching: Bool, warm: Set<[UInt8]>, cold: [Column])>((false, [], []))
         let absentNodes = Mutex<Set<[UInt8]>>([])

@@ -1,3 +1,0 @@
-import Files
-
-extension RocksStore: KeptInDirectory {}
