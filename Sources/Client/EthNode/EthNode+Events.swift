@@ -19,7 +19,6 @@ extension EthNode {
         case .eth(let event): handle(event)
         case .blocks(let event): handle(event)
         case .snap(let event): sync.downloads.handle(event, now: node.now)
-        case .legacyGossip(let event): handle(event)
         case .txids(let event):
             transactions.gossip.received(event.message, from: event.peer, pool: transactions.pool, now: node.now)
         case .validators(let event): node.handle(event, transactions.pool)
@@ -120,20 +119,5 @@ extension EthNode {
         // During a download, a new block may have waited behind large responses.
         guard difference >= .zero || !sync.downloads.blocks.isFetching else { return }
         node.emit(.clockDifference(peer.connection, difference))
-    }
-
-    private mutating func handle(_ event: EarlierGossip.Event) {
-        switch event {
-        case .announced(let block, let totalDifficulty, let peer):
-            // If the request fails, the downloader fetches the block.
-            let head = PeerHead(hash: block.hash, number: block.number, totalDifficulty: totalDifficulty)
-            headChanged(of: peer, to: head, isOnlyHash: true)
-            guard BlockIntake.isNear(block.number, head: chain.head.number), block.hash != chain.head.hash,
-                node.hosts.blocks.capability.arrival(of: block.hash)?.received == nil
-            else { return }
-            node.withLegacyGossip { $0.request(block.hash, from: peer, &$1) }
-        case .block(let whole, let peer):
-            handle(.newBlock(whole.block, totalDifficulty: whole.totalDifficulty), from: peer)
-        }
     }
 }

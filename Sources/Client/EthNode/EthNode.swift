@@ -11,7 +11,7 @@ public import SansIO
 import Storage
 import Sync
 
-/// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap`, `gossip`, `st.txids`, `st.bft` and `st.tips`, and the consensus engine.
+/// The chain of a node. It hosts the capabilities `eth`, `blocks`, `snap`, `st.txids`, `st.bft` and `st.tips`, and the consensus engine.
 ///
 ///     peers -> ChainHosts -> transactions   validates, pools and gossips transactions
 ///                         -> intake         checks blocks that peers push
@@ -77,7 +77,7 @@ public struct EthNode: CapabilityHosting {
     // MARK: As a host
 
     /// All versions of `eth`, then `blocks`, then the versions of `snap` and of the consensus, if there are any; then
-    /// `gossip`, `st.txids`, and `st.bft` and `st.tips` if the consensus uses them.
+    /// `st.txids`, and `st.bft` and `st.tips` if the consensus uses them.
     public var descriptors: [CapabilityDescriptor] { node.hosts.roster.descriptors }
     public var peerCounts: [Int] { node.hosts.all.flatMap(\.peerCounts) }
     public var metrics: [CapabilityMetrics] { node.hosts.all.flatMap(\.metrics) }
@@ -141,11 +141,8 @@ public struct EthNode: CapabilityHosting {
     private mutating func handle(_ call: HostCall) {
         switch call {
         case .started: started()
-        case .joined(let peer, let index):
-            // `gossip/1` is only for `eth` peers without `blocks/1`.
-            let isLegacyGossip = descriptors[index - self.index].name == EarlierGossip.name
-            if !isLegacyGossip || node.needsLegacyGossip(peer) { node.call(node.hosts.roster.owner(of: index), call) }
-        case .received(_, let index, _, _), .left(_, let index): node.call(node.hosts.roster.owner(of: index), call)
+        case .joined(_, let index), .received(_, let index, _, _), .left(_, let index):
+            node.call(node.hosts.roster.owner(of: index), call)
         case .sessionOpened: node.call(.eth, call)
         case .deadlineReached: deadlineReached()
         case .jobCompleted(let ticket): if let result = node.takeResult(of: ticket) { jobCompleted(result) }

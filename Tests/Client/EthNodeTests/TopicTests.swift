@@ -72,9 +72,9 @@ private struct Notes: Capability {
 
 @Suite("Topics of a user's capability, through whole nodes")
 struct TopicTests {
-    /// After the versions of eth come blocks/1, snap/1, gossip/1 and st.txids/1.
+    /// After the versions of eth come blocks/1, snap/1 and st.txids/1.
     private static let (eth68, topics, notes) = (
-        0, EthVersion.offered(withCells: true).count + 5, EthVersion.offered(withCells: true).count + 4
+        0, EthVersion.offered(withCells: true).count + 4, EthVersion.offered(withCells: true).count + 3
     )
 
     /// Three nodes in a line, which share topics/1 and the capability.

@@ -15,9 +15,9 @@ import Trie
 /// What a peer says on an open connection: messages of `eth`, `topics` and `blocks`, honest ones, damaged ones and nonsense.
 struct HostileEthPeer {
     /// The capabilities of the node by their index in its list: first the versions of `eth`, then these. Between them are the
-    /// consensus, which has no messages, `gossip/1` and `st.txids/1`.
+    /// consensus, which has no messages, and `st.txids/1`.
     static let blocks = EthVersion.offered(withCells: true).count
-    static let topics = blocks + 4
+    static let topics = blocks + 3
 
     /// The capabilities in use.
     let shared: [Int]
@@ -44,8 +44,7 @@ struct HostileEthPeer {
         let count =
             (EthVersion.offered(withCells: true).map { Int($0.messageCount) }
             + [
-                Int(BlocksMessage.reservedIDs), 1, Int(EarlierGossipMessage.reservedIDs),
-                Int(TxIDsMessage.reservedIDs), Int(TopicsMessage.reservedIDs),
+                Int(BlocksMessage.reservedIDs), 1, Int(TxIDsMessage.reservedIDs), Int(TopicsMessage.reservedIDs),
             ])[capability]
         switch input.choice(8) {
         case 0: return (capability, UInt8(input.choice(count)), input.block())

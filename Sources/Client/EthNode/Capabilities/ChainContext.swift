@@ -207,11 +207,6 @@ struct ChainContext: Sendable {
         hosts.roster.enqueue(hosts.branches.run(&kernel, body), from: .branches, as: ChainHosts.Event.branches)
     }
 
-    mutating func withLegacyGossip(_ body: (inout EarlierGossip, inout CapabilityContext<EarlierGossip>) -> Void) {
-        hosts.roster.enqueue(
-            hosts.legacyGossip.run(&kernel, body), from: .legacyGossip, as: ChainHosts.Event.legacyGossip)
-    }
-
     // MARK: The consensus engine
 
     /// Notifies the engine. Its view of the pool is updated first, because the notification may be about the pool.

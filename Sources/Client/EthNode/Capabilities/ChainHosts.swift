@@ -13,7 +13,7 @@ import Topics
 struct ChainHosts: Sendable {
     /// The cases are in the order in which the capabilities are offered to peers.
     enum ID: UInt64, CaseIterable, Sendable {
-        case eth = 1, blocks, snap, consensus, legacyGossip, txids, validators, branches
+        case eth = 1, blocks, snap, consensus, txids, validators, branches
     }
 
     enum Event: Sendable {
@@ -21,7 +21,6 @@ struct ChainHosts: Sendable {
         case blocks(BlockGossip.Event)
         case snap(SnapSessions.Event)
         case consensus(any Sendable)
-        case legacyGossip(EarlierGossip.Event)
         case txids(TxIDsCapability.Event)
         case validators(ValidatorRelay.Event)
         case branches(BranchExchange.Event)
@@ -32,8 +31,6 @@ struct ChainHosts: Sendable {
     var snap: CapabilityHost<SnapSessions>
     /// The type-erased consensus engine.
     var consensus: any ConsensusHosting
-    /// `gossip/1`, for peers that don't support `blocks/1`.
-    var legacyGossip = CapabilityHost(EarlierGossip())
     var txids = CapabilityHost(TxIDsCapability())
     var validators: CapabilityHost<ValidatorRelay>
     var branches: CapabilityHost<BranchExchange>
@@ -41,8 +38,7 @@ struct ChainHosts: Sendable {
 
     /// The capabilities that don't depend on the consensus engine.
     static let names: [CapabilityName] = [
-        EthSessions.descriptors, BlockGossip.descriptors, SnapSessions.descriptors, EarlierGossip.descriptors,
-        TxIDsCapability.descriptors,
+        EthSessions.descriptors, BlockGossip.descriptors, SnapSessions.descriptors, TxIDsCapability.descriptors,
     ].joined().map(\.name)
 
     init(
@@ -83,7 +79,6 @@ struct ChainHosts: Sendable {
             case .blocks: blocks.join(&roster, as: host)
             case .snap: snap.join(&roster, as: host)
             case .consensus: consensus.join(&roster, as: host)
-            case .legacyGossip: legacyGossip.join(&roster, as: host)
             case .txids: txids.join(&roster, as: host)
             case .validators: validators.join(&roster, as: host)
             case .branches: branches.join(&roster, as: host)
@@ -98,7 +93,6 @@ struct ChainHosts: Sendable {
         case .blocks: blocks
         case .snap: snap
         case .consensus: consensus
-        case .legacyGossip: legacyGossip
         case .txids: txids
         case .validators: validators
         case .branches: branches
@@ -114,7 +108,6 @@ struct ChainHosts: Sendable {
         case .blocks: roster.enqueue(blocks.call(call, &kernel), from: host, as: Event.blocks)
         case .snap: roster.enqueue(snap.call(call, &kernel), from: host, as: Event.snap)
         case .consensus: roster.enqueue(consensus.dispatch(call, &kernel), from: host, as: Event.consensus)
-        case .legacyGossip: roster.enqueue(legacyGossip.call(call, &kernel), from: host, as: Event.legacyGossip)
         case .txids: roster.enqueue(txids.call(call, &kernel), from: host, as: Event.txids)
         case .validators: roster.enqueue(validators.call(call, &kernel), from: host, as: Event.validators)
         case .branches: roster.enqueue(branches.call(call, &kernel), from: host, as: Event.branches)
@@ -128,7 +121,6 @@ struct ChainHosts: Sendable {
         case .blocks: blocks.sent(message)
         case .snap: snap.sent(message)
         case .consensus: consensus.sent(message)
-        case .legacyGossip: legacyGossip.sent(message)
         case .txids: txids.sent(message)
         case .validators: validators.sent(message)
         case .branches: branches.sent(message)

@@ -2,16 +2,11 @@ import DevP2P
 import EthWire
 import Gossip
 
-// Peers without `blocks/1`: other clients, and Starling's first release.
+// Other clients, which lack `blocks/1`.
 
 extension ChainContext {
     /// The peers that receive new blocks over `eth`, including those that may already have them.
     var pushReceivers: [Peer] { openEthPeers.filter { $0.receivesPushedBlocks(from: self) } }
-
-    /// Whether a peer shares `eth` but not `blocks/1`.
-    func needsLegacyGossip(_ peer: Peer) -> Bool {
-        hosts.eth.peer(peer.connection) != nil && hosts.blocks.peer(peer.connection) == nil
-    }
 }
 
 extension Peer {
@@ -33,7 +28,7 @@ extension Peer {
             // The operator's node name may precede the version.
             let version = parts.dropFirst().lazy.compactMap(Self.version).first
             return version.map { $0 < (1, 14) } ?? false && !EthVersion(of: self).hasBlockRange
-        default: return shared.contains(EarlierGossip.name) || !EthVersion(of: self).hasBlockRange
+        default: return !EthVersion(of: self).hasBlockRange
         }
     }
 

@@ -70,47 +70,4 @@ struct NeighbourTests {
         stage.say(.newBlock(forge.blocks[0], totalDifficulty: forge.heads[0].totalDifficulty), by: 1)
         #expect(stage.head == 1 && stage.offences(of: 1).isEmpty)
     }
-
-    /// The messages of gossip/1 that a peer was sent.
-    private func gossip(to peer: Int, _ stage: Stage) -> [EarlierGossipMessage] {
-        stage.sent.compactMap { receiver, message in
-            guard receiver == peer, message.capability == stage.gossip, let rlp = message.rlp else { return nil }
-            return try? EarlierGossipMessage(id: message.id, payload: rlp[...])
-        }
-    }
-
-    @Test("a peer that has only gossip/1 is asked for the blocks that it pushes in compact form or announces")
-    func earlier() throws {
-        let genesis = try Forge.genesis()
-        let forge = try Forge(genesis, blocks: 2)
-        var stage = try Stage(genesis)
-        try stage.join(1, sharing: [Stage.eth69, stage.gossip], as: Self.starling)
-        #expect(gossip(to: 1, stage).map(\.id) == [0])
-        for (index, head) in forge.heads.enumerated() {
-            stage.clear()
-            let news: EarlierGossipMessage =
-                index == 0
-                ? .pushed(head.header, totalDifficulty: head.totalDifficulty)
-                : .announced([BlockID(number: head.number, hash: head.hash)])
-            stage.say(news, by: 1)
-            guard case .getBlocks(let id, [head.hash])? = gossip(to: 1, stage).first else {
-                Issue.record("block \(head.number) isn't requested")
-                continue
-            }
-            let whole = WholeBlock(EncodedBlock(forge.blocks[index]), totalDifficulty: head.totalDifficulty)
-            stage.say(.blocks(requestID: id, [whole]), by: 1)
-            #expect(stage.head == head.number)
-            // What is here isn't requested, nor sent back.
-            stage.clear()
-            stage.say(news, by: 1)
-            #expect(stage.sent.isEmpty && stage.offences(of: 1).isEmpty)
-        }
-    }
-
-    @Test("gossip/1 is silent with a peer that has blocks/1, or no chain")
-    func newer() throws {
-        var stage = try Stage(try Forge.genesis())
-        try stage.join(1, sharing: [Stage.eth69, Stage.blocks, stage.gossip])
-        #expect(gossip(to: 1, stage).isEmpty)
-    }
 }

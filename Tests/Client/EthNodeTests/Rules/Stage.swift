@@ -148,17 +148,12 @@ struct Stage: KernelLoop {
         handle(.connection(Self.connection(peer), messages.map { event($0, version: version.number, of: capability) }))
     }
 
-    /// The index of `gossip/1` in the node's list.
-    var gossip: Int { node.capabilityStatuses.firstIndex { $0.name == EarlierGossip.name } ?? 0 }
-
     /// A peer sends all blocks of a chain as NewBlock.
     mutating func push(_ chain: Forge, by peer: Int) {
         for (block, head) in zip(chain.blocks, chain.heads) {
             say(.newBlock(block, totalDifficulty: head.totalDifficulty), by: peer)
         }
     }
-
-    mutating func say(_ message: EarlierGossipMessage, by peer: Int) { say(message, version: 1, of: gossip, by: peer) }
 
     mutating func say(_ message: BlocksMessage, by peer: Int) { say(message, version: 1, of: Self.blocks, by: peer) }
 
