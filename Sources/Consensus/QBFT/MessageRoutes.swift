@@ -18,7 +18,7 @@ struct MessageRoutes {
 
     private let validators: [Peer]
     /// True if a validator isn't a peer, and after the first round, because a dead connection may have caused its failure.
-    let needsRelays: Bool
+    private let needsRelays: Bool
     /// Whether this validator and its peers can decide the first round among themselves. The others then get the sealed block.
     private let reachesQuorum: Bool
 
@@ -41,11 +41,9 @@ struct MessageRoutes {
         let (message, source) = (entry.message, entry.source.peer)
         let others = validators.filter { $0 != source && $0.publicKey.address != author }
         if entry.source.needsVerdict {
-            return Route(peers: others.filter { !$0.fetches(message) && !($0.hasTopics && message.fitsTopic) })
+            return Route(peers: others.filter { !$0.fetches(message) && !$0.hasTopics })
         }
-        // An earlier release proposes more than fits a topic only if all validators are its peers. Later rounds may carry that block.
-        let isSpreadByAuthor =
-            source.hasTopics && source.publicKey.address == author && (message.fitsTopic || message.round == 0)
+        let isSpreadByAuthor = source.hasTopics && source.publicKey.address == author && !message.isOnlyForPeers
         return isSpreadByAuthor ? Route(peers: others.filter { !$0.hasTopics }) : route(of: message, to: others)
     }
 
@@ -59,12 +57,10 @@ struct MessageRoutes {
 extension QBFTMessage {
     var isLarge: Bool { payload.count > QBFT.maxSmallMessageBytes }
 
-    /// Whether only `istanbul/100` can carry it, like a block that Besu or an earlier release has prepared above this node's limits.
+    /// Whether only `istanbul/100` can carry it, like a block that Besu has prepared above this node's limits.
     var isOnlyForPeers: Bool {
         payload.count < QBFT.limits.maxMessageBytes && !QBFT.canSend(byteCount: payload.count + 2, carrying: block)
     }
-
-    fileprivate var fitsTopic: Bool { payload.count + 2 <= 1 << 20 }
 }
 
 extension Peer {

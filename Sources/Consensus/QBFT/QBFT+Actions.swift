@@ -67,10 +67,7 @@ extension QBFT {
         var extra = BFTExtraData(validators: agreement.validators.all)
         extra.vote = vote(at: agreement.height)
         draft.extraData = extra.rlp
-        if MessageRoutes(agreement, own: producer, peers: node.peers).needsRelays {
-            draft.maxTransactionBytes = maxProposalBytes(isRetry: agreement.round > 0)
-        }
-        draft.maxTransactionBytes = min(draft.maxTransactionBytes, proposalLimit.bytes)
+        draft.maxTransactionBytes = min(maxProposalBytes(isRetry: agreement.round > 0), proposalLimit.bytes)
         draft.maxExecutionTime = proposalLimit.executionTime(settings)
         self.draft = draft
         chain.build(draft)

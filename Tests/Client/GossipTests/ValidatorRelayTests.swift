@@ -13,7 +13,7 @@ private let topic = Topic("votes")
 
 /// One relay, whose peers 1 to 3 and whose engine are the test.
 private struct Relay {
-    var host = CapabilityHost(ValidatorRelay(.init(topic, maxSmallBytes: 1000) { $0.first != 0xff }))
+    var host = CapabilityHost(ValidatorRelay(.init(topic, maxSmallBytes: 1000)))
     var context = HostContext<any Sendable>(now: .start, random: NodeRandom(seed: 1))
     var pool = TransactionPool.standard()
     var sent: [(peer: UInt64, message: BFTMessage)] = []
@@ -190,13 +190,10 @@ private struct Relay {
         #expect(relay.delivered.count == 1 + 1536 && relay.delivered.first == UInt64(0).rlp)
     }
 
-    @Test mutating func olderNeighboursGetWholeMessagesThatTheyAccept() {
-        relay.run { $0.topicEvent(TopicEvent(.neighbourUp(makePeer(9)), on: topic), &$1) }
-        for message in [bytes, [0xff] + bytes] { relay.run { $0.send(message, carrying: Self.block, &$1) } }
-        #expect(relay.published == [bytes] && relay.announcedTo == [1, 1, 2, 2, 3, 3])
-        let unsuitable = relay.receiveOnTopic([0xff])
-        relay.run { $0.judge(unsuitable, .accept, &$1) }
-        #expect(relay.verdicts == [.ignore] && relay.announcedTo.count == 8)
+    @Test mutating func onlySmallMessagesArePublishedOnTheTopic() {
+        relay.run { [bytes] in $0.send(bytes, carrying: Self.block, &$1) }
+        relay.run { $0.send([1], carrying: nil, &$1) }
+        #expect(relay.published == [[1]] && relay.announcedTo == [1, 2, 3])
     }
 
     @Test mutating func sendingAndServingHaveLimits() {

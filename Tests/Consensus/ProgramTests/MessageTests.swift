@@ -124,8 +124,7 @@ struct MessageTests {
         #expect(desk.receive(valid.bytes(desk.rules)) == .accept)
     }
 
-    @Test(arguments: [(500_000, true), (5_000_000, false)])
-    func aLargeBodyIsAcceptedButKeptFromEarlierReleases(bytes: Int, suitsThem: Bool) throws {
+    @Test(arguments: [500_000, 5_000_000]) func aLargeBodyIsAccepted(bytes: Int) throws {
         let desk = try Desk()
         let transaction = LegacyTransaction(
             nonce: 0, gasPrice: 1, gasLimit: 1, to: Address(), value: 1, data: [UInt8](repeating: 0, count: bytes)
@@ -136,7 +135,6 @@ struct MessageTests {
         message.statement.header?.transactionsRoot = OrderedTrie.root(of: [transaction.encoded])
         let encoded = message.bytes(desk.rules)
         #expect(try desk.message(encoded)["body"] as? Bool == true)
-        #expect(ProgramConsensus<QuorumSealing>.suitsLegacyPeers(encoded) == suitsThem)
     }
 
     @Test func aProgramCannotGetItsNodeBlamed() throws {

@@ -213,7 +213,6 @@ struct ChainContext: Sendable {
     mutating func notifyConsensus(_ notification: ConsensusNotification, _ pool: TransactionPool) {
         updateConsensusView(of: pool)
         polling.recordEngineCall()
-        if case .topic(let event) = notification { hosts.updateLegacyPeers(after: event, &kernel) }
         let effects = kernel.lend { hosts.consensus.handle(notification, &$0) }
         hosts.roster.enqueue((effects, hosts.consensus.deadline), from: .consensus, as: ChainHosts.Event.consensus)
     }

@@ -6,12 +6,6 @@ import Gossip
 extension ChainHosts {
     func owner(of topic: Topic) -> ID { topic == validators.capability.channel?.topic ? .validators : .consensus }
 
-    /// Passes a topic event to the relay, and updates the engine's view of whether any neighbor lacks `st.bft/1`.
-    mutating func updateLegacyPeers(after event: TopicEvent, _ kernel: inout HostContext<any Sendable>) {
-        withValidators(&kernel) { $0.topicEvent(event, &$1) }
-        consensus.chain.hasLegacyPeers = validators.capability.hasLegacyPeers
-    }
-
     /// Performs the engine's pending requests to the relay, and returns whether there were any.
     mutating func performValidatorRequests(_ kernel: inout HostContext<any Sendable>) -> Bool {
         let requests = consensus.takeValidatorRequests()

@@ -116,8 +116,6 @@ extension ConsensusDriver {
 
 extension ValidatorMessaging {
     fileprivate var channel: ValidatorRelay.Channel {
-        ValidatorRelay.Channel(Self.validatorTopic, maxSmallBytes: Self.maxSmallMessageBytes) {
-            Self.suitsLegacyPeers($0)
-        }
+        ValidatorRelay.Channel(Self.validatorTopic, maxSmallBytes: Self.maxSmallMessageBytes)
     }
 }

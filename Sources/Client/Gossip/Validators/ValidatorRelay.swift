@@ -33,15 +33,14 @@ package struct ValidatorRelay: Capability {
         fileprivate let matchesID: Bool
     }
 
-    /// The engine's topic, and the rules for which messages travel on it.
+    /// The engine's topic, and the size of the largest message that travels on it.
     package struct Channel: Sendable {
         package let topic: Topic
         fileprivate let maxSmallBytes: Int
-        fileprivate let suitsLegacyPeers: @Sendable ([UInt8]) -> Bool
 
-        /// - Parameter suitsLegacyPeers: whether nodes without `st.bft/1` would accept a valid message on the topic.
-        package init(_ topic: Topic, maxSmallBytes: Int, suitsLegacyPeers: @escaping @Sendable ([UInt8]) -> Bool) {
-            (self.topic, self.maxSmallBytes, self.suitsLegacyPeers) = (topic, maxSmallBytes, suitsLegacyPeers)
+        package init(_ topic: Topic, maxSmallBytes: Int) {
+            self.topic = topic
+            self.maxSmallBytes = maxSmallBytes
         }
     }
 
@@ -58,14 +57,11 @@ package struct ValidatorRelay: Capability {
     private var judged = RecentSet<TopicMessageID>(capacity: 8_192, lifetime: .seconds(120))
     /// The messages whose verdict the topic awaits.
     private var topicVerdicts = DeadlineHeap<TopicMessageID>()
-    /// The topic's neighbours that lack this capability.
-    private var legacyPeers: Set<Peer> = []
     private var nextPoll: Instant?
 
     package init(_ channel: Channel?) { self.channel = channel }
 
     package var descriptors: [CapabilityDescriptor] { channel == nil ? [] : Self.descriptors }
-    package var hasLegacyPeers: Bool { !legacyPeers.isEmpty }
 
     package var namedMetrics: [NamedMetric] {
         guard channel != nil else { return [] }
@@ -90,7 +86,6 @@ package struct ValidatorRelay: Capability {
         judged.insert(id, now: node.now)
         downloads.cancel(id)
         offer(message, id: id, except: nil, &node)
-        if belongsOnTopic(bytes) { node.publish(bytes, on: channel.topic) }
     }
 
     /// Applies the engine's verdict, to a message of any topic.
@@ -102,11 +97,8 @@ package struct ValidatorRelay: Capability {
         guard let entry = unjudged.remove(id) else { return node.judge(id, verdict) }
         let message = entry.message
         judged.insert(id, now: node.now)
-        // Don't relay on the topic what legacy peers would reject: a faulty validator could make them penalize this
-        // node.
-        let isWithheld = verdict == .accept && channel?.suitsLegacyPeers(message.bytes) != true
-        if isAwaited { node.judge(id, isWithheld ? .ignore : verdict) }
-        guard !isAwaited || isWithheld || entry.outlined != nil else { return }
+        if isAwaited { node.judge(id, verdict) }
+        guard !isAwaited || entry.outlined != nil else { return }
         if verdict == .reject {
             node.report(
                 .invalidMessage,
@@ -114,7 +106,9 @@ package struct ValidatorRelay: Capability {
         }
         guard verdict == .accept, let outlined = entry.outlined ?? OutlinedMessage(message.bytes) else { return }
         offer(outlined, id: id, except: message.peer, &node)
-        if !isAwaited, belongsOnTopic(message.bytes) { node.publish(message.bytes, on: message.topic) }
+        if !isAwaited, let channel, message.bytes.count <= channel.maxSmallBytes {
+            node.publish(message.bytes, on: message.topic)
+        }
     }
 
     package mutating func postpone(_ id: TopicMessageID) { unjudged.postpone(id) }
@@ -171,12 +165,6 @@ package struct ValidatorRelay: Capability {
 
     // MARK: The topic
 
-    private func belongsOnTopic(_ bytes: [UInt8]) -> Bool {
-        guard let channel else { return false }
-        return bytes.count <= channel.maxSmallBytes
-            || hasLegacyPeers && bytes.count <= MessageOutline.maxLiteralBytes && channel.suitsLegacyPeers(bytes)
-    }
-
     package mutating func topicMessage(_ message: TopicMessage, _ node: inout Context) -> TopicVerdict {
         judged.expire(node.now)
         guard !judged.contains(message.id) else { return .ignore }
@@ -184,11 +172,6 @@ package struct ValidatorRelay: Capability {
         deliver(UnjudgedMessages.Entry(message: message), &node)
         updateDeadline(&node)
         return .later
-    }
-
-    package mutating func topicEvent(_ event: TopicEvent, _ node: inout Context) {
-        guard event.topic == channel?.topic, let peer = event.peer, !peer.shared.contains(Self.name) else { return }
-        if event.kind == .neighbourUp { legacyPeers.insert(peer) } else { legacyPeers.remove(peer) }
     }
 
     // MARK: Peers

@@ -109,7 +109,7 @@ extension ProgramConsensus {
         case .pool: request { $0.listTransactions() }
         case .build(let building):
             var draft = try building.draft(by: ownKey.publicKey.address, rules, listed: life?.listed ?? [:])
-            if draft.transactions == nil || draft.allowsSkipping || chain.hasLegacyPeers {
+            if draft.transactions == nil || draft.allowsSkipping {
                 draft.maxTransactionBytes = maxProposalBytes(isRetry: proposedOn == building.parent)
             }
             draft.maxTransactionBytes = min(draft.maxTransactionBytes, Int(clamping: building.maxBytes ?? .max))

@@ -83,8 +83,6 @@ package struct ProgramConsensus<Sealing: ProgramSealing>: ProgramPlugin, Validat
 
     package static func validate(genesis: Genesis) -> String? { Sealing.validate(genesis: genesis) }
 
-    package static func suitsLegacyPeers(_ message: [UInt8]) -> Bool { ProgramMessage.suitsLegacyPeers(message) }
-
     package var producer: Address? { key?.publicKey.address }
 
     // MARK: Node events

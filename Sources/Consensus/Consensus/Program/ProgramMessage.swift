@@ -60,21 +60,6 @@ struct ProgramMessage: Sendable {
     /// The size limit of a message without its block body.
     private static let maxBytes: Int = BlockLimits.maxEnvelopeBytes
     private static let maxBodyBytes: Int = BlockLimits.maxProposedTransactionBytes
-    /// Earlier releases penalize a peer that relays a larger body.
-    private static let maxLegacyBodyBytes: Int = 640 << 10
-
-    static func suitsLegacyPeers(_ bytes: [UInt8]) -> Bool {
-        var reader = RLPReader(bytes)
-        do {
-            var list = try reader.readList()
-            for _ in 0..<2 { try list.skip() }
-            var attachments = try list.readList()
-            try attachments.skip()
-            return try attachments.readList().remaining.count <= maxLegacyBodyBytes
-        } catch {
-            return false
-        }
-    }
 
     let main: ProgramStatement.Checked
     /// Nil unless the body came with the header.

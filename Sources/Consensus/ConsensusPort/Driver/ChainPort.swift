@@ -39,8 +39,6 @@ public struct ChainPort: Sendable {
     package var requests: [ChainRequest] = []
     package var validatorRequests: [ValidatorRequest] = []
     package var queries: [ChainQuery] = []
-    /// Whether a neighbour on the validators' topic lacks `st.bft/1`.
-    package var hasLegacyPeers: Bool = false
     private var missingHooks: Set<String> = []
 
     package var hasRequests: Bool { !requests.isEmpty || !validatorRequests.isEmpty || !queries.isEmpty }

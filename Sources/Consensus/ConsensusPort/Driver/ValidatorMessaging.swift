@@ -6,18 +6,11 @@ public import DevP2P
 /// Each node gets a message in `topicMessage`, and forwards it if the verdict is `accept`. So the engine must validate messages on
 /// nodes that aren't validators too.
 public protocol ValidatorMessaging: ConsensusDriver {
-    /// The topic of the messages, to which the node subscribes. An engine that has used `node.publish` keeps its topic, so that it
-    /// still reaches nodes that haven't been upgraded.
+    /// The topic of the messages, to which the node subscribes.
     static var validatorTopic: Topic { get }
-
-    /// Whether nodes that haven't been upgraded accept a valid message. If not, it is withheld from them. True by
-    /// default.
-    static func suitsLegacyPeers(_ message: [UInt8]) -> Bool
 }
 
 extension ValidatorMessaging {
-    public static func suitsLegacyPeers(_ message: [UInt8]) -> Bool { true }
-
     /// The size in bytes above which a message is announced and fetched, with its block by reference.
     public static var maxSmallMessageBytes: Int { 32 << 10 }
 
@@ -58,11 +51,11 @@ extension ValidatorMessaging {
 
     /// The value for `BlockDraft.maxTransactionBytes` of a block that is sent to the validators.
     ///
-    /// Earlier releases relay at most 1 MiB. So it is 512 KiB if one of them is a neighbour, or may have stopped the last proposal.
+    /// It is 7 MiB, or 512 KiB for a retry, because the failed proposal may have been too large to arrive in time.
     ///
     /// - Parameter isRetry: whether an earlier proposal for this height has failed.
     public func maxProposalBytes(isRetry: Bool) -> Int {
-        isRetry || chain.hasLegacyPeers ? 512 << 10 : BlockLimits.maxBuiltTransactionBytes
+        isRetry ? 512 << 10 : BlockLimits.maxBuiltTransactionBytes
     }
 }
 

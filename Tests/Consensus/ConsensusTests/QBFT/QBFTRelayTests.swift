@@ -77,14 +77,14 @@ struct QBFTRelayTests {
         #expect(harness.sent.isEmpty)
     }
 
-    @Test func aLargeLockOfAnEarlierReleaseIsForwardedByReferenceOrWhole() throws {
+    @Test func aLargeLockIsForwardedByReferenceToStarlingAndWholeToBesu() throws {
         let fixture = try QBFTFixture(validators: 4)
         let peers = (1...3).map { index in
             let key = fixture.keys[index].publicKey
             var peer = Peer(
                 connection: ConnectionID(rawValue: UInt64(index)), id: key.nodeID, publicKey: key, isInbound: true,
                 clientID: "", endpoint: Endpoint(ip: .loopback, port: 1))
-            peer.shared = (index == 3 ? ["topics", "st.bft"] : ["topics"]).map { CapabilityName($0, version: 1) }
+            peer.shared = (index == 3 ? ["topics", "st.bft"] : []).map { CapabilityName($0, version: 1) }
             return peer
         }
         let transaction = DynamicFeeTransaction(
