@@ -38,9 +38,6 @@ public enum MessageError: Error, Hashable, Sendable, CustomStringConvertible {
     public static let peerFull: Self = .connectionFailed(
         "the other node is full (too many peers); retry later, connect to another node, or raise the other node's maxPeers"
     )
-    /// The `connectionFailed` error for a byte stream to a peer that runs version 1 of the wire format.
-    public static let streamsUnsupported: Self = .connectionFailed(
-        "the peer's release of Starling has no byte streams; upgrade it, or send messages instead")
 
     /// The `connectionFailed` error for a byte stream that this node has aborted, or for a write after `finish`.
     public static let streamClosed: Self = .connectionFailed("this node has closed the stream; open a new one")

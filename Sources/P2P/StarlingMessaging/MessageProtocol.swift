@@ -158,11 +158,13 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
             pending.succeed(ticket, .init(), &node)
         case .send(_, let peer, let timeout): enqueue(ticket, in: \.queuedSends, of: peer, timeout, &node)
         case .request(_, let peer, let timeout): enqueue(ticket, in: \.queuedRequests, of: peer, timeout, &node)
-        case .receive(let name): deliver(from: inbox.addReader(ticket, of: name), &node)
+        case .receive(let name):
+            inbox.addReader(ticket, of: name.text)
+            deliver(from: name.text, &node)
         case .openStream(_, let peer, let timeout): enqueue(ticket, in: \.queuedStreams, of: peer, timeout, &node)
-        case .acceptStream(let name): streams.accept(name.qualified, ticket: ticket, &pending, &node)
+        case .acceptStream(let name): streams.accept(name.text, ticket: ticket, &pending, &node)
         case .serveStreams(let name):
-            streams.served.insert(name.qualified)
+            streams.served.insert(name.text)
             pending.succeed(ticket, .init(), &node)
         case .stream(let handle, let operation, let timeout):
             if let timeout { pending.setDeadline(node.now + timeout, of: ticket, &node) }
@@ -218,11 +220,11 @@ public struct MessageProtocol: Capability, ExpressibleByStringLiteral {
         switch operation {
         case .send(_, let peer, _): sendQueued(to: peer, &node)
         case .request(_, let peer, _):
-            if let session = sessions[peer.connection], !session.isLegacy, session.sentRequests[ticket] != nil {
+            if sessions[peer.connection]?.sentRequests[ticket] != nil {
                 node.send(MessageFrame(.cancel(id: ticket)), to: peer)
             }
             sendQueued(to: peer, &node)
-        case .receive(let name): inbox.removeReader(ticket, of: name)
+        case .receive(let name): inbox.removeReader(ticket, of: name.text)
         case .openStream(_, let peer, _): streams.abandonOpen(ticket, to: peer, &pending, &node)
         case .acceptStream: streams.abandonAccept(ticket)
         case .stream(let handle, .write, _), .stream(let handle, .finish, _):

@@ -4,13 +4,12 @@
 public protocol P2PMessage: Codable, Sendable {
     /// The name that identifies the type on the wire, at most 255 bytes. Define it before you rename or move the type.
     ///
-    /// If you don't define it, the wire name includes the enclosing types but not the module, as in `Get.Request`.
-    /// Peers that run version 1 of the wire format use the default value, the unqualified name, and allow 64 bytes.
+    /// The default includes the enclosing types but not the module, as in `Get.Request`.
     static var messageName: String { get }
 }
 
 extension P2PMessage {
-    public static var messageName: String { MessageName.defaultName(of: Self.self) }
+    public static var messageName: String { MessageName.defaultName(of: Self.self).text }
 }
 
 /// A message to which the receiver sends a typed response.

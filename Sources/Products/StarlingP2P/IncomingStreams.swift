@@ -16,7 +16,7 @@ public struct IncomingStreams<Header: P2PMessage>: AsyncSequence, AsyncIteratorP
         while let outcome = try? await node.perform(.acceptStream(name)), let handle = outcome.stream {
             let stream = PeerStream(handle, of: node)
             if let header = try? node.log.decode(outcome.value, as: Header.self) { return (header, stream) }
-            await stream.abort("its header is not a valid \(name.qualified)")
+            await stream.abort("its header is not a valid \(name.text)")
         }
         return nil
     }

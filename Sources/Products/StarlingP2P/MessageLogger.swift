@@ -36,7 +36,7 @@ final class MessageLogger: Sendable {
     }
 
     func handled(_ name: MessageName, for peer: Peer, _ result: HandlerResult) {
-        warn(of: result.mismatch, in: name.qualified)
+        warn(of: result.mismatch, in: name.text)
         guard let failure = result.failure else { return }
         let now = Instant(nanoseconds: 0) + (.now - start)
         let suppressed: Int? = state.withLock { state in
@@ -46,7 +46,7 @@ final class MessageLogger: Sendable {
         }
         guard let suppressed else { return }
         logger.error(
-            "the handler of \(name.qualified) failed: \(failure.visible)",
+            "the handler of \(name.text) failed: \(failure.visible)",
             metadata: ["peer": "\(peer.id.short)", "suppressed": "\(suppressed)"])
     }
 

@@ -41,7 +41,7 @@ public struct RemotePeer: Sendable, CustomStringConvertible {
     ///
     /// - Parameter header: describes the stream to the peer, in at most 16 KiB.
     /// - Throws: `unsupported` if the peer doesn't serve the header's type; `timedOut` if it doesn't accept the stream;
-    ///   `busy` if this node has 32 streams open to the peer; `streamsUnsupported`.
+    ///   `busy` if this node has 32 streams open to the peer.
     public func openStream(
         _ header: some P2PMessage, timeout: Duration = .seconds(10)
     ) async throws(MessageError) -> PeerStream {

@@ -1,5 +1,5 @@
 // Exchanges requests, one-way messages and topic messages with another instance, in both directions.
-// Tests/Library/run also builds this file on release e54630df, so it uses only that release's API.
+// Tests/Library/run also builds this file on the last release, so it uses only that release's API.
 import StarlingP2P
 
 enum Store {

@@ -11,8 +11,6 @@ struct EncodedValueTests {
         let encoded = try EncodedValue(value)
         #expect(try encoded.decode(as: Value.self) == value)
         #expect(try MessageCoding.decode(Value.self, from: MessageCoding.encode(value)) == value)
-        guard (try? encoded.checkPositional(as: Value.self)) != nil else { return }
-        #expect(try EncodedValue(values: encoded.values, shape: []).decode(as: Value.self) == value)
     }
 
     /// Checks a value, then wraps it in a random container and repeats. Returns how many of these survive JSON.
@@ -78,7 +76,6 @@ struct EncodedValueTests {
             let encoded = try EncodedValue(photo)
             #expect(encoded.values.count == count + 8)
             try expectUnchanged(photo)
-            #expect(throws: MessageError.self) { try encoded.checkPositional(as: Box<Data>.self) }
         }
         #expect(throws: MessageError.tooLarge(bytes: 1_000_001)) { try EncodedValue(Box(value: Data(count: 999_993))) }
         struct Both: Codable, Equatable { let bytes: [UInt8], data: Data }
@@ -153,7 +150,6 @@ struct EncodedValueTests {
             init(from decoder: any Decoder) throws { throw CancellationError() }
         }
         let encoded = try EncodedValue(Outgoing())
-        try encoded.checkPositional(as: Outgoing.self)
         #expect(try encoded.decode() == Line(text: "a"))
     }
 }

@@ -13,12 +13,7 @@ private enum Renamed {
     struct Line: P2PMessage { static let messageName: String = "Line" }
 }
 private enum Server { struct Greet: P2PRequest { typealias Response = String } }
-private enum Other { struct Greet: P2PRequest { typealias Response = String } }
-/// With its own name, it counts as a type of another module.
-private struct Greet: P2PRequest {
-    typealias Response = String
-    static let messageName: String = "Greet"
-}
+private struct Greet: P2PRequest { typealias Response = String }
 private enum Generic<First, Second> { struct Inner: P2PMessage {} }
 extension Int { fileprivate struct Nested: P2PMessage {} }
 
@@ -34,14 +29,14 @@ struct MessageNameTests {
     }
 
     @Test func namesAreQualifiedWithoutTheirModules() {
-        #expect(MessageName.of(Get.Request.self).qualified == "Get.Request")
-        #expect(Get.Request.messageName == "Request")
-        #expect(MessageName.of(Int.Nested.self).qualified == "Int.Nested")
+        #expect(MessageName.of(Get.Request.self).text == "Get.Request")
+        #expect(Get.Request.messageName == "Get.Request")
+        #expect(MessageName.of(Int.Nested.self).text == "Int.Nested")
         #expect(
-            MessageName.of(Generic<[Get.Request], Add>.Inner.self).qualified == "Generic<Array<Get.Request>, Add>.Inner"
+            MessageName.of(Generic<[Get.Request], Add>.Inner.self).text == "Generic<Array<Get.Request>, Add>.Inner"
         )
-        #expect(MessageName.of(Renamed.Line.self).qualified == "Line")
-        #expect(MessageName.of(Renamed.Request.self).legacy == "Get.Request")
+        #expect(MessageName.of(Renamed.Line.self).text == "Line")
+        #expect(MessageName.of(Renamed.Request.self).text == "Get.Request")
     }
 
     @Test func eachTypeReachesOnlyItsOwnHandlerAndReader() throws {
@@ -57,36 +52,27 @@ struct MessageNameTests {
         #expect(throws: MessageError.unsupported("Get.Request")) { try other.request(Get.Request()) }
     }
 
-    @Test func aTypeThatIsNestedDifferentlyReachesItsHandlerAndReader() throws {
+    @Test func aTypeThatIsNestedDifferentlyIsAnotherMessage() throws {
         var messages = MessageProtocol("tested")
         messages.handle(Server.Greet.self) { _, _ in "hello" }
-        let server = try simulation.add(messages)
-        let peer = try simulation.connect(simulation.add(store()), to: server)
-        // The first message arrives before the type has a reader.
-        for _ in 0..<2 {
-            try peer.send(Greet())
-            #expect(try peer.request(Greet()) == "hello")
-            _ = try simulation.receive(Server.Greet.self, at: server)
-        }
-
-        var flat = MessageProtocol("tested")
-        flat.handle(Greet.self) { _, _ in "hello" }
-        let usesBoth = try simulation.connect(simulation.add(store()), to: simulation.add(flat))
-        #expect(try usesBoth.request(Server.Greet()) == "hello")
-        #expect(throws: MessageError.unsupported("Other.Greet")) { try usesBoth.request(Other.Greet()) }
-        messages.handle(Other.Greet.self) { _, _ in "other" }
-        let handlesBoth = try simulation.connect(server, to: simulation.add(messages))
-        #expect(throws: MessageError.unsupported("Greet")) { try handlesBoth.request(Greet()) }
+        let peer = try simulation.connect(simulation.add(store()), to: simulation.add(messages))
+        #expect(throws: MessageError.unsupported("Greet")) { try peer.request(Greet()) }
     }
 
-    @Test(arguments: [
-        ("Greet", true), ("API.Server.Greet", true), ("Client.Greet", false),
-        ("API.Delete.Request", true), ("Request", true), ("Get.Request", false),
-    ])
-    func anAliasMatchesByNestingAndModule(name: String, fromOtherModule: Bool) throws {
-        let local: MessageName = name.hasSuffix("Greet") ? .of(Server.Greet.self) : .of(Delete.Request.self)
-        #expect(MessageAlias(name: local.legacy, module: [0x61]).matches(local, qualified: name) == fromOtherModule)
-        #expect(local.alias?.matches(local, qualified: name) == false)
+    @Test func twoTypesWithOneDefaultNameAreNotSentToOnePeer() throws {
+        func first() -> any P2PMessage {
+            struct Twin: P2PMessage {}
+            return Twin()
+        }
+        func second() -> any P2PMessage {
+            struct Twin: P2PMessage {}
+            return Twin()
+        }
+        let peer = try simulation.connect(simulation.add(store()), to: simulation.add(store()))
+        try peer.send(first())
+        #expect(throws: MessageError.self) { try peer.send(second()) }
+        try peer.send(Line(text: ""))
+        try peer.send(Renamed.Line())
     }
 
     @Test func conflictingHandlersAreRefusedAtStart() async {
@@ -101,38 +87,36 @@ struct MessageNameTests {
         #expect(throws: NodeError.self) { try simulation.add(messages) }
     }
 
-    private typealias OldPeer = SimulatedMessagingTests.Flood
-
-    @Test func aVersion1PeerGetsOnlyVersion1Frames() throws {
-        let old = try simulation.add(OldPeer(frames: []))
-        let peer = try simulation.connect(simulation.add(MessageProtocol.tested), to: old)
-        try peer.send(Get.Request())
-        #expect(throws: MessageError.self) { try peer.send(Delete.Request()) }
-        #expect(throws: MessageError.timedOut(.seconds(10))) { try peer.request(Get.Request()) }
-        #expect(throws: MessageError.streamsUnsupported) { try peer.openStream(Line(text: ""), acceptedBy: peer.node) }
-        simulation.run(for: .seconds(1))
-        let frames = old.events.compactMap { $0.event(of: OldPeer.self) }.map { body in
-            var writer = RLPWriter()
-            MessageFrame(body).encode(into: &writer)
-            return writer.bytes
-        }
-        let envelope: [UInt8] = [0x87] + Array("Request".utf8) + [0x81, 0xc0]
-        let expected: [[UInt8]] = [[0xc4, 0x83, 0x10, 0, 0, 2], [0xca] + envelope, [0xcb, 4] + envelope]
-        #expect(frames == expected)
+    @Test func aVersion1PeerIsDisconnectedWithoutAPenalty() throws {
+        let envelope = Envelope(name: "Request", value: EncodedValue(values: [0xc0], shape: []))
+        let frames: [MessageFrame.Body] = [.request(id: 1, envelope), .message(envelope)]
+        let old = try simulation.add(SimulatedMessagingTests.Flood(frames: frames, version: nil))
+        let node = try simulation.add(store())
+        #expect(throws: (any Error).self) { try simulation.connect(node, to: old) }
+        #expect(!node.events.contains { if case .offence = $0 { true } else { false } })
+        let received = old.events.compactMap { $0.event(of: SimulatedMessagingTests.Flood.self) }
+        #expect(received.allSatisfy { if case .credit = $0 { true } else { false } })
     }
 
-    @Test(arguments: [false, true])
-    func aVersion1RequestRunsAHandlerOnlyIfItsNameIsUnambiguous(isAmbiguous: Bool) throws {
-        let envelope = try PreparedMessage(Delete.Request()).envelope(isLegacy: true)
-        let old = try simulation.add(OldPeer(frames: [.request(id: 1, envelope), .message(envelope)]))
-        let node = try simulation.add(store(handlesGet: isAmbiguous))
-        try simulation.connect(node, to: old)
-        simulation.run(for: .seconds(1))
-        let results = old.events.compactMap { event -> HandlerResult? in
-            if case .response(_, let result) = event.event(of: OldPeer.self) { result } else { nil }
+    @Test func theFirstCreditAnnouncesVersion2() {
+        var writer = RLPWriter()
+        MessageFrame(.credit(UInt64(PeerSession.window), version: MessageFrame.version)).encode(into: &writer)
+        #expect(writer.bytes == [0xc4, 0x83, 0x10, 0, 0, 2])
+    }
+
+    @Test func aReceivedAliasIsIgnored() throws {
+        let envelope = try PreparedMessage(Get.Request()).envelope
+        func frame(appending elements: [String]) throws -> MessageFrame.Body {
+            var writer = RLPWriter()
+            writer.list { list in
+                envelope.write(to: &list)
+                for element in elements { list.write(element.utf8) }
+            }
+            return try MessageFrame(id: 1, payload: writer.bytes[...]).body
         }
-        #expect(results.map(\.status) == [isAmbiguous ? .rejected : .success])
-        #expect(results.first?.value.shape == [])
-        _ = try simulation.receive(Delete.Request.self, at: node)
+        #expect(try frame(appending: ["Request", "Client"]) == .message(envelope))
+        for elements in [["Request"], ["Request", "Client", ""], [String(repeating: "a", count: 65), "Client"]] {
+            #expect(throws: WireError.self) { try frame(appending: elements) }
+        }
     }
 }

@@ -2,7 +2,7 @@ import Foundation
 import StarlingP2P
 import Testing
 
-@Suite("Values exchanged with earlier releases")
+@Suite("Values without their shape")
 struct PositionalCodingTests {
     private typealias Transfer = CodingSamples.Transfer
 
@@ -21,7 +21,6 @@ struct PositionalCodingTests {
         #expect(try EncodedValue(value).values == bytes)
         #expect(try MessageCoding.encode(value) == bytes)
         #expect(try EncodedValue(values: bytes, shape: []).decode(as: Value.self) == value)
-        try EncodedValue(value).checkPositional(as: Value.self)
     }
 
     @Test func valuesAreTheReleasedBytes() throws {
@@ -36,25 +35,24 @@ struct PositionalCodingTests {
             "2c0000d5940000000000000000000000000000000000000000c5c382012cc0")
     }
 
-    @Test func dataIsAListAsLongAsEarlierReleasesDecodeIt() throws {
+    @Test func dataIsAListUpToTheLimitOnValues() throws {
         let largest = Data(count: MessageCoding.maxValues - 1)
-        try EncodedValue(largest).checkPositional(as: Data.self)
+        #expect(RLPReader(try EncodedValue(largest).values).nextIsList == true)
         #expect(RLPReader(try EncodedValue(largest + [0]).values).nextIsList == false)
         var writer = RLPWriter()
         writer.list { $0.writeRaw([UInt8](repeating: 0x80, count: 300_000)) }
         #expect(try MessageCoding.decode(Data.self, from: writer.bytes) == Data(count: 300_000))
     }
 
-    @Test func whatAnEarlierReleaseWouldAlterOrLoseIsReported() throws {
-        func expectReported<Value: Codable>(_ value: Value) throws {
-            let encoded = try EncodedValue(value)
-            let error = #expect(throws: MessageError.self) { try encoded.checkPositional(as: Value.self) }
-            #expect(error?.description.contains("upgrade the peer") == true)
-        }
-        try expectReported(Transfer(from: "payer", to: "payee"))
-        try expectReported(CodingSamples.Sparse(low: nil, high: 1))
-        try expectReported(CodingSamples.Untagged.text("a"))
-        try expectReported(Set<UInt8>([1]))
+    private func isShaped(_ value: some Encodable) throws -> Bool {
+        let bytes = try MessageCoding.encode(value)
+        return (try? [UInt8](rlp: bytes))?.starts(with: [0x00, 0xff] + Array("shaped".utf8)) ?? false
+    }
+
+    @Test func whatPositionsWouldAlterOrLoseKeepsItsShape() throws {
+        #expect(try isShaped(Transfer(from: "payer", to: "payee")))
+        #expect(try isShaped(CodingSamples.Sparse(low: nil, high: 1)))
+        #expect(try isShaped(CodingSamples.Untagged.text("a")))
     }
 
     @Test func aPropertyThatIsNeverDecodedIsNoAlteration() throws {
@@ -67,12 +65,11 @@ struct PositionalCodingTests {
                 try container.encode(UUID(), forKey: .init("id"))
             }
         }
-        try EncodedValue(Stamped(value: 1)).checkPositional(as: Stamped<Int>.self)
-        let swapped = try EncodedValue(Stamped(value: Transfer(from: "a", to: "b")))
-        #expect(throws: MessageError.self) { try swapped.checkPositional(as: Stamped<Transfer>.self) }
+        #expect(try !isShaped(Stamped(value: 1)))
+        #expect(try isShaped(Stamped(value: Transfer(from: "a", to: "b"))))
     }
 
-    @Test func propertiesFromAnEarlierReleaseAreNotSwapped() throws {
+    @Test func propertiesWithoutAShapeAreNotSwapped() throws {
         let bytes: [UInt8] = [0xc6, 0xc2, 0x61, 0x62, 0xc2, 0x63, 0x64]
         let transfers = [Transfer(from: "a", to: "b"), Transfer(from: "c", to: "d")]
         #expect(try EncodedValue(transfers).values == bytes)

@@ -115,7 +115,7 @@ struct SimulatedMessagingTests {
         typealias Event = MessageFrame.Body
         static let name = CapabilityName("tested", version: 1)
         let frames: [MessageFrame.Body]
-        var version: UInt64 = 1
+        var version: UInt64? = MessageFrame.version
 
         mutating func peerJoined(_ peer: Peer, _ node: inout CapabilityContext<Self>) {
             for body in [.credit(.max, version: version), .credit(.max)] + frames {
@@ -134,7 +134,7 @@ struct SimulatedMessagingTests {
         let flood = try simulation.add(
             Flood(
                 frames: Array(
-                    repeating: .message(PreparedMessage(Chunk(number: 0)).envelope(isLegacy: true)), count: count)))
+                    repeating: .message(PreparedMessage(Chunk(number: 0)).envelope), count: count)))
         _ = try? simulation.connect(node, to: flood)
         simulation.run(for: .seconds(3))
         #expect(
@@ -143,7 +143,7 @@ struct SimulatedMessagingTests {
 
     @Test func excessRequestsAreAnsweredWithBusy() throws {
         let node = try simulation.add(MessageProtocol.tested)
-        let envelope = try PreparedMessage(Add(left: 1, right: 1)).envelope(isLegacy: true)
+        let envelope = try PreparedMessage(Add(left: 1, right: 1)).envelope
         let flood = try simulation.add(Flood(frames: (0..<200).map { .request(id: $0, envelope) }))
         try simulation.connect(node, to: flood)
         simulation.run(for: .seconds(3))

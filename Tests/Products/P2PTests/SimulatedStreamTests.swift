@@ -145,7 +145,7 @@ struct SimulatedStreamTests {
         struct Other: P2PMessage { var number: Int = 0 }
         let open = MessageCommand.Operation.openStream(
             try PreparedMessage(Other()), to: peer.info, timeout: .seconds(5))
-        #expect(throws: MessageError.unsupported(MessageName.of(Other.self).qualified)) {
+        #expect(throws: MessageError.unsupported(MessageName.of(Other.self).text)) {
             try simulation.perform(open, at: peer.node, within: .seconds(2))
         }
         try simulation.perform(.serveStreams(.of(Other.self)), at: server, within: .seconds(1))
@@ -184,10 +184,10 @@ struct SimulatedStreamTests {
 
     @Test(arguments: [StreamOperation.finish, .write([2])])
     func aPeerThatAcknowledgesNothingFailsTheWriter(operation: StreamOperation) throws {
-        let open = StreamFrame.open(try PreparedMessage(Line(text: "")).envelope(isLegacy: false))
+        let open = StreamFrame.open(try PreparedMessage(Line(text: "")).envelope)
         let node = try simulation.add(MessageProtocol.tested)
         let accept = try SimulatedOperation(.acceptStream(.of(Line.self)), at: node, in: simulation)
-        let silent = try simulation.add(SimulatedMessagingTests.Flood(frames: [.stream(id: 2, open)], version: 2))
+        let silent = try simulation.add(SimulatedMessagingTests.Flood(frames: [.stream(id: 2, open)]))
         _ = try simulation.connect(node, to: silent)
         let handle = try #require(try accept.wait(.seconds(1)).stream)
         try simulation.perform(.stream(handle, .write([1])), at: node, within: .seconds(1))
@@ -197,17 +197,15 @@ struct SimulatedStreamTests {
 
     @Test func aPeerThatBreaksTheRulesIsPenalized() throws {
         typealias Flood = SimulatedMessagingTests.Flood
-        func send(_ frames: [MessageFrame.Body], version: UInt64 = 2) throws -> (
-            offences: Int, last: MessageFrame.Body?
-        ) {
+        func send(_ frames: [MessageFrame.Body]) throws -> (offences: Int, last: MessageFrame.Body?) {
             let node = try simulation.add(MessageProtocol.tested)
-            let flood = try simulation.add(Flood(frames: frames, version: version))
+            let flood = try simulation.add(Flood(frames: frames))
             _ = try? simulation.connect(node, to: flood)
             simulation.run(for: .seconds(1))
             let offences = node.events.count { if case .offence = $0 { true } else { false } }
             return (offences, flood.events.compactMap { $0.event(of: Flood.self) }.last)
         }
-        let open = StreamFrame.open(try PreparedMessage(Line(text: "")).envelope(isLegacy: false))
+        let open = StreamFrame.open(try PreparedMessage(Line(text: "")).envelope)
         let excess = try send((1...33).map { .stream(id: 2 * $0, open) })
         #expect(excess.offences == 0 && excess.last == .stream(id: 67, .reset(isBusy: true, reason: [])))
         for frame in [open, .data([1]), .window(1), .reset(isBusy: false, reason: noise(1025))] {
@@ -215,6 +213,5 @@ struct SimulatedStreamTests {
         }
         #expect(try send([.stream(id: 2, .data(noise(65_537)[...]))]).offences == 1)
         #expect(try send([.ack()]).offences == 1)
-        #expect(try send([.stream(id: 2, open)], version: 1).offences == 1)
     }
 }

@@ -6,7 +6,7 @@ import SansIO
 import StarlingMessaging
 import Synchronization
 
-/// Arbitrary frames of both versions of the messaging protocol, between the application's own operations.
+/// Arbitrary frames of the messaging protocol, between the application's own operations.
 public func fuzzMessaging(_ bytes: [UInt8]) throws(BrokenProperty) {
     var input = FuzzInput(bytes)
     var session = MessagingSession()
@@ -117,10 +117,10 @@ private struct MessagingSession {
 }
 
 extension Seeds {
-    /// Version 1 traffic, cancellation, an accepted stream, and an opened stream.
+    /// Values without a shape, cancellation, an accepted stream, and an opened stream.
     @Sendable static func messaging() -> [[UInt8]] {
         let programs = [
-            "0005c483100000 0104c34581c0 0402 0205c4014581c0 08 0401 0304c3028001 0400 09",
+            "0006c48310000002 0104c34581c0 0402 0205c4014581c0 08 0401 0304c3028001 0400 09",
             "0006c48310000002 0206c5014581c001 0206c5024581c001 0004c3c18002 0004c3c18001 08 0401 0601 0305c401800101",
             "0006c48310000002 0008c7c102024581c001 0404 0005c4c1040207 04050000 04060f00 0705 0003c2c101 0004c3c10502 070f",
             "0006c48310000002 0403 0007c6c10303824000 04060800 0003c2c101 04070000 0006c5c106038041 04050000 04080000",

@@ -63,8 +63,8 @@ extension Set: BuiltInEncodable where Element: Encodable {
 
 extension Set: BuiltInDecodable where Element: Decodable {
     static func decoded(from decoder: PositionalDecoder) throws -> Set<Element> {
-        // Earlier releases write `Set<UInt8>` as a list, but only read it from a byte string.
-        if Element.self == UInt8.self, !decoder.isList || decoder.session.isEarlierRelease {
+        // `Set<UInt8>` is written as a list, but also reads what was written as `[UInt8]`.
+        if Element.self == UInt8.self, !decoder.isList {
             return Set(try decoder.decode([Element].self))
         }
         return Set(try decoder.decode([CheckedKey<Element>].self).map { $0.value })

@@ -1,40 +1,20 @@
-// Values without their shape, which is all that earlier releases write and read.
+// Values without their shape, as `MessageCoding` writes most of them.
 extension EncodedValue {
     /// Reading out of order skips items, so this bounds the cost of each read.
     private static let maxReorderedProperties: Int = 64
 
-    /// Throws unless `values` alone gives a peer of an earlier release the same value.
-    package func checkPositional<Value: Codable>(as type: Value.Type) throws(MessageError) {
-        let session = PositionalDecoder.Session()
-        session.isEarlierRelease = true
-        let survives = try MessageError.encoding(type) {
-            guard !shape.isEmpty else {
-                return (try? PositionalDecoder.decode(type, from: values, session: session)) != nil
-            }
-            let tree = try ValueShape.parse(self)
-            // If even decoding by key fails, the type doesn't round-trip, so this says nothing about the peer's type.
-            return survivesByPosition(type, tree: tree, session: session) || (try? decodeByKey(type, from: tree)) == nil
-        }
-        guard !survives else { return }
-        throw .coding(
-            "the peer runs an earlier release of Starling, which would lose or alter this \(type); upgrade the peer, "
-                + "or use synthesized Codable conformances, and [UInt8] for large Data")
-    }
-
     /// Whether decoding by position gives the value of `tree`, or at least the value that decoding by key gives.
-    func survivesByPosition<Value: Codable>(
-        _ type: Value.Type, tree: ValueNode, session: PositionalDecoder.Session = .init()
-    ) -> Bool {
-        func byPosition(_ session: PositionalDecoder.Session) -> ValueNode? {
-            try? ValueEncoder.tree(of: PositionalDecoder.decode(type, from: values, session: session))
+    func survivesByPosition<Value: Codable>(_ type: Value.Type, tree: ValueNode) -> Bool {
+        func byPosition() -> ValueNode? {
+            try? ValueEncoder.tree(of: PositionalDecoder.decode(type, from: values))
         }
         func byKey() -> ValueNode? { try? ValueEncoder.tree(of: decodeByKey(type, from: tree)) }
 
-        guard let result = byPosition(session) else { return false }
+        guard let result = byPosition() else { return false }
         if result.matches(tree) { return true }
         // Decode by position between two decodings by key, so that a property that reads a clock can't differ only in
         // the positional one.
-        guard let before = byKey(), let between = byPosition(.init()), let after = byKey() else { return false }
+        guard let before = byKey(), let between = byPosition(), let after = byKey() else { return false }
         return between.matches(before, after)
     }
 

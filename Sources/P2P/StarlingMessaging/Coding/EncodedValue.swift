@@ -5,7 +5,7 @@ package struct EncodedValue: Hashable, Sendable {
 
     /// The value as one RLP item, without keys or types.
     package var values: [UInt8]
-    /// The keys and types of `values`. It is empty if the sender runs an earlier release.
+    /// The keys and types of `values`. If it is empty, `values` is read by position.
     package var shape: [UInt8]
 
     /// The size of both parts together.
@@ -37,7 +37,7 @@ package struct EncodedValue: Hashable, Sendable {
 
     /// Writes a tree, without checking any limit.
     init(_ tree: ValueNode) {
-        let values = tree.values(compact: tree.releasedCount > MessageCoding.maxValues)
+        let values = tree.values(compact: tree.expandedCount > MessageCoding.maxValues)
         self.init(values: values, shape: ValueShape.describe(tree))
     }
 

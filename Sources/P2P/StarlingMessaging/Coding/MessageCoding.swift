@@ -5,8 +5,8 @@ import RLP
 /// A struct is the list of its properties, in declaration order and without their names. The decoder ignores extra
 /// properties at the end, and reads missing optional ones as nil, so a later version can append optional properties.
 ///
-/// A value that this form would alter or lose is encoded with its keys and types, which earlier releases refuse to
-/// decode. docs/specs/message-values.md specifies both forms.
+/// A value that this form would alter or lose is encoded with its keys and types.
+/// docs/specs/message-values.md specifies both forms.
 public enum MessageCoding {
     /// The maximum nesting depth of a value.
     public static let maxDepth: Int = 64
@@ -27,7 +27,7 @@ public enum MessageCoding {
             guard let codable = type as? any Codable.Type else { return try encodeUnchecked(value) }
             let tree = try ValueEncoder.tree(of: value)
             let plain = EncodedValue(values: tree.values(), shape: [])
-            let isReadable = tree.releasedCount <= maxValues && unwrap(plain.values) == nil
+            let isReadable = tree.expandedCount <= maxValues && unwrap(plain.values) == nil
             if isReadable, plain.survivesByPosition(codable, tree: tree) { return plain.values }
             let shaped = EncodedValue(tree)
             let received = try ValueShape.parse(shaped)

@@ -5,8 +5,6 @@ import RLP
 struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
     /// The state that the decoders of one message share.
     final class Session {
-        /// Whether to refuse what earlier releases can't decode.
-        var isEarlierRelease: Bool = false
         /// For some `CodingKey` types, the position of each key. It overrides the order in which they are read.
         var positions: [ObjectIdentifier: [String: Int]] = [:]
         /// The number of NaNs that have been read.
@@ -64,8 +62,7 @@ struct PositionalDecoder: Decoder, SingleValueDecodingContainer {
         guard let data = FoundationData.matching(type) else { return try T(from: self) }
         var reader = item
         let bytes = try FoundationData.readList(from: &reader)
-        let cost = session.isEarlierRelease ? bytes.count : bytes.count / ValueDecoder.Session.bytesPerStep
-        try session.count(cost, atDepth: depth + 1)
+        try session.count(bytes.count / ValueDecoder.Session.bytesPerStep, atDepth: depth + 1)
         return try FoundationData.make(data, from: bytes)
     }
 

@@ -55,12 +55,12 @@ final class ValueNode {
             || children.contains(where: \.hasRepeatedKey)
     }
 
-    /// A lower bound on the number of values as earlier releases count them: each byte of a `Data` is one value.
-    var releasedCount: Int { children.reduce(kind == .data ? 1 + bytes.count : 1) { $0 + $1.releasedCount } }
+    /// The number of values if each byte of a `Data` counts as one.
+    var expandedCount: Int { children.reduce(kind == .data ? 1 + bytes.count : 1) { $0 + $1.expandedCount } }
 
     /// Returns the RLP item of the value.
     ///
-    /// - Parameter compact: whether `Data` is a byte string, which earlier releases can't decode.
+    /// - Parameter compact: whether `Data` is a byte string instead of a list.
     func values(compact: Bool = false) -> [UInt8] {
         var writer = RLPWriter()
         write(to: &writer, compact: compact)

@@ -4,17 +4,14 @@ import RLP
 struct Envelope: Hashable, Sendable {
     /// The bytes that each message is charged in addition to its value, so that empty messages aren't free.
     static let overhead: Int = 256
+    /// The size limit of an ignored element after the value.
+    private static let maxIgnoredBytes: Int = 64
 
     let name: String
     let value: EncodedValue
-    /// Nil if only a type with exactly this name may receive the message.
-    var alias: MessageAlias?
 
     /// The size for flow control and queue limits.
     var cost: Int { value.byteCount + Self.overhead }
-
-    /// Whether it has the form of version 1: an unqualified name, and no shape.
-    var isLegacy: Bool { value.shape.isEmpty }
 }
 
 extension Envelope {
@@ -22,18 +19,14 @@ extension Envelope {
     init(from list: inout RLPReader) throws(RLPError) {
         name = try String(wireText: list.readBytes(limit: MessageName.maxBytes))
         value = try Self.readValue(from: &list)
-        guard !list.isAtEnd, !isLegacy else { return }
-        alias = MessageAlias(
-            name: try String(wireText: list.readBytes(limit: MessageAlias.maxBytes)),
-            module: Array(try list.readBytes(limit: MessageAlias.maxBytes)))
+        guard !list.isAtEnd else { return }
+        // Release 0.4.0 appends an alias and a module name.
+        for _ in 0..<2 { _ = try list.readBytes(limit: Self.maxIgnoredBytes) }
     }
 
     func write(to list: inout RLPWriter) {
         list.write(name.utf8)
         Self.write(value, to: &list)
-        guard let alias else { return }
-        list.write(alias.name.utf8)
-        list.write(alias.module)
     }
 
     static func readValue(from list: inout RLPReader) throws(RLPError) -> EncodedValue {

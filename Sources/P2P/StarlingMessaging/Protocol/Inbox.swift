@@ -5,16 +5,12 @@ import DevP2P
 ///
 /// Flow control bounds the messages of each connected peer. This type bounds those of peers that have disconnected.
 struct Inbox: Sendable {
-    enum Mailbox: Hashable, Comparable, Sendable {
-        case qualified(String)
-        /// Messages of version 1 peers, until the application reads a type with this unqualified name.
-        case legacy(String)
-    }
+    /// The wire name of a message type.
+    typealias Mailbox = String
 
     struct Entry: Sendable {
         let value: EncodedValue
         let peer: Peer
-        let alias: MessageAlias?
         var cost: Int { value.byteCount + Envelope.overhead }
     }
 
@@ -37,73 +33,29 @@ struct Inbox: Sendable {
     private var orphans: [ConnectionID: Int] = [:]
     private(set) var orphanedBytes: Int = 0
     private var queues: [Mailbox: Queue] = [:]
-    /// The types that the application reads, by their unqualified name and their mailbox.
-    private var aliases: [String: [Mailbox: MessageName]] = [:]
     private(set) var droppedCount: UInt64 = 0
 
-    /// Adds a message, and returns its mailbox. Drops it and returns nil if its name matches several types.
-    mutating func append(_ envelope: Envelope, from peer: Peer) -> Mailbox? {
-        var mailbox = Mailbox.qualified(envelope.name)
-        if envelope.isLegacy {
-            let candidates = aliases[envelope.name] ?? [:]
-            guard candidates.count <= 1 else {
-                for candidate in candidates.keys { queues[candidate]?.dropped += 1 }
-                droppedCount += 1
-                return nil
-            }
-            mailbox = candidates.keys.first ?? .legacy(envelope.name)
-        } else if let alias = envelope.alias, queues[mailbox]?.isRead != true, aliases[alias.name]?.count == 1,
-            let (candidate, name) = aliases[alias.name]?.first, alias.matches(name, qualified: envelope.name)
-        {
-            mailbox = candidate
-        }
-        queues[mailbox, default: Queue()].entries.append(
-            Entry(value: envelope.value, peer: peer, alias: envelope.alias))
-        return mailbox
+    mutating func append(_ envelope: Envelope, from peer: Peer) {
+        queues[envelope.name, default: Queue()].entries.append(Entry(value: envelope.value, peer: peer))
     }
 
     /// Whether a mailbox has never had a reader, and `UnreadWatch` hasn't reported that yet.
     func awaitsReport(_ mailbox: Mailbox) -> Bool { queues[mailbox].map { !$0.isRead && !$0.isReported } ?? false }
 
-    /// Returns the name of a mailbox that has never had a reader, once.
-    mutating func takeUnreadName(of mailbox: Mailbox) -> String? {
-        guard awaitsReport(mailbox) else { return nil }
+    /// Marks a mailbox as reported, and returns whether it awaited that.
+    mutating func takeReport(of mailbox: Mailbox) -> Bool {
+        guard awaitsReport(mailbox) else { return false }
         queues[mailbox]?.isReported = true
-        switch mailbox {
-        case .qualified(let name), .legacy(let name): return name
-        }
+        return true
     }
 
-    /// Adds a reader of a type, and returns the type's mailbox.
-    mutating func addReader(_ ticket: UInt64, of name: MessageName) -> Mailbox {
-        let mailbox = Mailbox.qualified(name.qualified)
+    mutating func addReader(_ ticket: UInt64, of mailbox: Mailbox) {
         queues[mailbox, default: Queue()].readers.append(ticket)
-        guard aliases[name.legacy, default: [:]].updateValue(name, forKey: mailbox) == nil else { return mailbox }
         queues[mailbox]?.isRead = true
-        if let early = queues.removeValue(forKey: .legacy(name.legacy)) {
-            queues[mailbox]?.entries += early.entries
-            queues[mailbox]?.dropped += early.dropped
-        }
-        if aliases[name.legacy]?.count == 1 { adoptAliases(of: name) }
-        return mailbox
     }
 
-    /// Moves messages to a type's mailbox if they arrived before its first reader, under a name that matches by
-    /// `MessageAlias`.
-    private mutating func adoptAliases(of name: MessageName) {
-        for case .qualified(let other) in queues.keys.sorted() {
-            guard var queue = queues[.qualified(other)], !queue.isRead else { continue }
-            let matching = Set(queue.entries.map(\.alias)).filter { $0?.matches(name, qualified: other) == true }
-            guard !matching.isEmpty else { continue }
-            queues[.qualified(name.qualified)]?.entries += queue.entries.filter { matching.contains($0.alias) }
-            queues[.qualified(name.qualified)]?.dropped += exchange(&queue.dropped, with: 0)
-            queue.entries.removeAll { matching.contains($0.alias) }
-            queues[.qualified(other)] = queue.entries.isEmpty ? nil : queue
-        }
-    }
-
-    mutating func removeReader(_ ticket: UInt64, of name: MessageName) {
-        queues[.qualified(name.qualified)]?.readers.removeAll { $0 == ticket }
+    mutating func removeReader(_ ticket: UInt64, of mailbox: Mailbox) {
+        queues[mailbox]?.readers.removeAll { $0 == ticket }
     }
 
     /// Pairs the oldest reader with the oldest message; nil unless both exist.

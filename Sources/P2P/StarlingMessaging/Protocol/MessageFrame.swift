@@ -6,7 +6,7 @@ public struct MessageFrame: CapabilityMessage {
     enum Body: Hashable {
         /// Allows the receiver of the frame to send this many more bytes of one-way messages. The first Credit of a
         /// session also announces the sender's highest version, and any raised limit of requests in flight.
-        case credit(UInt64, version: UInt64 = 1, maxRequests: UInt32? = nil)
+        case credit(UInt64, version: UInt64? = nil, maxRequests: UInt32? = nil)
         case message(Envelope)
         case request(id: UInt64, Envelope)
         case response(id: UInt64, HandlerResult)
@@ -16,13 +16,13 @@ public struct MessageFrame: CapabilityMessage {
         case stream(id: UInt64, StreamFrame)
     }
 
-    /// The frames that version 2 adds. They share ID 0 with Credit, because both versions must reserve the same IDs.
+    /// The frames that share ID 0 with Credit.
     private enum Kind: UInt8 {
         case cancel, ack, open, window, data, finish, reset
     }
 
     public static let reservedIDs: UInt8 = 4
-    /// The highest version of the wire format.
+    /// The version of the wire format.
     static let version: UInt64 = 2
     static let maxReasonBytes: Int = 1024
 
@@ -69,8 +69,7 @@ public struct MessageFrame: CapabilityMessage {
         } else {
             writer.list { writeFields(to: &$0) }
         }
-        // Version 1 refuses extra elements within the list, but ignores bytes after it.
-        if case .credit(_, let version, let maxRequests) = body, version > 1 {
+        if case .credit(_, let version?, let maxRequests) = body {
             writer.write(version)
             if let maxRequests { writer.write(maxRequests) }
         }
@@ -119,10 +118,10 @@ public struct MessageFrame: CapabilityMessage {
             switch id {
             case 0 where list.nextIsList == true: body = try Self.readExtension(from: &list, trailer: &reader)
             case 0:
-                let version = max(1, (try? reader.read(UInt64.self)) ?? 1)
+                let version = try? reader.read(UInt64.self)
                 body = .credit(
                     try list.read(UInt64.self), version: version,
-                    maxRequests: version > 1 ? try? reader.read(UInt32.self) : nil)
+                    maxRequests: version == nil ? nil : try? reader.read(UInt32.self))
             case 1: body = .message(try Envelope(from: &list))
             case 2: body = .request(id: try list.read(UInt64.self), try Envelope(from: &list))
             default:

@@ -3,7 +3,7 @@ public import DevP2P
 // Frames from peers, and the delivery of one-way messages.
 extension MessageProtocol {
     public mutating func received(_ message: MessageFrame, from peer: Peer, _ node: inout CapabilityContext<Self>) {
-        guard let isLegacy = sessions[peer.connection]?.isLegacy else { return }
+        guard let hasPeerOpened = sessions[peer.connection]?.hasPeerOpened else { return }
         do throws(WireError) {
             switch message.body {
             case .credit(let bytes, let version, let maxRequests):
@@ -14,7 +14,7 @@ extension MessageProtocol {
             case .message(let envelope): try receiveMessage(envelope, from: peer, &node)
             case .request(let id, let envelope): server.receiveRequest(id, envelope, from: peer, &node)
             case .response(let id, let result): receiveResponse(id, result, from: peer, &node)
-            case .cancel where isLegacy, .stream where isLegacy: throw .ruleBroken
+            case .cancel where !hasPeerOpened, .stream where !hasPeerOpened: throw .ruleBroken
             case .cancel(let id): server.cancel(id, of: peer, &node)
             case .ack(let arrival): try streams.receiveAck(from: peer, arrival: arrival, now: node.now)
             case .stream(let id, let frame): try streams.receive(frame, id: id, from: peer, &pending, &node)
@@ -33,10 +33,11 @@ extension MessageProtocol {
         guard let owed = sessions[peer.connection].map({ $0.unreadBytes + $0.readBytes }), owed < PeerSession.window
         else { throw .ruleBroken }
         sessions[peer.connection]?.unreadBytes += envelope.cost
-        let mailbox = inbox.append(envelope, from: peer)
-        if let mailbox { deliver(from: mailbox, &node) }
-        if let mailbox, inbox.awaitsReport(mailbox) { unread?.arrived(in: mailbox, &pending, &node) }
-        sessions[peer.connection]?.consumed(mailbox == nil ? envelope.cost : 0, &node)
+        inbox.append(envelope, from: peer)
+        deliver(from: envelope.name, &node)
+        if inbox.awaitsReport(envelope.name) { unread?.arrived(in: envelope.name, &pending, &node) }
+        // This message may have used up the sender's credit.
+        sessions[peer.connection]?.consumed(0, &node)
     }
 
     mutating func deliver(from mailbox: Inbox.Mailbox, _ node: inout Context) {
@@ -55,7 +56,7 @@ extension MessageProtocol {
         case .success:
             node.credit(.usefulResponse, to: peer, bytes: result.value.byteCount)
             pending.succeed(id, .init(value: result.value), &node)
-        case .unsupported: pending.fail(id, .unsupported(request.name.qualified), &node)
+        case .unsupported: pending.fail(id, .unsupported(request.name.text), &node)
         case .busy: pending.fail(id, .busy, &node)
         case .rejected:
             let reason = result.value.values.prefix(MessageFrame.maxReasonBytes)

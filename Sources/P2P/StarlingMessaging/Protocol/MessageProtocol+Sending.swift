@@ -44,7 +44,7 @@ extension MessageProtocol {
         let hasResponsesLeft = server.sendResponses(to: peer, &budget, &node)
         if isEstablished(peer) {
             sessions[peer.connection]?.sendMessages(&budget, &pending, &node)
-            sessions[peer.connection]?.sendRequests(server.handlers, &pending, &node)
+            sessions[peer.connection]?.sendRequests(&pending, &node)
             openQueuedStreams(to: peer, &node)
             streams.sendData(to: peer, &budget, &pending, &node)
         }
@@ -56,9 +56,7 @@ extension MessageProtocol {
         while let ticket = sessions[peer.connection]?.queuedStreams.popFirst() {
             guard case .openStream(let message, _, _) = pending[ticket] else { continue }
             do throws(MessageError) {
-                guard sessions[peer.connection]?.isLegacy == false,
-                    let header = try sessions[peer.connection]?.envelope(for: message)
-                else { throw .streamsUnsupported }
+                guard let header = try sessions[peer.connection]?.envelope(for: message) else { throw .disconnected }
                 try streams.open(header, ticket: ticket, to: peer, &node)
             } catch {
                 pending.fail(ticket, error, &node)
@@ -66,12 +64,16 @@ extension MessageProtocol {
         }
     }
 
-    mutating func receiveCredit(_ bytes: UInt64, version: UInt64, from peer: Peer, _ node: inout Context) {
+    mutating func receiveCredit(_ bytes: UInt64, version: UInt64?, from peer: Peer, _ node: inout Context) {
         guard let credit = sessions[peer.connection]?.sendCredit else { return }
         // Capped, so that a peer can't make this node fill the connection's output buffer.
         sessions[peer.connection]?.sendCredit = min(PeerSession.window, credit + Int(min(bytes, 1 << 30)))
-        guard sessions[peer.connection]?.version == nil else { return }
-        sessions[peer.connection]?.version = min(version, MessageFrame.version)
+        guard sessions[peer.connection]?.hasPeerOpened == false else { return }
+        guard let version, version >= MessageFrame.version else {
+            node.disconnect(peer, .incompatibleVersion)
+            return endSession(with: peer, &node)
+        }
+        sessions[peer.connection]?.hasPeerOpened = true
         completeConnects(to: peer, &node)
     }
 

@@ -2,7 +2,7 @@ import DequeModule
 import DevP2P
 import SansIO
 
-/// One peer's negotiated version, the flow control of one-way messages, and this node's requests.
+/// The flow control of one peer's one-way messages, and this node's requests to it.
 struct PeerSession: Sendable {
     typealias Context = MessageProtocol.Context
 
@@ -16,8 +16,8 @@ struct PeerSession: Sendable {
     let peer: Peer
     /// When to send this node's first Credit; nil once it is sent. No operation starts before it.
     var opensAt: Instant?
-    /// The negotiated version; nil until the peer's first Credit arrives.
-    var version: UInt64?
+    /// Whether the peer's first Credit has arrived.
+    var hasPeerOpened: Bool = false
     /// The bytes that this node may still send.
     var sendCredit: Int = 0
     /// The tickets of one-way messages that wait for credit.
@@ -32,9 +32,6 @@ struct PeerSession: Sendable {
     var sentRequests: [UInt64: Int] = [:]
     /// The type that this node has sent under each default name.
     var sentNames: [String: MessageName] = [:]
-    /// For each unqualified name, the qualified name of the first type that this node has sent with it. Only that
-    /// type's messages carry an alias.
-    var aliasOwners: [String: String] = [:]
 
     /// The bytes of the peer's messages in the inbox.
     var unreadBytes: Int = 0
@@ -42,26 +39,17 @@ struct PeerSession: Sendable {
     var readBytes: Int = 0
 
     /// Whether both sides have sent their first Credit.
-    var isEstablished: Bool { version != nil && opensAt == nil }
-    /// Whether the peer hasn't announced version 2.
-    var isLegacy: Bool { (version ?? 1) < 2 }
+    var isEstablished: Bool { hasPeerOpened && opensAt == nil }
 
-    /// Returns a message in the peer's version.
+    /// Returns a message's wire form.
     ///
-    /// - Throws: `coding` if the peer couldn't distinguish it from another type, or would decode another value.
+    /// - Throws: `coding` if the peer couldn't distinguish it from another type.
     mutating func envelope(for message: PreparedMessage) throws(MessageError) -> Envelope {
-        var envelope = try message.envelope(isLegacy: isLegacy)
-        guard !message.name.isExplicit else { return envelope }
-        if let other = sentNames[envelope.name], other != message.name {
-            throw .coding(message.name.conflict(with: other, over: envelope.name))
-        }
-        sentNames[envelope.name] = message.name
-        if let owner = aliasOwners[message.name.legacy] {
-            if owner != envelope.name { envelope.alias = nil }
-        } else {
-            aliasOwners[message.name.legacy] = envelope.name
-        }
-        return envelope
+        let name = message.name
+        guard name.isDefault else { return message.envelope }
+        if let other = sentNames[name.text], other != name { throw .coding(name.conflict(with: other)) }
+        sentNames[name.text] = name
+        return message.envelope
     }
 
     /// Sends the one-way messages that credit and `budget` allow, and discards abandoned ones at the front of the queue.
@@ -85,17 +73,12 @@ struct PeerSession: Sendable {
     }
 
     /// Sends the requests that have a slot, and discards abandoned ones at the front of the queue.
-    mutating func sendRequests(_ handlers: HandlerTable, _ pending: inout PendingOperations, _ node: inout Context) {
+    mutating func sendRequests(_ pending: inout PendingOperations, _ node: inout Context) {
         while let ticket = queuedRequests.first {
             if case .request(let message, _, _) = pending[ticket] {
                 guard sentRequests.count < requestLimit, sentRequests.values.reduce(0, +) < Self.maxRequestBytes
                 else { return }
                 do throws(MessageError) {
-                    // A version 1 peer can't have handlers for two types with this unqualified name, so it may run the
-                    // wrong one.
-                    if isLegacy, let conflict = handlers.legacyConflict(over: message.name.legacy) {
-                        throw .coding(conflict)
-                    }
                     let envelope = try envelope(for: message)
                     sentRequests[ticket] = envelope.cost
                     node.send(MessageFrame(.request(id: ticket, envelope)), to: peer)

@@ -21,7 +21,7 @@ struct UnreadWatch: Sendable {
         _ inbox: inout Inbox, _ pending: inout PendingOperations, _ node: inout MessageProtocol.Context
     ) {
         while let mailbox = deadlines.popDue(node.now) {
-            if let name = inbox.takeUnreadName(of: mailbox) { node.reply(name, to: receiver) }
+            if inbox.takeReport(of: mailbox) { node.reply(mailbox, to: receiver) }
         }
         if let next = deadlines.next { pending.retry(at: next, &node) }
     }

@@ -27,20 +27,14 @@ package struct HandlerResult: Hashable, Sendable {
         Self(status: status, value: value, failure: failure, mismatch: mismatch)
     }
 
-    /// Encodes a response in the same version as its request.
-    static func response<Value: Codable>(_ response: Value, to request: EncodedValue) -> Self {
+    static func response(_ response: some Encodable) -> Self {
         do throws(MessageError) {
-            var value = try EncodedValue(response)
-            if request.shape.isEmpty {
-                try value.checkPositional(as: Value.self)
-                value.shape = []
-            }
-            return Self(status: .success, value: value)
+            return Self(status: .success, value: try EncodedValue(response))
         } catch {
             if case .tooLarge(let bytes) = error {
                 return rejected("its response has \(bytes) bytes, above the limit", failure: "\(error)")
             }
-            return rejected("its response can't be encoded for this node", failure: "\(error)")
+            return rejected("its response can't be encoded", failure: "\(error)")
         }
     }
 }

@@ -17,7 +17,7 @@ package struct RequestHandler: Sendable {
         runAsync = nil
         runBlocking = { value, peer in
             var mismatch: KeyMismatch?
-            do { return .response(try handler(Self.decode(value, &mismatch), peer), to: value).with(mismatch) } catch {
+            do { return .response(try handler(Self.decode(value, &mismatch), peer)).with(mismatch) } catch {
                 return .failure(error).with(mismatch)
             }
         }
@@ -31,7 +31,7 @@ package struct RequestHandler: Sendable {
         let run: @Sendable (EncodedValue, Peer) async -> HandlerResult = { value, peer in
             var mismatch: KeyMismatch?
             do {
-                return .response(try await handler(Self.decode(value, &mismatch), peer), to: value).with(mismatch)
+                return .response(try await handler(Self.decode(value, &mismatch), peer)).with(mismatch)
             } catch { return .failure(error).with(mismatch) }
         }
         name = .of(Request.self)
@@ -46,7 +46,7 @@ package struct RequestHandler: Sendable {
             // Only the path is revealed, because the text of an error may be private.
             let path = (error as? DecodingError)?.path.map(\.stringValue).joined(separator: ".") ?? ""
             let hint = path.isEmpty ? "" : "; check the type and value of \(path)"
-            throw RequestRejection("it is not a valid \(MessageName.of(Request.self).qualified)\(hint)")
+            throw RequestRejection("it is not a valid \(MessageName.of(Request.self).text)\(hint)")
         }
     }
 }

@@ -60,11 +60,7 @@ struct RequestServer: Sendable {
 
     mutating func receiveRequest(_ id: UInt64, _ envelope: Envelope, from peer: Peer, _ node: inout Context) {
         func refuse(_ result: HandlerResult) { node.send(MessageFrame(.response(id: id, result)), to: peer) }
-        let matches = handlers.matching(envelope)
-        guard let handler = matches.first else { return refuse(HandlerResult(status: .unsupported)) }
-        guard matches.count == 1 else {
-            return refuse(.rejected("several types are named \(envelope.name); upgrade Starling, or set messageName"))
-        }
+        guard let handler = handlers[envelope.name] else { return refuse(HandlerResult(status: .unsupported)) }
         let count = clients[peer.connection]?.count ?? 0
         guard
             count < PeerSession.maxRequests

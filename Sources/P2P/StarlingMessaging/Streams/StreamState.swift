@@ -121,7 +121,7 @@ struct StreamState: Sendable {
             if let opener, case .openStream(let header, _, _) = pending[opener],
                 reason.starts(with: StreamFrame.unservedPrefix.utf8)
             {
-                pending.fail(opener, .unsupported(header.name.qualified), &node)
+                pending.fail(opener, .unsupported(header.name.text), &node)
             }
             fail(isBusy ? .busy : .rejected(String(decoding: reason, as: UTF8.self)), &pending, &node)
         }
