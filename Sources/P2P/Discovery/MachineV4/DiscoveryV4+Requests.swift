@@ -132,9 +132,8 @@ extension DiscoveryV4 {
 }
 
 extension LocalEndpoint {
-    /// A minimal `from` field for a ping, with only the TCP port. If that port encodes in fewer bytes than usual, the
-    /// UDP port is added as padding, because earlier releases ignore a stranger's ping that is shorter than their own.
-    fileprivate var asPort: EndpointV4 { EndpointV4(ip: nil, udpPort: tcpPort < 256 ? udpPort : 0, tcpPort: tcpPort) }
+    /// A minimal `from` field for a ping, with only the TCP port.
+    fileprivate var asPort: EndpointV4 { EndpointV4(ip: nil, udpPort: 0, tcpPort: tcpPort) }
 
     /// The endpoint in the `from` field of our pings, of which peers use only the TCP port.
     fileprivate var inPing: EndpointV4 {
