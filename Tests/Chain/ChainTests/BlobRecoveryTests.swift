@@ -6,8 +6,8 @@ import Testing
 
 @Suite("Any 64 cells give the blobs")
 struct BlobRecoveryTests {
-    @Test(arguments: [false, true]) func fromSeveralResponses(isByIndex: Bool) throws {
-        var random = NodeRandom(seed: isByIndex ? 1 : 2)
+    @Test func fromSeveralResponses() throws {
+        var random = NodeRandom(seed: 2)
         let blobs = (0..<2).map { _ in
             (0..<BlobSidecar.bytesPerBlob).map {
                 $0.isMultiple(of: 32) ? 0 : UInt8(truncatingIfNeeded: random.next() as UInt64)
@@ -17,13 +17,11 @@ struct BlobRecoveryTests {
         let chosen = (0..<128).shuffled(using: &random)
         let parts = [0..<8, 8..<9, 9..<64].map { chosen[$0].sorted() }
         let received = parts.flatMap { part in
-            isByIndex
-                ? part.flatMap { index in extended.flatMap { BlobSidecar.cell(index, of: $0) } }
-                : extended.flatMap { blob in part.flatMap { BlobSidecar.cell($0, of: blob) } }
+            extended.flatMap { blob in part.flatMap { BlobSidecar.cell($0, of: blob) } }
         }
         let halves = [received[..<BlobSidecar.bytesPerBlob], received[BlobSidecar.bytesPerBlob...]]
         let sidecar = BlobSidecar(version: 1, blobs: halves, commitments: [], proofs: [])
-        #expect(sidecar.recoveredBlobs(parts: parts, isByIndex: isByIndex) == blobs)
-        #expect(sidecar.recoveredBlobs(parts: Array(parts.dropLast()), isByIndex: isByIndex) == nil)
+        #expect(sidecar.recoveredBlobs(parts: parts) == blobs)
+        #expect(sidecar.recoveredBlobs(parts: Array(parts.dropLast())) == nil)
     }
 }

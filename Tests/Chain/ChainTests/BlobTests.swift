@@ -26,18 +26,9 @@ import Testing
             transaction, version: 0, blobs: blobs, commitments: commitments, proofs: commitments)
     }
 
-    /// Three blobs whose cells came by their index are read as if they came blob by blob.
-    @Test func cellsInTheOtherOrder() throws {
-        let blobs = (0..<3).map { blob in
-            (0..<BlobSidecar.bytesPerBlob).map { index in
-                UInt8(truncatingIfNeeded: index / BlobSidecar.bytesPerCell * 3 + blob + index)
-            }
-        }
-        let cells = (0..<64).flatMap { cell in blobs.map { Array(BlobSidecar.cell(cell, of: $0[...])) } }
-        let read = (0..<3).map { blob in cells[blob * 64..<(blob + 1) * 64].flatMap { $0 } }
-        let pooled = try transaction(read)
+    @Test func aSidecarNeedsWholeBlobs() throws {
+        let pooled = try transaction((0..<3).map { [UInt8](repeating: $0, count: BlobSidecar.bytesPerBlob) })
         let sidecar = try #require(pooled.sidecar)
-        #expect(sidecar.transposedBlobs == blobs)
         try sidecar.check(hashes: pooled.transaction.blobHashes)
         #expect(throws: ChainError.invalidSidecar) {
             try sidecar.check(hashes: pooled.transaction.blobHashes, isElided: true)

@@ -58,20 +58,6 @@ public struct BlobSidecar: Sendable {
     /// The number of proofs that a sidecar of a version has.
     public static func proofCount(version: UInt8, blobs: Int) -> Int { version == 0 ? blobs : blobs * cellsPerBlob }
 
-    /// The blobs that result if the cells were received by cell index (cell 0 of every blob, then cell 1, and so on),
-    /// but assembled as if they came blob by blob.
-    ///
-    /// The eth/72 specification orders cells by index, and go-ethereum by blob. With one blob, both orders are the
-    /// same.
-    public var transposedBlobs: [[UInt8]] {
-        blobs.indices.map { blob in
-            (0..<Self.dataCells).flatMap { cell in
-                let place = cell * blobs.count + blob
-                return Self.cell(place % Self.dataCells, of: blobs[place / Self.dataCells])
-            }
-        }
-    }
-
     /// Returns one of the first 64 cells, which are slices of the blob itself.
     public static func cell(_ index: Int, of blob: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         let start = blob.startIndex + index * bytesPerCell

@@ -88,7 +88,7 @@ struct AdmissionJob: Sendable {
             PoolCandidate(try verified(&entry), sender: sender, account: account, authorizations: authorizations))
     }
 
-    /// Checks the sidecar of a blob transaction, and returns the transaction with its blobs in the right order.
+    /// Checks the sidecar of a blob transaction, and returns the transaction with whole blobs.
     private func verified(_ entry: inout Admission.Entry) throws(PoolError) -> PooledTransaction {
         let pooled = entry.transaction
         guard pooled.transaction.type == .blob else { return pooled }
@@ -110,22 +110,18 @@ struct AdmissionJob: Sendable {
         } catch {
             throw .invalid(error)
         }
-        // The cells of several blobs come in one of two orders.
-        for isByIndex in parts != nil && sidecar.blobs.count > 1 ? [false, true] : [false] {
-            var copy: PooledTransaction? = pooled
-            if let parts {
-                copy = sidecar.recoveredBlobs(parts: parts.map(\.indices), isByIndex: isByIndex).flatMap {
-                    try? PooledTransaction(encoded: pooled.encoded(replacingBlobsBy: $0)[...])
-                }
-            }
-            guard let copy, let recovered = copy.sidecar else { continue }
-            switch try verdict(on: recovered) {
-            case .valid: return copy
-            case .falseBlobs: continue
-            case .falseProofs: throw .falseProofs
+        var copy: PooledTransaction? = pooled
+        if let parts {
+            copy = sidecar.recoveredBlobs(parts: parts.map(\.indices)).flatMap {
+                try? PooledTransaction(encoded: pooled.encoded(replacingBlobsBy: $0)[...])
             }
         }
-        throw .falseBlobs
+        guard let copy, let recovered = copy.sidecar else { throw .falseBlobs }
+        switch try verdict(on: recovered) {
+        case .valid: return copy
+        case .falseBlobs: throw .falseBlobs
+        case .falseProofs: throw .falseProofs
+        }
     }
 
     private func verdict(on sidecar: BlobSidecar) throws(PoolError) -> BlobVerdict {

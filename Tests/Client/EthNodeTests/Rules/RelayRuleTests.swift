@@ -164,14 +164,12 @@ struct RelayRuleTests {
         return stage
     }
 
-    @Test("blobs are verified whichever order their cells come in, and then announced", arguments: [false, true])
-    func blobs(isTransposed: Bool) throws {
+    @Test("blobs are verified, and then announced")
+    func blobs() throws {
         let transaction = try Blobs.transaction(3)
         var stage = try fetch(transaction) { transaction in
             let blobs = transaction.sidecar?.blobs ?? []
-            return isTransposed
-                ? (0..<64).flatMap { cell in blobs.map { BlobSidecar.cell(cell, of: $0) } }
-                : blobs.flatMap { blob in (0..<64).map { BlobSidecar.cell($0, of: blob) } }
+            return blobs.flatMap { blob in (0..<64).map { BlobSidecar.cell($0, of: blob) } }
         }
         #expect(stage.node.ethNode.transactionPool[transaction.hash]?.pooled == transaction)
         #expect(stage.closed.isEmpty && Self.announced(to: 2, stage) == [transaction.hash])
