@@ -24,7 +24,7 @@ package struct InputError: Error, Hashable, Sendable, CustomStringConvertible {
     }
 
     static func notText(_ kind: InputKind, _ path: String) -> InputError {
-        InputError(kind, path, "is not a text file; check the path, or save it as UTF-8 text")
+        InputError(kind, path, "is not UTF-8 text; check the path, or save it as UTF-8")
     }
 
     package var description: String { "\(file) \(problem)" }

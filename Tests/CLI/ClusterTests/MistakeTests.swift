@@ -35,7 +35,7 @@ struct MistakeTests {
         (["rlpx", "ping", Self.enode + "@nobody.invalid:1"], "nobody.invalid"),
         (["key", "show", "@/none"], "@/none"), (["key", "show", "@"], "directory"),
         (["key", "show", "@/badkey"], "64 hex"),
-        (["key", "show", "@/binary"], "not a text file"), (["key", "generate", "@/key"], "exists"),
+        (["key", "show", "@/binary"], "is not UTF-8 text"), (["key", "generate", "@/key"], "exists"),
         (["key", "generate", "@/none/key"], "@/none/key"), (["genesis", "hash", "@/none"], "@/none"),
         (["genesis", "hash", "@"], "@"), (["genesis", "hash", "@/genesis.json"], "config"),
         (["genesis", "hash", "@/binary"], "@/binary"), (["genesis", "forkids", "atlantis"], "mainnet"),

@@ -363,18 +363,19 @@ import Testing
         }
     }
 
-    /// As PowerShell writes it, and as an editor of Windows does.
+    /// As an editor of Windows saves it, and as PowerShell 5 does.
     @Test func oneGenesisInTheFormsOfWindows() throws {
         let genesis = Genesis.devnet(signers: [DevAccounts.signer(0)], period: 2)
         let json = GenesisFile.json(genesis).replacing("\n", with: "\r\n")
         let temporary = TemporaryDirectory()
         let path = temporary.path("genesis")
         let utf16 = ([0xfeff] + Array(json.utf16)).flatMap { [UInt8($0 & 0xff), UInt8($0 >> 8)] }
-        for bytes in [utf16, [0xef, 0xbb, 0xbf] + Array(json.utf8)] {
-            try Data(bytes).write(to: URL(fileURLWithPath: path))
-            #expect(try GenesisFile.load(path) == genesis)
-        }
-        let cut = utf16.dropLast(20)
+        try Data(utf16).write(to: URL(fileURLWithPath: path))
+        #expect { try GenesisFile.load(path) } throws: { "\($0)".contains("save it as UTF-8") }
+        let marked = [0xef, 0xbb, 0xbf] + Array(json.utf8)
+        try Data(marked).write(to: URL(fileURLWithPath: path))
+        #expect(try GenesisFile.load(path) == genesis)
+        let cut = marked.dropLast(10)
         try Data(cut).write(to: URL(fileURLWithPath: path))
         let lines = json.replacing("\r\n", with: "\n").dropLast(9).split(
             separator: "\n", omittingEmptySubsequences: false)

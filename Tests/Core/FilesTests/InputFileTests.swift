@@ -27,13 +27,11 @@ struct InputFileTests {
         }
     }
 
-    /// How editors, Windows and PowerShell save the same text.
+    /// How editors save the same text.
     private static let forms: [(name: String, bytes: [UInt8])] = [
         ("as it is", Array(text.utf8)), ("CR LF", Array(text.replacing("\n", with: "\r\n").utf8)),
         ("CR", Array(text.replacing("\n", with: "\r").utf8)),
         ("byte-order mark", [0xef, 0xbb, 0xbf] + Array(text.utf8)),
-        ("UTF-16 little", utf16(false, mark: true)), ("UTF-16 big", utf16(true, mark: true)),
-        ("UTF-16 little, no mark", utf16(false, mark: false)), ("UTF-16 big, no mark", utf16(true, mark: false)),
     ]
 
     @Test(arguments: forms.indices)
@@ -44,12 +42,29 @@ struct InputFileTests {
         }
     }
 
-    /// A comment in an old encoding hides nothing else.
-    @Test func bytesOfOldEncodingsStayInTheirPlace() throws {
-        let bytes = Array("# f".utf8) + [0xfc] + Array("r uns\nnode".utf8)
-        try Self.withFile(bytes) { path in
-            let text = try InputFile.text(path, .nodes)
-            #expect(text.hasSuffix("r uns\nnode"))
+    @Test(arguments: [false, true], [false, true])
+    func utf16IsRefused(isBigEndian: Bool, mark: Bool) throws {
+        try Self.withFile(Self.utf16(isBigEndian, mark: mark)) { path in
+            #expect(throws: InputError.notText(.nodes, path)) { try InputFile.text(path, .nodes) }
+            #expect(throws: InputError.notText(.password, path)) { try InputFile.password(path) }
+        }
+    }
+
+    @Test func latin1IsRefusedWithItsLine() throws {
+        try Self.withFile(Array("node\r\n\r\n# f".utf8) + [0xfc] + Array("r uns\r\n".utf8)) { path in
+            #expect { try InputFile.text(path, .nodes) } throws: {
+                "\($0)" == "the node list \(path) is not UTF-8 in line 3; save it as UTF-8"
+            }
+        }
+    }
+
+    @Test(arguments: [[], [0x6b, 0xfc, 0x20], [0xc3, 0xbc]] as [[UInt8]])
+    func passwordsAreBytes(_ password: [UInt8]) throws {
+        for bytes in [password, password + [0x0a, 0x41], [0xef, 0xbb, 0xbf] + password + [0x0d, 0x0a]] {
+            try Self.withFile(bytes) { path in
+                let read = try InputFile.password(path)
+                #expect(read == password)
+            }
         }
     }
 
@@ -86,21 +101,11 @@ struct InputFileTests {
         close(ends[0])
     }
 
-    @Test(arguments: [[0xff, 0xfe], [0xfe, 0xff], [0x41, 0], [0, 0x41]] as [[UInt8]])
-    func binaryDataThatBeginsLikeUTF16IsNoText(start: [UInt8]) {
-        #expect(TextEncoding(of: start + [0xdc, 0xdc, 0x41, 0x41]) == nil)
-        #expect(TextEncoding(of: start + [0xd8, 0xd8, 0x41, 0x41]) == nil)
-        // A surrogate pair is text, also where the sample ends between its halves.
-        for length in [0, 4_092] {
-            #expect(TextEncoding(of: start + Array(repeating: 0x41, count: length) + [0xd8, 0xd8, 0xdc, 0xdc]) != nil)
-        }
-    }
-
     /// None of them is read to its end.
     @Test func whatIsTooLargeOrNoTextIsRefusedAtOnce() throws {
         for device in ["/dev/zero", "/dev/urandom"] {
             #expect { try InputFile.text(device, .genesis) } throws: {
-                "\($0)" == "the genesis file \(device) is not a text file; check the path, or save it as UTF-8 text"
+                "\($0)" == "the genesis file \(device) is not UTF-8 text; check the path, or save it as UTF-8"
             }
         }
         try Self.withFile([]) { path in

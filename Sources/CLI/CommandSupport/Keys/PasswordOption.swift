@@ -14,7 +14,7 @@ package struct PasswordOption: ParsableArguments {
     package func read() throws -> [UInt8]? {
         guard let path else { return nil }
         do throws(InputError) {
-            return Array(try InputFile.textBytes(path, .password).prefix { $0 != 0x0a })
+            return try InputFile.password(path)
         } catch {
             guard error.isMissing else { throw error }
             // The value isn't repeated, in case it is the password itself.
