@@ -202,10 +202,6 @@ package struct ClusterCommand: AsyncParsableCommand {
         for capability in sidecar where SidecarReservation(capability + "@/s") == nil || capability.contains("@") {
             throw ValidationError("--sidecar \(capability): use NAME/VERSION/COUNT, such as chat/1/4")
         }
-        if let datadir, !FileName.isExact(datadir) {
-            throw ValidationError(
-                "--datadir \(datadir): the name isn't valid UTF-8; use another name, or a symbolic link")
-        }
         if let timeout, !(timeout > 0) { throw ValidationError("--timeout must be more than 0 seconds") }
         for (option, port) in [("--port", port), ("--http.port", httpPort)] {
             if let port, !(0...65535).contains(port) { throw ValidationError("\(option) must be 0 to 65535") }

@@ -52,6 +52,7 @@ extension RootCommand {
     /// pasted from an untrusted source.
     static func runProgram() async {
         do {
+            try checkArgumentEncoding()
             var command = try parse(
                 Array(CommandLine.arguments.dropFirst()), environment: ProcessInfo.processInfo.environment)
             if var command = command as? any AsyncParsableCommand {
@@ -79,6 +80,16 @@ extension RootCommand {
                 output.writeLine(status == .validationFailure ? redactingURLs(in: text) : text)
             }
             Foundation.exit(status.rawValue)
+        }
+    }
+
+    /// Swift replaces the invalid bytes of an argument, so a path that isn't UTF-8 would name another file.
+    private static func checkArgumentEncoding() throws(ValidationError) {
+        for index in 1..<max(1, Int(CommandLine.argc)) {
+            guard let argument = CommandLine.unsafeArgv[index], String(validatingCString: argument) == nil else {
+                continue
+            }
+            throw ValidationError("argument \(index) isn't UTF-8; if it is a path, rename it or use a symbolic link")
         }
     }
 

@@ -121,8 +121,8 @@ struct NetworkFolder {
     }
 
     private static func kind(of path: String) -> Kind? {
-        // `FileManager` can't see standard input, or files whose name isn't UTF-8. Leave those to `InputFile`.
-        guard path != "-", FileName.isExact(path) else { return .file }
+        // `FileManager` can't see standard input. Leave that to `InputFile`.
+        guard path != "-" else { return .file }
         var isFolder: ObjCBool = false
         guard FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) else { return nil }
         return isFolder.boolValue ? .folder : .file

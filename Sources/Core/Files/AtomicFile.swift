@@ -26,7 +26,6 @@ package enum AtomicFile {
     package static func write(
         to path: String, mode: UInt32 = 0o644, replacing: Bool = true, content: (Append) throws(FileError) -> Void
     ) throws(FileError) {
-        try FileError.checkName(path)
         let target = replacing ? resolved(path) : path
         let (folder, name) = split(target)
         let temporary = "\(folder).\(name).\(String(UInt64.random(in: 0 ... .max), radix: 36)).tmp"

@@ -18,13 +18,6 @@ package enum FileError: Error, Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// Rejects a command-line path that isn't UTF-8, because the file would be created under a different name.
-    static func checkName(_ path: String) throws(FileError) {
-        guard FileName.isExact(path) else {
-            throw .failed(path: path, reason: "its name isn't UTF-8 (a link with another name works)")
-        }
-    }
-
     package var description: String {
         switch self {
         case .exists(let path): "\(path) exists already; remove it first if it isn't needed"

@@ -49,7 +49,7 @@ package struct FileReader: Sendable {
     /// Pipes and devices aren't opened, because that could block or consume their data.
     package static func check(_ path: String, _ kind: InputKind) throws(InputError) {
         var status = stat()
-        let isThere = path == "-" || FileName.withOriginal(path) { stat($0, &status) } == 0
+        let isThere = path == "-" || stat(path, &status) == 0
         guard isThere else { throw InputError(kind, path, number: errno) }
         if path != "-", [S_IFREG, S_IFDIR].contains(status.st_mode & S_IFMT) { _ = try OpenFile(path, kind) }
     }

@@ -7,7 +7,6 @@ package enum Folder {
     /// - Parameter mode: the permissions of the directory itself, before the process's umask.
     /// - Throws: also `failed` if the path isn't UTF-8, because the directory would get a different name.
     package static func make(_ path: String, mode: UInt32 = 0o777) throws(FileError) {
-        try FileError.checkName(path)
         guard !isThere(path) else { return }
         var ends = path.indices.dropFirst().filter { path[$0] == "/" }
         ends.append(path.endIndex)
@@ -20,7 +19,6 @@ package enum Folder {
 
     /// Creates a directory with mode 700 for a node's data, and syncs it to disk. An existing one keeps its mode.
     package static func makePrivate(_ path: String) throws(FileError) {
-        try FileError.checkName(path)
         guard !isThere(path) else { return }
         var own: Substring = path[...]
         while own.count > 1, own.hasSuffix("/") || own.hasSuffix("/.") { own.removeLast() }

@@ -11,7 +11,7 @@ final class OpenFile: Sendable {
         // The standard input may be a socket, which has no path to open.
         let number =
             ["-", "/dev/stdin"].contains(path)
-            ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0) : FileName.withOriginal(path) { open($0, O_RDONLY | O_CLOEXEC) }
+            ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0) : open(path, O_RDONLY | O_CLOEXEC)
         guard number >= 0 else { throw InputError(kind, path, number: errno) }
         self.init(number)
         var status = stat()

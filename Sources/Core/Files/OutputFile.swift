@@ -15,7 +15,6 @@ package final class OutputFile {
     /// - Parameter path: `-` for the standard output. It must not be an existing regular file.
     /// - Throws: `exists`, `diskFull` or `failed`.
     package convenience init(_ path: String) throws(FileError) {
-        try FileError.checkName(path)
         if Self.isStandardOutput(path) {
             try self.init(path, partialPath: nil, descriptor: fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0))
         } else if AtomicFile.isSpecial(path) {

@@ -13,9 +13,6 @@ final class RawFile {
     /// - Parameter path: `-` for standard input.
     init(_ path: String) throws(ArchiveError) {
         self.path = path
-        guard FileName.isExact(path) else {
-            throw .unreadable(path: path, reason: "its name isn't UTF-8 (a link with another name works)")
-        }
         let descriptor: Int32 =
             path == "-"
             ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0) : open(path, O_RDONLY | O_CLOEXEC)

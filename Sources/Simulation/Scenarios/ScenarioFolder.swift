@@ -9,9 +9,7 @@ import StarlingAssets
 public enum ScenarioFolder {
     /// Reads the scenario with a name or a path.
     public static func scenario(_ nameOrPath: String) throws(ScenarioError) -> Scenario {
-        // `FileManager` can't find standard input or a file whose name isn't UTF-8, so those are left to the reader.
-        let isFile =
-            nameOrPath == "-" || !FileName.isExact(nameOrPath) || FileManager.default.fileExists(atPath: nameOrPath)
+        let isFile = nameOrPath == "-" || FileManager.default.fileExists(atPath: nameOrPath)
         if isFile, !isFolder(nameOrPath) {
             return try ScenarioFile.load(nameOrPath)
         }

@@ -90,15 +90,16 @@ struct FileHabitTests {
         #expect(status == 0 && output.hasSuffix("700 700 700 700 600 755\n"), "\(output)")
     }
 
-    /// A genesis file with an old name is read; a folder with one would be another folder.
+    /// Swift would replace the invalid bytes, and so name another file.
     @Test func namesThatAreNotUTF8() throws {
         let same = try shell(
-            "\"$0\" genesis new --validators 0x\(String(repeating: "11", count: 20)) > plain; n=$(printf 'k\\374hl.json'); cp plain \"$n\"; "
-                + "\"$0\" genesis hash \"$n\" > one && cp plain g && for f in plain g -; do \"$0\" genesis hash $f < plain | cmp - one; done"
-        )
+            "\"$0\" genesis new --validators 0x\(String(repeating: "11", count: 20)) > plain; "
+                + "\"$0\" genesis hash plain > one && \"$0\" genesis hash - < plain | cmp - one && rm *")
         #expect(same == (0, ""))
-        let refused = try shell("rm *; \"$0\" node --nodiscover --datadir \"$(printf 'k\\374hl')\"")
-        #expect(refused.status == 1 && refused.output.contains("isn't UTF-8"), "\(refused)")
+        for command in ["genesis hash ", "node --nodiscover --datadir="] {
+            let refused = try shell("\"$0\" \(command)\"$(printf 'k\\374hl')\"")
+            #expect(refused.status == 64 && refused.output.contains("argument 3 isn't UTF-8"), "\(refused)")
+        }
         #expect(folder.names.isEmpty)
     }
 

@@ -100,11 +100,6 @@ package struct DatabaseCommand: AsyncParsableCommand {
         }
 
         private func open(_ access: Access) throws -> RocksStore {
-            guard FileName.isExact(network.datadir) else {
-                throw SetupError(
-                    "the name of the directory \(network.datadir) isn't valid UTF-8: use a symbolic link with another name"
-                )
-            }
             // Read-only commands pass over the tables in key order. A larger cache would fill with blocks that aren't read again.
             let options: RocksOptions = access == .reading ? RocksOptions(cacheBytes: 8 << 20) : RocksOptions()
             let chain = ChainFolder(path: folder, columns: Self.columns, options: options) { line in

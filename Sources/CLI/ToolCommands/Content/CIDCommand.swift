@@ -59,7 +59,7 @@ package struct CIDCommand: ParsableCommand {
 
     /// Checks that a file is readable, so that a mistyped name is reported before any file is hashed.
     private static func check(_ path: String) throws(ArchiveError) {
-        guard path != "-", FileName.isExact(path), access(path, R_OK) != 0 else { return }
+        guard path != "-", access(path, R_OK) != 0 else { return }
         throw .unreadable(path: path, reason: InputError.words(errno))
     }
 
