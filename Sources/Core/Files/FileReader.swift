@@ -1,7 +1,7 @@
 import StarlingLibC
 
 /// Reads a file, a pipe, a device or standard input (`-`) sequentially. Compressed input is detected by its magic
-/// bytes, not its name, and is decompressed on the fly.
+/// bytes, not its name, and is decompressed on the fly if its `InputKind` allows that.
 package struct FileReader: Sendable {
     /// The chunk size for reading a pipe or a compressed file.
     static let pieceBytes = 64 << 10
@@ -29,9 +29,14 @@ package struct FileReader: Sendable {
         guard !waiting.starts(with: [0x50, 0x4b, 3, 4]) else {
             throw InputError(kind, path, "is a zip archive; extract it first")
         }
-        guard let packing = Packing.all.first(where: { [waiting] in waiting.starts(with: $0.magic) }) else {
+        // A password may begin with bzip2's magic bytes, which are letters.
+        guard kind != .password, let packing = Packing.all.first(where: { [waiting] in waiting.starts(with: $0.magic) })
+        else {
             unpacker = nil
             return
+        }
+        guard kind.mayBeCompressed else {
+            throw InputError(kind, path, "is compressed with \(packing.program); decompress it first")
         }
         unpacker = Unpacker(packing)
         guard unpacker != nil else {

@@ -8,8 +8,14 @@ package struct InputKind: Hashable, Sendable {
     /// Whether the file is a JSON object, and so must begin with a brace.
     let isJSON: Bool
 
-    private init(_ name: String, maxBytes: Int, isJSON: Bool = false) {
-        (self.name, self.maxBytes, self.isJSON) = (name, maxBytes, isJSON)
+    /// Whether compressed input is decompressed rather than refused.
+    let mayBeCompressed: Bool
+
+    private init(_ name: String, maxBytes: Int, isJSON: Bool = false, mayBeCompressed: Bool = false) {
+        self.name = name
+        self.maxBytes = maxBytes
+        self.isJSON = isJSON
+        self.mayBeCompressed = mayBeCompressed
     }
 
     /// A private key, or the secret of the Engine API: 64 digits.
@@ -35,9 +41,9 @@ package struct InputKind: Hashable, Sendable {
     /// A report of the simulator.
     package static let report = InputKind("the report", maxBytes: 256 << 20, isJSON: true)
     /// All accounts of a state as JSON.
-    package static let state = InputKind("the state file", maxBytes: 16 << 30, isJSON: true)
+    package static let state = InputKind("the state file", maxBytes: 16 << 30, isJSON: true, mayBeCompressed: true)
     /// Blocks are read one at a time, so the size limit applies to each block instead.
-    package static let blocks = InputKind("the block file", maxBytes: .max)
+    package static let blocks = InputKind("the block file", maxBytes: .max, mayBeCompressed: true)
     /// A recording of a node's run, which is read one entry at a time.
-    package static let record = InputKind("the recording", maxBytes: .max)
+    package static let record = InputKind("the recording", maxBytes: .max, mayBeCompressed: true)
 }

@@ -58,7 +58,7 @@ struct InputFileTests {
         }
     }
 
-    @Test(arguments: [[], [0x6b, 0xfc, 0x20], [0xc3, 0xbc]] as [[UInt8]])
+    @Test(arguments: [[], [0x6b, 0xfc, 0x20], [0xc3, 0xbc], Array("BZh9".utf8)] as [[UInt8]])
     func passwordsAreBytes(_ password: [UInt8]) throws {
         for bytes in [password, password + [0x0a, 0x41], [0xef, 0xbb, 0xbf] + password + [0x0d, 0x0a]] {
             try Self.withFile(bytes) { path in
@@ -74,15 +74,20 @@ struct InputFileTests {
         guard let bytes = try? Self.packed(long, by: program), !bytes.isEmpty else { return }
         #expect(bytes.count < 100_000)
         try Self.withFile(bytes) { path in
-            let text = try InputFile.text(path, .nodes)
-            #expect(text == long)
+            let content = try InputFile.bytes(path, .blocks)
+            #expect(content.elementsEqual(long.utf8))
         }
         try Self.withFile(bytes.dropLast(10)) { path in
-            #expect { try InputFile.text(path, .nodes) } throws: { "\($0)".contains("damaged or truncated") }
+            #expect { try InputFile.bytes(path, .blocks) } throws: { "\($0)".contains("damaged or truncated") }
         }
-        // What unpacks to too much is as large as that.
+        // The last bytes of each format are checked, but aren't part of the content.
+        var damaged = bytes
+        damaged[damaged.count - 4] ^= 1
+        try Self.withFile(damaged) { path in
+            #expect { try InputFile.bytes(path, .blocks) } throws: { "\($0)".contains("damaged or truncated") }
+        }
         try Self.withFile(bytes) { path in
-            #expect { try InputFile.text(path, .key) } throws: { "\($0)".contains("is too large: the limit is 64 KiB") }
+            #expect { try InputFile.text(path, .key) } throws: { "\($0)".contains("is compressed with \(program);") }
         }
     }
 
@@ -97,8 +102,12 @@ struct InputFileTests {
             usleep(100_000)
             close(writer)
         }
-        #expect(try InputFile.text("/dev/fd/\(ends[0])", .nodes) == Self.text)
+        #expect(try InputFile.bytes("/dev/fd/\(ends[0])", .blocks) == Array(Self.text.utf8))
         close(ends[0])
+    }
+
+    @Test func aDeviceIsReadOnlyUpToTheLimit() {
+        #expect(throws: InputError.tooLarge(.key, "/dev/zero")) { try InputFile.bytes("/dev/zero", .key) }
     }
 
     /// None of them is read to its end.
