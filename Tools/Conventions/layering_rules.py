@@ -13,7 +13,7 @@ TOOLCHAIN_MODULES = {
 }
 # Everything that `import StarlingP2P` builds. Each addition slows the first build of every application.
 P2P_MODULES = {
-    "CCurl", "CKeccak", "CLibCrypto", "CResolver", "CRouters", "CSecp256k1", "CSnappy", "CSpawn", "DequeModule",
+    "CCurl", "CKeccak", "CLibCrypto", "CResolver", "CRouters", "CSecp256k1", "CSnappy", "CSpawn", "CText", "DequeModule",
     "DevP2P", "Discovery", "EthCrypto", "Faults", "Files", "HeapModule", "KeyValue", "Logging", "NIOCore", "NIOPosix",
     "NodeCore", "NodeLists", "NodeRecord", "PeerBook", "Primitives", "RLP", "RLPx", "Reach", "SansIO", "Sidecar",
     "StarlingAdmission", "StarlingLibC", "StarlingMessaging", "StarlingP2P", "StarlingRuntime", "StarlingSockets", "Topics",

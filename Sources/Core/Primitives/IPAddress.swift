@@ -1,3 +1,5 @@
+import CText
+
 /// An IPv4 or IPv6 address. IPv4-mapped IPv6 addresses (`::ffff:a.b.c.d`) are always held as IPv4.
 ///
 /// A link-local IPv6 address may have a zone (`fe80::1%3`): the network interface on which it is valid (RFC 4007).
@@ -109,28 +111,11 @@ public enum IPAddress: Hashable, Sendable {
 
 extension IPAddress: CustomStringConvertible, LosslessStringConvertible {
     public var description: String {
-        switch withZone(0) {
-        case .v4: return bytes.map(String.init).joined(separator: ".")
-        case .v6(let high, let low):
-            let groups = [high, low].flatMap { half in
-                (0..<4).map { UInt16(truncatingIfNeeded: half >> (48 - 16 * $0)) }
-            }
-            return Self.compressed(groups) + (zone == 0 ? "" : "%\(zone)")
+        let bytes = bytes
+        let text = String(unsafeUninitializedCapacity: 46) {
+            text_format_ip(bytes, bytes.count, $0.baseAddress, $0.count)
         }
-    }
-
-    /// RFC 5952: the longest run of two or more zero groups becomes `::`, the first of runs of equal length.
-    private static func compressed(_ groups: [UInt16]) -> String {
-        var best = 0..<0
-        var start = 0
-        while start < groups.count {
-            let end = groups[start...].firstIndex { $0 != 0 } ?? groups.count
-            if end - start > best.count { best = start..<end }
-            start = max(end, start) + 1
-        }
-        func text(_ slice: ArraySlice<UInt16>) -> String { slice.map { String($0, radix: 16) }.joined(separator: ":") }
-        guard best.count > 1 else { return text(groups[...]) }
-        return text(groups[..<best.lowerBound]) + "::" + text(groups[best.upperBound...])
+        return zone == 0 ? text : "\(text)%\(zone)"
     }
 
     /// Parses dotted decimal or the text forms of RFC 4291; nil for anything else. A link-local IPv6 address may have a
@@ -145,49 +130,10 @@ extension IPAddress: CustomStringConvertible, LosslessStringConvertible {
             self = ip.withZone(zone)
             return
         }
-        if !text.utf8.contains(UInt8(ascii: ":")) {
-            guard let bytes = Self.dotted(text) else { return nil }
-            self.init(bytes: bytes)
-            return
-        }
-        guard text.utf8.count <= 45 else { return nil }
-        let halves = text.split(separator: "::", maxSplits: 2, omittingEmptySubsequences: false)
-        guard halves.count <= 2, let head = Self.groups(halves[0], mayEndDotted: halves.count == 1),
-            let tail = halves.count == 2 ? Self.groups(halves[1], mayEndDotted: true) : []
-        else { return nil }
-        let missing = 16 - head.count - tail.count
-        guard halves.count == 2 ? missing >= 2 : missing == 0 else { return nil }
-        self.init(bytes: head + [UInt8](repeating: 0, count: missing) + tail)
-    }
-
-    private static func dotted(_ text: some StringProtocol) -> [UInt8]? {
-        let parts = text.split(separator: ".", omittingEmptySubsequences: false)
-        guard parts.count == 4 else { return nil }
-        var bytes: [UInt8] = []
-        for part in parts {
-            guard part.utf8.count <= 3, part.utf8.allSatisfy({ (0x30...0x39).contains($0) }),
-                part.utf8.count == 1 || !part.hasPrefix("0"), let byte = UInt8(part)
-            else { return nil }
-            bytes.append(byte)
-        }
-        return bytes
-    }
-
-    private static func groups(_ text: Substring, mayEndDotted: Bool) -> [UInt8]? {
-        guard !text.isEmpty else { return [] }
-        var bytes: [UInt8] = []
-        let parts = text.split(separator: ":", omittingEmptySubsequences: false)
-        for (index, part) in parts.enumerated() {
-            if mayEndDotted, index == parts.count - 1, part.utf8.contains(UInt8(ascii: ".")) {
-                guard let four = dotted(part) else { return nil }
-                bytes += four
-            } else {
-                guard (1...4).contains(part.utf8.count), !part.hasPrefix("+"), !part.hasPrefix("-"),
-                    let group = UInt16(part, radix: 16)
-                else { return nil }
-                bytes += [UInt8(group >> 8), UInt8(group & 255)]
-            }
-        }
-        return bytes
+        // C would ignore whatever follows a zero byte.
+        guard !text.utf8.contains(0) else { return nil }
+        var bytes = [UInt8](repeating: 0, count: 16)
+        let count = text_parse_ip(text, &bytes)
+        self.init(bytes: bytes.prefix(count))
     }
 }

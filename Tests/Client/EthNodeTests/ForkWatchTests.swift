@@ -104,6 +104,7 @@ import Testing
 
     @Test(arguments: [
         (0, "1970-01-01 00:00 UTC"), (1_709_208_000, "2024-02-29 12:00 UTC"), (1_798_761_599, "2026-12-31 23:59 UTC"),
+        (UInt64.max, "1141709097-06-13 06:26 UTC"),
     ])
     func dates(_ seconds: UInt64, _ text: String) { #expect("\(UnixDate(seconds))" == text) }
 }
