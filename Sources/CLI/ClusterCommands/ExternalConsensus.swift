@@ -6,6 +6,7 @@ import EthService
 import Files
 import Foundation
 import NodeCommands
+import Primitives
 package import Trials
 
 /// The external consensus plugin of `--consensus-program`, for the commands that run validators in bulk.
@@ -24,7 +25,7 @@ package struct ExternalConsensus: Sendable {
     package init(socket: String?) { self.socket = socket }
 
     /// The option as it appears in a command that repeats a run, with a leading space; empty if it isn't set.
-    package var option: String { socket.map { " --consensus-program " + ConsensusVerdict.Failure.quoted($0) } ?? "" }
+    package var option: String { socket.map { " --consensus-program " + $0.shellQuoted } ?? "" }
 
     /// The name of the consensus that the option implies.
     package var impliedConsensus: String? { socket.map { _ in QuorumSealing.title } }

@@ -1,6 +1,7 @@
 import CommandSupport
 import Files
 import Foundation
+import Primitives
 
 /// The way to invoke this binary, for printed commands that the user runs in another terminal.
 enum ProgramPath {
@@ -23,9 +24,7 @@ enum ProgramPath {
         if let found, resolved(found) == program { return name }
         // The path that the user has typed may be shorter, because of links.
         let path = argument.contains("/") ? UserPath(argument).absolute : executable
-        guard path.wholeMatch(of: /[A-Za-z0-9\/._+-]+/) != nil else {
-            return "'" + path.replacingOccurrences(of: "'", with: "'\\''") + "'"
-        }
+        guard path.shellQuoted == path else { return path.shellQuoted }
         return home.count > 1 && path.hasPrefix(home + "/") ? "~" + path.dropFirst(home.count) : path
     }
 }

@@ -58,10 +58,10 @@ package struct HistoryManifest: Hashable, Sendable {
     /// Such as `3 files with blocks 0 to 20000 (4.2 MB)`.
     package var summary: String {
         guard let first = files.first, let last = files.last else { return "no files yet" }
-        let tenths: UInt64 = (allFiles.reduce(0) { $0 + $1.size } + 99_999) / 100_000
+        let size: UInt64 = allFiles.reduce(0) { $0 + $1.size }
         return
             "\(files.count) \(files.count == 1 ? "file" : "files") with \((first.blocks.lowerBound..<last.blocks.upperBound).blockText)"
-            + (snapshot == nil ? "" : ", and a state snapshot") + " (\(tenths / 10).\(tenths % 10) MB)"
+            + (snapshot == nil ? "" : ", and a state snapshot") + " (\(formatSize(size)))"
     }
 
     func checkGenesis(_ local: Hash32) throws(HistoryError) {

@@ -1,5 +1,6 @@
 import Files
 import Foundation
+import Primitives
 
 /// Runs a cluster in the background, so that it outlives the command that starts it.
 ///
@@ -62,7 +63,7 @@ package enum Background {
         guard log >= 0 else { throw .folder("\(path) can't be written: \(String(cString: strerror(errno)))") }
         defer { close(log) }
         Console.say("The cluster is running in the background and logs to \(path). To stop it:")
-        Console.say("  \(command) cluster down --cluster \(PrometheusFiles.quoted(folder))")
+        Console.say("  \(command) cluster down --cluster \(folder.shellQuoted)")
         dup2(log, STDERR_FILENO)
         Console.write("\0")
         dup2(log, STDOUT_FILENO)

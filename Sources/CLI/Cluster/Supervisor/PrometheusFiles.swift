@@ -31,8 +31,8 @@ struct PrometheusFiles {
         }
         targets = "[\n" + groups.joined(separator: ",\n") + "\n]\n"
         command =
-            "prometheus --config.file=\(Self.quoted(configurationPath)) "
-            + "--storage.tsdb.path=\(Self.quoted(root + "/prometheus")) --web.listen-address=127.0.0.1:9091"
+            "prometheus --config.file=\(configurationPath.shellQuoted) "
+            + "--storage.tsdb.path=\((root + "/prometheus").shellQuoted) --web.listen-address=127.0.0.1:9091"
         // Escaped as a JSON string, which is valid YAML too.
         let path = targetsPath.replacing("\\", with: "\\\\").replacing("\"", with: "\\\"")
         configuration = """
@@ -47,12 +47,6 @@ struct PrometheusFiles {
                   - files: ["\(path)"]
 
             """
-    }
-
-    /// Quotes a path as a single word for a shell.
-    static func quoted(_ path: String) -> String {
-        let isPlain = path.allSatisfy { $0.isLetter || $0.isNumber || "/._-+".contains($0) }
-        return isPlain ? path : "'" + path.replacing("'", with: "'\\''") + "'"
     }
 
     func write() throws(ClusterError) {

@@ -2,6 +2,7 @@ import ArgumentParser
 import CommandSupport
 import Dispatch
 import Foundation
+import Primitives
 import Swarm
 import Synchronization
 

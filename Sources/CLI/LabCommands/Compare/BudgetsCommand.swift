@@ -2,6 +2,7 @@ import ArgumentParser
 import ClusterCommands
 import CommandSupport
 import Foundation
+import Primitives
 import Scenarios
 import Simulator
 

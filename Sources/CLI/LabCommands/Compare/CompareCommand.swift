@@ -16,25 +16,6 @@ package struct CompareCommand: ParsableCommand {
         ])
 }
 
-/// Columns of text. The first is left-aligned, the others are right-aligned.
-struct TextTable {
-    private var rows: [[String]]
-
-    init(_ titles: [String]) { rows = [titles] }
-
-    mutating func append(_ row: [String]) { rows.append(row) }
-
-    var text: String {
-        let widths = (rows.first ?? []).indices.map { column in rows.map { $0[column].count }.max() ?? 0 }
-        return rows.map { row in
-            zip(row, widths).enumerated().map { column, cell in
-                let space = String(repeating: " ", count: cell.1 - cell.0.count)
-                return column == 0 ? cell.0 + space : space + cell.0
-            }.joined(separator: "  ")
-        }.joined(separator: "\n")
-    }
-}
-
 extension Double {
     func text(_ digits: Int) -> String { String(format: "%.\(digits)f", self) }
 }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import CommandSupport
 import Links
+import Primitives
 import Swarm
 
 struct LookupCommand: ParsableCommand {

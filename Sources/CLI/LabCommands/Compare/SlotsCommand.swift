@@ -3,6 +3,7 @@ import CommandSupport
 import Dispatch
 import Foundation
 import Links
+import Primitives
 import Swarm
 import Synchronization
 

@@ -1,5 +1,6 @@
 import CommandSupport
 import Foundation
+import Primitives
 package import StarlingBitTorrent
 
 extension ProgressLine {
@@ -25,12 +26,4 @@ extension ProgressLine {
             show(text)
         }
     }
-}
-
-/// Returns a number of bytes as text, such as `1.5 MB`.
-package func formatSize(_ bytes: some BinaryInteger) -> String {
-    guard bytes >= 1000 else { return "\(bytes) B" }
-    let (unit, factor): (String, Double) =
-        bytes < 1_000_000 ? ("kB", 1e3) : bytes < 1_000_000_000 ? ("MB", 1e6) : ("GB", 1e9)
-    return String(format: "%.1f ", Double(bytes) / factor) + unit
 }

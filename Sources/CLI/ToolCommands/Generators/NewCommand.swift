@@ -2,6 +2,7 @@ import ArgumentParser
 import CommandSupport
 import Files
 import Foundation
+import Primitives
 import StarlingAssets
 import Trials
 
@@ -96,7 +97,7 @@ package struct NewCommand: ParsableCommand {
         }.map(\.0)
         let testable = built.first { $0 != "release" }
         func swift(_ profile: String?) -> String {
-            profile.map { ConsensusVerdict.Failure.quoted(path + "/Tools/swiftpm") + " \($0)" } ?? "swift"
+            profile.map { (path + "/Tools/swiftpm").shellQuoted + " \($0)" } ?? "swift"
         }
         let run = "\(swift(built.first)) run \(package.target)"
         let note =

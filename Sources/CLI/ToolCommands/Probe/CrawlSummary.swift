@@ -84,7 +84,6 @@ struct CrawlSummary {
     private static func escaped(_ name: String) -> String {
         let text = name.visible
         let cut = text.count > 32 ? text.prefix(31) + "…" : text[...]
-        return cut.replacing("&", with: "&amp;").replacing("<", with: "&lt;").replacing(">", with: "&gt;")
-            .description
+        return String(cut).htmlEscaped
     }
 }

@@ -45,14 +45,14 @@ package struct StatusPage: Sendable {
 
     package var html: String {
         """
-        <h1>\(escape(profile.clientID))</h1>
+        <h1>\(profile.clientID.htmlEscaped)</h1>
         \(verdict)
         \(facts)
         \(peerTable)
         <section><h2>JSON-RPC</h2>
-        <pre>curl -H 'Content-Type: application/json' http://\(escape(authority)) \\
+        <pre>curl -H 'Content-Type: application/json' http://\(authority.htmlEscaped) \\
           -d '{"jsonrpc":"2.0","id":1,"method":"eth_blockNumber","params":[]}'</pre>
-        <p>\(methods.map { "<code>\(escape($0))</code>" }.joined(separator: " "))</p></section>
+        <p>\(methods.map { "<code>\($0.htmlEscaped)</code>" }.joined(separator: " "))</p></section>
         """
     }
 
@@ -61,7 +61,7 @@ package struct StatusPage: Sendable {
         guard !reasons.isEmpty else { return #"<p class="well">Healthy.</p>"# }
         let text = reasons.joined(separator: "; ")
         return
-            "<p class=\"bad\">\(escape(text.prefix(1).uppercased() + text.dropFirst())). See the node's log for details.</p>"
+            "<p class=\"bad\">\((text.prefix(1).uppercased() + text.dropFirst()).htmlEscaped). See the node's log for details.</p>"
     }
 
     private var facts: String {
@@ -93,7 +93,7 @@ package struct StatusPage: Sendable {
         }
         rows.append(("JSON-RPC", "http://\(authority)"))
         let links = ["/health"] + (servesMetrics ? ["/metrics"] : [])
-        let body = rows.map { "<div><dt>\(escape($0.0))</dt><dd>\(escape($0.1))</dd></div>" }
+        let body = rows.map { "<div><dt>\($0.0.htmlEscaped)</dt><dd>\($0.1.htmlEscaped)</dd></div>" }
         return "<dl class=\"facts\">\n\(body.joined(separator: "\n"))\n</dl>\n<p>"
             + links.map { "<a href=\"\($0)\">\($0)</a>" }.joined(separator: " &nbsp; ") + "</p>"
     }
@@ -108,29 +108,13 @@ package struct StatusPage: Sendable {
                 String(peer.id.hex.prefix(8)), peer.isInbound ? "in" : "out", String(peer.clientID.prefix(64)),
                 node.sockets.remoteEndpoint(of: peer).description, head, score,
             ]
-            return "<tr>\(cells.map { "<td>\(escape($0))</td>" }.joined())</tr>"
+            return "<tr>\(cells.map { "<td>\($0.htmlEscaped)</td>" }.joined())</tr>"
         }
         let more: Int = node.peers.count - rows.count
         let footer: String = more > 0 ? "<p>and \(more) more</p>" : ""
         let titles = ["id", "dir", "client", "address", "announced head", "score"].map { "<th>\($0)</th>" }.joined()
         return "<section><h2>Peers</h2>\n<div class=\"scroll\"><table>\n<tr>\(titles)</tr>\n"
             + "\(rows.joined(separator: "\n"))\n</table></div>\(footer)</section>"
-    }
-
-    /// Escapes HTML and invisible characters, because some of the text comes from peers.
-    private func escape(_ text: String) -> String {
-        var escaped = ""
-        for character in text.visible.unicodeScalars {
-            switch character {
-            case "&": escaped += "&amp;"
-            case "<": escaped += "&lt;"
-            case ">": escaped += "&gt;"
-            case "\"": escaped += "&quot;"
-            case "'": escaped += "&#39;"
-            default: escaped.unicodeScalars.append(character)
-            }
-        }
-        return escaped
     }
 
     private static func time(_ duration: Duration) -> String {

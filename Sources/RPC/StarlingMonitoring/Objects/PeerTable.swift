@@ -231,17 +231,6 @@ extension PeerTable {
     }
 
     private static func table(_ head: [String], _ rows: [[String]]) -> String {
-        let lines = [head] + rows
-        let widths = head.indices.map { column in lines.map { $0[column].count }.max() ?? 0 }
-        return lines.map { cells in
-            var line = ""
-            for (column, cell) in cells.enumerated() {
-                line += cell
-                if column < cells.count - 1 {
-                    line += String(repeating: " ", count: widths[column] - cell.count + 2)
-                }
-            }
-            return line + "\n"
-        }.joined()
+        TextTable(head, rows: rows, leftAligned: head.count).text + "\n"
     }
 }

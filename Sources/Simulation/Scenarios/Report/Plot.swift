@@ -49,7 +49,7 @@ public struct Plot {
             Self.height - Self.bottom - value / yTop * (Self.height - Self.top - Self.bottom)
         }
         var out =
-            "<svg viewBox=\"0 0 \(Int(Self.width)) \(Int(Self.height))\" role=\"img\" aria-label=\"\(title.escaped)\">"
+            "<svg viewBox=\"0 0 \(Int(Self.width)) \(Int(Self.height))\" role=\"img\" aria-label=\"\(title.htmlEscaped)\">"
         for window in windows {
             let width = max(1, x(min(window.to, xEnd)) - x(window.from))
             out += "<rect class=\"fault\" x=\"\(f(x(window.from)))\" width=\"\(f(width))\" y=\"\(Self.top)\""
@@ -60,7 +60,7 @@ public struct Plot {
             out += "<line class=\"grid\" x1=\"\(Self.left)\" x2=\"\(Self.width - Self.right)\""
             out += " y1=\"\(f(y(value)))\" y2=\"\(f(y(value)))\"/>"
             out += "<text class=\"tick\" text-anchor=\"end\" x=\"\(Self.left - 6)\" y=\"\(f(y(value) + 4))\">"
-            out += "\(yFormat(value).escaped)</text>"
+            out += "\(yFormat(value).htmlEscaped)</text>"
         }
         for step in 0...5 {
             let value = xEnd * Double(step) / 5
@@ -68,7 +68,7 @@ public struct Plot {
             out += " y=\"\(Self.height - Self.bottom + 16)\">\(Text.short(value))</text>"
         }
         out += "<text class=\"axis\" text-anchor=\"middle\" x=\"\(f((Self.left + Self.width - Self.right) / 2))\""
-        out += " y=\"\(Self.height - 6)\">\(xLabel.escaped)</text>"
+        out += " y=\"\(Self.height - 6)\">\(xLabel.htmlEscaped)</text>"
         for line in lines where !line.points.isEmpty {
             let points = line.points.map { "\(f(x($0.x))),\(f(y($0.y)))" }.joined(separator: " ")
             out += "<polyline class=\"line c\(line.colour)\" points=\"\(points)\"/>"
@@ -81,14 +81,14 @@ public struct Plot {
         var legend = ""
         if lines.count > 1 {
             for line in lines {
-                legend += "<span class=\"key\"><i class=\"c\(line.colour)\"></i>\(line.name.escaped)</span>"
+                legend += "<span class=\"key\"><i class=\"c\(line.colour)\"></i>\(line.name.htmlEscaped)</span>"
             }
         }
         if !windows.isEmpty {
             let names = Set(windows.map(\.name)).sorted().joined(separator: ", ")
-            legend += "<span class=\"key\"><i class=\"fault\"></i>\(names.escaped)</span>"
+            legend += "<span class=\"key\"><i class=\"fault\"></i>\(names.htmlEscaped)</span>"
         }
-        return "<figure><figcaption><b>\(title.escaped)</b><span class=\"unit\">\(yLabel.escaped)</span>"
+        return "<figure><figcaption><b>\(title.htmlEscaped)</b><span class=\"unit\">\(yLabel.htmlEscaped)</span>"
             + "<span class=\"legend\">\(legend)</span></figcaption>\(svg)</figure>\n"
     }
 
@@ -128,7 +128,7 @@ extension Plot {
 }
 
 extension Plot.Window {
-    fileprivate var title: String { "\(name), \(Text.short(from)) to \(Text.short(to)) s".escaped }
+    fileprivate var title: String { "\(name), \(Text.short(from)) to \(Text.short(to)) s".htmlEscaped }
 }
 
 /// A bar chart with names and numbers.
@@ -139,17 +139,9 @@ struct Bars {
     var html: String {
         let most = max(bars.map(\.value).max() ?? 0, .leastNonzeroMagnitude)
         let rows = bars.map { bar in
-            "<div class=\"bar\"><span>\(bar.name.escaped)</span><span class=\"track\"><i style=\"width:"
-                + "\(String(format: "%.1f", bar.value / most * 100))%\"></i></span><span class=\"num\">\(bar.text.escaped)</span></div>"
+            "<div class=\"bar\"><span>\(bar.name.htmlEscaped)</span><span class=\"track\"><i style=\"width:"
+                + "\(String(format: "%.1f", bar.value / most * 100))%\"></i></span><span class=\"num\">\(bar.text.htmlEscaped)</span></div>"
         }
-        return "<figure><figcaption><b>\(title.escaped)</b></figcaption>\(rows.joined())</figure>\n"
-    }
-}
-
-extension String {
-    /// Escaped for HTML.
-    var escaped: String {
-        visible.replacing("&", with: "&amp;").replacing("<", with: "&lt;").replacing(">", with: "&gt;")
-            .replacing("\"", with: "&quot;")
+        return "<figure><figcaption><b>\(title.htmlEscaped)</b></figcaption>\(rows.joined())</figure>\n"
     }
 }

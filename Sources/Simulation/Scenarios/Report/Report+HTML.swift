@@ -1,3 +1,4 @@
+import Primitives
 import StarlingLab
 
 extension Report {
@@ -9,15 +10,15 @@ extension Report {
             <!doctype html>
             <html lang="en"><head><meta charset="utf-8">
             <meta name="viewport" content="width=device-width, initial-scale=1">
-            <title>\(scenario.escaped), seed \(seed)</title>
+            <title>\(scenario.htmlEscaped), seed \(seed)</title>
             <style>\(Self.style)\(Plot.style)</style></head><body><main>
-            <header><h1>\(scenario.escaped) <small>seed \(seed)</small></h1>
-            <p>\(about.escaped)</p><p class="badge \(Self.badge[exitCode] ?? "bad")">\(verdicts.summary.escaped)</p></header>
+            <header><h1>\(scenario.htmlEscaped) <small>seed \(seed)</small></h1>
+            <p>\(about.htmlEscaped)</p><p class="badge \(Self.badge[exitCode] ?? "bad")">\(verdicts.summary.htmlEscaped)</p></header>
             \(cards)
             \(verdictTable)
             <section class="plots">\(plots)</section>
             <section class="plots">\(bars)</section>
-            <footer><p>To repeat: <code>\(command.escaped)</code></p>
+            <footer><p>To repeat: <code>\(command.htmlEscaped)</code></p>
             <p>Trace <code>\(traceHash)</code> of \(Text.grouped(Double(events))) events. Crypto: \(crypto)\
             \(crypto == "plain" ? ": sessions and discovery packets are neither encrypted nor signed" : "").</p></footer>
             </main></body></html>
@@ -73,8 +74,8 @@ extension Report {
     private var verdictTable: String {
         let rows = verdicts.map { verdict in
             "<tr><td class=\"\(Self.classes[verdict.outcome] ?? "")\">\(verdict.outcome.rawValue)</td>"
-                + "<td>\(verdict.title.escaped)</td><td>\(verdict.kind.rawValue)</td>"
-                + "<td>\(verdict.found.escaped)</td><td>\(verdict.limit.escaped)</td></tr>"
+                + "<td>\(verdict.title.htmlEscaped)</td><td>\(verdict.kind.rawValue)</td>"
+                + "<td>\(verdict.found.htmlEscaped)</td><td>\(verdict.limit.htmlEscaped)</td></tr>"
         }
         return "<div class=\"scroll\"><table><thead><tr><th></th><th>check</th><th>kind</th><th>found</th>"
             + "<th>limit</th></tr></thead><tbody>\(rows.joined())</tbody></table></div>"

@@ -1,3 +1,5 @@
+import Primitives
+
 extension ConsensusVerdict: CustomStringConvertible {
     /// The human-readable report.
     public var description: String { report(command: "fuzz --consensus \(title)") }
@@ -56,14 +58,12 @@ extension ConsensusVerdict: CustomStringConvertible {
         }
         let titles = ["validators", "blocks", "block time (s)", "finality (s)", "messages/block", "bytes/block"]
         let rows =
-            [titles]
-            + paces.map { pace in
-                let sizes = pace.interval == nil ? ["-", "-"] : [Words.count(pace.messages), Words.bytes(pace.bytes)]
+            paces.map { pace in
+                let sizes = pace.interval == nil ? ["-", "-"] : [Words.count(pace.messages), formatSize(pace.bytes)]
                 return [Words.count(pace.validators), "\(pace.blocks)", cell(pace.interval), cell(pace.finality)]
                     + sizes
             }
-        let widths = titles.indices.map { column in rows.map { $0[column].count }.max() ?? 0 }
-        let lines = rows.map { row in zip(row, widths).map { Words.padded($0, to: $1 + 2, isLeft: false) }.joined() }
+        let lines = TextTable(titles, rows: rows, leftAligned: 0).lines.map { "  " + $0 }
         let isCut = paces.contains { $0.interval == nil || hasFinalBlocks && $0.finality == nil }
         return
             (["Without faults, with a period of 1 s, on links of 20 to 80 ms (p50 / p95 / p99):"] + lines
@@ -73,16 +73,10 @@ extension ConsensusVerdict: CustomStringConvertible {
 }
 
 extension ConsensusVerdict.Failure {
-    /// Quotes a word for a shell, if necessary.
-    package static func quoted(_ word: String) -> String {
-        word.allSatisfy { $0.isLetter || $0.isNumber || "-_./".contains($0) }
-            ? word : "'\(word.replacing("'", with: "'\\''"))'"
-    }
-
     /// - Parameter command: the command line that fuzzes this consensus.
     package func text(command: String) -> String {
         let numbered = steps.enumerated().map { "  \($0 + 1). \($1)" }
-        let again = "To repeat it:\n  \(command) " + options.map(Self.quoted).joined(separator: " ")
+        let again = "To repeat it:\n  \(command) " + options.map(\.shellQuoted).joined(separator: " ")
         let hint =
             kind == .trap && options.contains("--repeat")
             ? "\nWith --backtrace the crash terminates the process, and Swift prints its source line." : ""

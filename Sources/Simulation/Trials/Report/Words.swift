@@ -21,12 +21,6 @@ enum Words {
         String(moment(Int((duration.nanoseconds + 5_000_000) / 10_000_000) * 10).dropLast())
     }
 
-    static func bytes(_ count: Int) -> String {
-        let (unit, name) = count < 1_000_000 ? (1000, "kB") : (1_000_000, "MB")
-        let tenths = (count * 10 + unit / 2) / unit
-        return "\(tenths / 10).\(tenths % 10) \(name)"
-    }
-
     static func padded(_ text: String, to width: Int, isLeft: Bool = true) -> String {
         let space = String(repeating: " ", count: max(0, width - text.count))
         return isLeft ? text + space : space + text
