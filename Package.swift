@@ -16,7 +16,7 @@ let strict: [SwiftSetting] =
 
 /// Debug builds optimize only these modules: encodings, cryptography and other loops over single bytes.
 let alwaysOptimized: Set<String> = [
-    "CKeccak", "CFields", "CErasure", "Primitives", "KeyValue", "RLP", "EthCrypto", "Curves", "Trie",
+    "CKeccak", "CFields", "Primitives", "KeyValue", "RLP", "EthCrypto", "Curves", "Trie",
 ]
 
 /// The commit that `starling --version` prints. Tools/build and Tools/package set it.
@@ -309,8 +309,8 @@ let extensions = layer(
             Primitives KeyValue EthCrypto DevP2P StarlingBencode StarlingTorrent StarlingDHT \
             StarlingContent NodeCore Files StarlingRuntime
             """),
-        .target(name: "CErasure"),
-        module("StarlingArchives", "CErasure CLibCrypto Primitives EthCrypto NodeRecord Files StarlingLibC"),
+        system("CISAL", pkgConfig: "libisal", apt: "libisal-dev"),
+        module("StarlingArchives", "CISAL CLibCrypto Primitives EthCrypto NodeRecord Files StarlingLibC"),
         module(
             "StarlingHistory",
             """
@@ -369,6 +369,7 @@ let simulation = layer(
 let cli = layer(
     "CLI",
     [
+        system("CSodium", pkgConfig: "libsodium", apt: "libsodium-dev"),
         .target(name: "CAllocator"),
         .target(name: "CHostLookups"),
         module(
@@ -382,7 +383,7 @@ let cli = layer(
             "CommandSupport",
             """
             Primitives SansIO EthCrypto Files DevP2P Applications Consensus Sync StarlingAssets StarlingPlugins \
-            NodeRPC StarlingLab Scenarios Cluster ArgumentParser
+            CSodium NodeRPC StarlingLab Scenarios Cluster ArgumentParser
             """),
         module(
             "NodeCommands",

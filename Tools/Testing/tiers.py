@@ -13,7 +13,7 @@ from part import ALONE, MIXED, ROOT, WAITS, Part
 from scheduler import succeeds_in_isolation
 
 # Arguments of Tools/setup. A test that lacks one of these fails, or reports a skip.
-DEFAULT_PACKAGES: str = "python3-venv=ensurepip libisal2=/usr/lib/*/libisal.so.2"
+DEFAULT_PACKAGES: str = "python3-venv=ensurepip"
 NETWORK_PACKAGES: str = f"{DEFAULT_PACKAGES} libcurl4=/usr/lib/*/libcurl.so.4 iproute2=ip nodejs=node fish=fish"
 INTEGRATION_PACKAGES: str = f"""
     {NETWORK_PACKAGES} nftables=/usr/sbin/nft conntrack=/usr/sbin/conntrack curl=curl procps=ps chromium=chromium valgrind=valgrind

@@ -27,7 +27,7 @@ struct KeystoreTests {
     @Test(arguments: [scrypt, pbkdf2]) func foreignAndOwnFilesAreRead(text: String) throws {
         let key = try Keystore.decrypt(Array(text.utf8), password: Self.password)
         #expect(key.bytes == [UInt8](repeating: 1, count: 32))
-        let own = Keystore.encrypt(key, password: [1], cost: 16)
+        let own = try Keystore.encrypt(key, password: [1], cost: 16)
         #expect(try Keystore.decrypt(own, password: [1]) == key)
         #expect(throws: SetupError.self) { try Keystore.decrypt(own, password: []) }
     }
@@ -37,9 +37,10 @@ struct KeystoreTests {
         (16, 1, 8, "787da94f3fa80f1ef2dd1f92bbc6371618a4966beb3d67b02e64c97c317a3b1d"),
         (1024, 8, 16, "fdbabe1c9d3472007856e7190d01e9fe7c6ad7cbc8237830e77376634b373162"),
     ])
-    func scryptVectors(n: Int, r: Int, p: Int, key: String) {
+    func scryptVectors(n: Int, r: Int, p: Int, key: String) throws {
         #expect(
-            Hex.encode(PasswordKey.scrypt(Array("password".utf8), salt: Array("NaCl".utf8), n: n, r: r, p: p)) == key)
+            try Hex.encode(PasswordKey.scrypt(Array("password".utf8), salt: Array("NaCl".utf8), n: n, r: r, p: p))
+                == key)
     }
 
     @Test(arguments: [

@@ -1,4 +1,4 @@
-import CErasure
+import CISAL
 import EthCrypto
 import Foundation
 import Primitives
@@ -37,9 +37,9 @@ struct ErasureCodeTests {
                 let indices = (0..<n).filter { subset >> $0 & 1 == 1 }
                 let code = try ErasureCode(dataShards: indices.count, totalShards: n)
                 let stripe = content(indices.count * 37, seed: UInt64(subset))
-                let cells = code.encoder(for: indices).applied(to: stripe, accelerated: false)
+                let cells = code.encoder(for: indices).applied(to: stripe)
                 let decoder = code.decoder(from: indices, missing: Array(indices.indices))
-                #expect(decoder.applied(to: cells, accelerated: false) == stripe, "\(indices) of \(n)")
+                #expect(decoder.applied(to: cells) == stripe, "\(indices) of \(n)")
             }
         }
     }
@@ -138,20 +138,20 @@ struct ErasureCodeTests {
         #expect(scratch.names == ["file", "file.0", "file.1"])
     }
 
-    @Test(.enabled(if: erasure_has_isal(), "ISA-L (libisal2) isn't installed"))
-    func portableCodeAgreesWithISAL() throws {
-        typealias Generate = @convention(c) (UnsafeMutablePointer<UInt8>, Int32, Int32) -> Void
-        let symbol = try #require(dlsym(dlopen("libisal.so.2", RTLD_NOW), "gf_gen_cauchy1_matrix"))
+    @Test func theGeneratorIsISALs() throws {
         for (k, n) in [(1, 2), (8, 24), (10, 14), (100, 255), (254, 255)] {
             var expected = [UInt8](repeating: 0, count: k * n)
-            unsafeBitCast(symbol, to: Generate.self)(&expected, Int32(n), Int32(k))
+            gf_gen_cauchy1_matrix(&expected, Int32(n), Int32(k))
             let matrix = try ErasureCode(dataShards: k, totalShards: n).encoder(for: Array(0..<n))
             // With ==, a failure would spend minutes on the difference of the arrays.
             #expect(matrix.elements.elementsEqual(expected))
             // ISA-L has separate code for short cells, and for the bytes after its last full vector.
             for length in [1, 31, 64, 333] {
                 let stripe = content(k * length)
-                #expect(matrix.applied(to: stripe).elementsEqual(matrix.applied(to: stripe, accelerated: false)))
+                let lastCell = (0..<length).map { byte in
+                    (0..<k).reduce(UInt8(0)) { $0 ^ gf_mul(expected[(n - 1) * k + $1], stripe[$1 * length + byte]) }
+                }
+                #expect(matrix.applied(to: stripe).suffix(length).elementsEqual(lastCell))
             }
         }
     }

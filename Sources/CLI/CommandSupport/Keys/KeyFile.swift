@@ -54,7 +54,9 @@ package enum KeyFile {
         guard password != [] else {
             throw SetupError("the first line of the --password file is empty; write a password there")
         }
-        let content = password.map { Keystore.encrypt(key, password: $0) } ?? Array(Hex.encode(key.bytes).utf8)
+        let content =
+            try password.map { password throws(SetupError) in try Keystore.encrypt(key, password: password) }
+            ?? Array(Hex.encode(key.bytes).utf8)
         do throws(FileError) {
             try AtomicFile.write(content + [0x0a], to: path, mode: 0o600, replacing: false)
         } catch {

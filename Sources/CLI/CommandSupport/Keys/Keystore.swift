@@ -12,10 +12,10 @@ enum Keystore {
     private static let maxScryptWork: Int = 1 << 23
     private static let maxIterations: Int = 1 << 24
 
-    static func encrypt(_ key: PrivateKey, password: [UInt8], cost: Int = standardCost) -> [UInt8] {
+    static func encrypt(_ key: PrivateKey, password: [UInt8], cost: Int = standardCost) throws(SetupError) -> [UInt8] {
         let salt = (0..<32).map { _ in UInt8.random(in: 0 ... .max) }
         let iv = (0..<16).map { _ in UInt8.random(in: 0 ... .max) }
-        let derived = PasswordKey.scrypt(password, salt: salt, n: cost, r: 8, p: 1)
+        let derived = try PasswordKey.scrypt(password, salt: salt, n: cost, r: 8, p: 1)
         let ciphertext = applyCipher(to: key.bytes, derived: derived, iv: iv)
         func hex(_ bytes: [UInt8]) -> JSON { .string(Hex.encode(bytes)) }
         let parameters: JSON = ["dklen": 32, "n": .number("\(cost)"), "p": 1, "r": 8, "salt": hex(salt)]
@@ -75,7 +75,7 @@ enum Keystore {
             let p = try number("p", 1...256)
             let n = try number("n", 2...(maxScryptWork / (r * p)))
             guard n.nonzeroBitCount == 1 else { throw SetupError("kdfparams.n must be a power of two") }
-            return PasswordKey.scrypt(password, salt: salt, n: n, r: r, p: p)
+            return try PasswordKey.scrypt(password, salt: salt, n: n, r: r, p: p)
         case "pbkdf2" where parameters?["prf"]?.string == "hmac-sha256":
             return PasswordKey.pbkdf2(password, salt: salt, iterations: try number("c", 1...maxIterations))
         default: throw SetupError("its kdf must be scrypt, or pbkdf2 with hmac-sha256")

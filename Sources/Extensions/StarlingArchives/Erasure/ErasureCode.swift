@@ -1,4 +1,4 @@
-import CErasure
+import CISAL
 
 /// A systematic Reed-Solomon code over GF(256): any `dataShards` of its `totalShards` shards restore the data.
 ///
@@ -23,7 +23,7 @@ package struct ErasureCode: Hashable, Sendable {
         var elements: [UInt8] = []
         for row in indices {
             for column in 0..<dataShards {
-                elements.append(row >= dataShards ? erasure_reciprocal(UInt8(row ^ column)) : row == column ? 1 : 0)
+                elements.append(row >= dataShards ? gf_inv(UInt8(row ^ column)) : row == column ? 1 : 0)
             }
         }
         return FieldMatrix(elements: elements, columns: dataShards)
@@ -33,7 +33,8 @@ package struct ErasureCode: Hashable, Sendable {
     func decoder(from indices: [Int], missing: [Int]) -> FieldMatrix {
         var rows: [UInt8] = encoder(for: indices).elements
         var inverse: [UInt8] = rows
-        let isInvertible: Bool = indices.count == dataShards && erasure_invert(&rows, Int32(dataShards), &inverse)
+        let isInvertible: Bool =
+            indices.count == dataShards && gf_invert_matrix(&rows, &inverse, Int32(dataShards)) == 0
         precondition(isInvertible, "any k distinct rows of the generator are independent")
         let elements: [UInt8] = missing.flatMap { inverse[$0 * dataShards..<($0 + 1) * dataShards] }
         return FieldMatrix(elements: elements, columns: dataShards)
@@ -46,13 +47,23 @@ struct FieldMatrix {
     let columns: Int
 
     /// Multiplies this matrix by `columns` cells of equal size, and returns one cell for each row.
-    ///
-    /// - Parameter accelerated: Whether to use ISA-L if it is installed. The result is the same.
-    func applied(to cells: [UInt8], accelerated: Bool = true) -> [UInt8] {
-        let (rows, length): (Int, Int) = (elements.count / columns, cells.count / columns)
+    func applied(to cells: [UInt8]) -> [UInt8] {
+        let rows: Int = elements.count / columns
+        let length: Int = cells.count / columns
+        guard rows > 0, length > 0 else { return [] }
+        var matrix: [UInt8] = elements
+        // ISA-L expands each coefficient to a table of 32 bytes.
+        var tables = [UInt8](repeating: 0, count: 32 * matrix.count)
+        ec_init_tables(Int32(columns), Int32(rows), &matrix, &tables)
         return Array(unsafeUninitializedCapacity: rows * length) { output, count in
-            erasure_multiply(
-                elements, Int32(rows), Int32(columns), cells, Int32(length), output.baseAddress, accelerated)
+            cells.withUnsafeBufferPointer { input in
+                // ISA-L only reads the sources, but doesn't declare them const.
+                var sources = (0..<columns).map {
+                    UnsafeMutablePointer(mutating: input.baseAddress?.advanced(by: $0 * length))
+                }
+                var targets = (0..<rows).map { output.baseAddress?.advanced(by: $0 * length) }
+                ec_encode_data(Int32(length), Int32(columns), Int32(rows), &tables, &sources, &targets)
+            }
             count = rows * length
         }
     }
