@@ -2,8 +2,8 @@
 /// endings.
 package enum InputFile {
     private static let byteOrderMark: [UInt8] = [0xef, 0xbb, 0xbf]
-    private static let lineFeed: UInt8 = UInt8(ascii: "\n")
-    private static let carriageReturn: UInt8 = UInt8(ascii: "\r")
+    private static let lineFeed: UInt8 = .init(ascii: "\n")
+    private static let carriageReturn: UInt8 = .init(ascii: "\r")
 
     /// The content of a file.
     package static func bytes(_ path: String, _ kind: InputKind) throws(InputError) -> [UInt8] {
