@@ -1,5 +1,6 @@
 public import Chain
 import EthCrypto
+import JSONText
 import Primitives
 
 extension GenesisFile {
@@ -102,15 +103,5 @@ extension GenesisFile {
     }
 
     /// The text as a JSON string.
-    static func quoted(_ text: String) -> String {
-        let escaped = text.unicodeScalars.map { scalar in
-            switch scalar {
-            case "\"", "\\": "\\" + String(scalar)
-            case _ where scalar.value < 0x20:
-                "\\u" + String(repeating: "0", count: scalar.value < 16 ? 3 : 2) + String(scalar.value, radix: 16)
-            default: String(scalar)
-            }
-        }
-        return "\"" + escaped.joined() + "\""
-    }
+    private static func quoted(_ text: String) -> String { JSON.string(text).settingText }
 }

@@ -5,13 +5,10 @@ extension JSON {
     var settingText: String {
         switch self {
         case .object(let members):
-            "{" + members.map { GenesisFile.quoted($0.name) + ": " + $0.value.settingText }.joined(separator: ", ")
+            "{" + members.map { JSON.string($0.name).settingText + ": " + $0.value.settingText }.joined(separator: ", ")
                 + "}"
         case .array(let elements): "[" + elements.map(\.settingText).joined(separator: ", ") + "]"
-        case .string(let text): GenesisFile.quoted(text)
-        case .number(let digits): digits
-        case .bool(let flag): flag ? "true" : "false"
-        case .null: "null"
+        case .string, .number, .bool, .null: String(decoding: encoded, as: UTF8.self)
         }
     }
 }
