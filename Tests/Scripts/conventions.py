@@ -203,10 +203,6 @@ class RuleTests(unittest.TestCase):
     def test_eth_versions(self):
         self.expect_banned("version == .eth68", except_in="Sources/L/EthWire/A.swift")
 
-    def test_payload_casts(self):
-        casts = ["case let order as ReachOrder:", "value as? Gate.Command", "case is PieceEvent:"]
-        self.expect_banned(*casts, except_in="Sources/L/NodeCore/ReleasedTypes.swift")
-
     def test_plaintext_transports(self):
         self.expect_banned("struct A: PacketSealV4 {}", except_in="Sources/L/Simulator/A.swift")
         self.expect_banned("Session(plainWith: a)", "SealV4()", except_in="Sources/L/RLPx/A.swift")

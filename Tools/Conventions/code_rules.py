@@ -90,16 +90,6 @@ def eth_versions(project: Project) -> Iterator[Finding]:
                 yield Finding(file.path, line.number, message)
 
 
-def payload_casts(project: Project) -> Iterator[Finding]:
-    """Only the adapter to the released enums downcasts built-in commands and events."""
-    cast = re.compile(r"\b(?:as\??|is) (?!C\.|Channel)(?:\w+\.)?\w*(?:Command|Event|Effect|Input|Order)\b")
-    for file in project.sources:
-        for line in file.code if file.name != "ReleasedTypes.swift" else []:
-            # In the CLI, a command is a subcommand.
-            if (match := cast.search(line.text)) and not (file.module in COMMAND_MODULES and match[0].endswith("Command")):
-                yield Finding(file.path, line.number, "downcast of a command or event; add a case to the kernel's or the chain's enum")
-
-
 def plaintext_transports(project: Project) -> Iterator[Finding]:
     """Only the simulator uses unencrypted sessions and unsigned packets."""
     for file in project.sources_outside("Simulator"):
@@ -124,5 +114,5 @@ def shared_results(project: Project) -> Iterator[Finding]:
 
 RULES: list[Rule] = [
     sans_io, banned_constructs, sanitized_output, tcp_options, terminal_detection, eth_versions, plaintext_transports,
-    mock_signatures, shared_results, payload_casts,
+    mock_signatures, shared_results,
 ]

@@ -1,15 +1,20 @@
+public import Chain
 package import Consensus
-package import DevP2P
-package import Gossip
-package import Primitives
+public import DevP2P
+public import Gossip
+public import NodeCore
+public import Primitives
 
 /// A command to the chain. `EthNode` and the recorder switch over it exhaustively.
-///
-/// `EthCommand` is its public form, and documents the cases that both have.
 package indirect enum ChainCommand: Sendable {
     case submit(Submission)
+    /// A request from a consensus engine outside the home loop, for example in another process. The reply is nil if the
+    /// node stops before performing it.
     case request(ChainRequest, ReplyTo<ChainResponse?>)
+    /// A call of one of the consensus engine's JSON-RPC methods (`ConsensusDriver.methods`).
     case call(ConsensusCall)
+    /// Syncs to a block that isn't in the store, on a chain with an external fork choice source. The array has the
+    /// payloads that the consensus client has supplied for that block and its ancestors, in ascending order.
     case follow(Hash32, [HandedBlock], ReplyTo<Void>)
     case development(DevelopmentCommand)
     /// An import has verified and stored bodies and receipts. Backfill then indexes them and closes the history gap.
@@ -26,26 +31,15 @@ package indirect enum ChainCommand: Sendable {
     case dropOnReorganization([Hash32])
 }
 
-/// An event of the chain. The log, the simulator's scenarios and the recorder switch over it exhaustively.
-package enum ChainEvent: Sendable {
-    case chain(EthNodeEvent)
-    case localTransactions(LocalTransactionReport)
-    /// An external consensus plugin has failed or detached.
-    case pluginFailed(ProgramFault)
-    /// An event of any other consensus engine, of a type that only the engine knows.
-    case engine(any Sendable)
-    /// A command was ignored, because neither the chain nor its engine accepts its type.
-    case unknownCommand(type: String)
-    /// A transaction exceeded the time limit for building a block, and is excluded from this node's blocks until
-    /// `retryAfter` has passed.
-    case transactionTimedOut(Hash32, sender: Address, retryAfter: Duration)
-    /// A peer's block exceeded the time limit for an import.
-    case blockTimedOut(ImportTimeout)
-    /// Logs and state history are being indexed in the background. The last event has no blocks left.
-    case indexing(blocksLeft: Int)
-    case conflictingFinality(FinalityConflict)
-    /// The consensus client has chosen a branch that doesn't contain a block that it had finalized.
-    case finalizedBlockAbandoned(number: UInt64)
-    /// A suspended validator may sign again (see `SigningGate`).
-    case signingResumed(head: UInt64)
+extension NodeInput {
+    package static func chain(_ command: ChainCommand) -> NodeInput { .command(EthNode.name, command) }
+
+    /// Submits a local transaction.
+    ///
+    /// - Parameter receiver: gets the transaction's hash or the reason for its rejection; nil if the node stops first.
+    public static func submit(
+        _ transaction: Transaction, _ receiver: ReplyTo<Result<Hash32, PoolError>?> = ReplyTo { _ in }
+    ) -> NodeInput {
+        .chain(.submit(Submission(PooledTransaction(transaction), receiver)))
+    }
 }

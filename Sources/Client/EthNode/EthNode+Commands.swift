@@ -7,19 +7,24 @@ import Sync
 
 // Dispatches the commands of the application and the kernel.
 extension EthNode {
-    mutating func handle(_ command: HostCommand) {
+    mutating func commandReceived(_ payload: any Sendable) {
+        // Comparing types is much cheaper than a failing cast.
+        if type(of: payload) == ChainCommand.self, let command = payload as? ChainCommand {
+            handle(command)
+        } else if let command = payload as? HostCommand {
+            handle(command)
+        } else if node.hosts.consensus.accepts(command: payload) {
+            node.call(.consensus, .commandReceived(payload))
+        } else {
+            node.emit(.unknownCommand(type: "\(type(of: payload))"))
+        }
+    }
+
+    private mutating func handle(_ command: HostCommand) {
         switch command {
         case .pieces(let event): if let block = pieces?.handle(event, pool: transactions.pool, &node) { receive(block) }
         case .socket: break
         case .topic(let event): node.notifyConsensus(.topic(event), transactions.pool)
-        case .application(let payload):
-            if let command = ChainCommand(payload) {
-                handle(command)
-            } else if node.hosts.consensus.accepts(command: payload) {
-                node.call(.consensus, .commandReceived(payload))
-            } else {
-                node.emit(.unknownCommand(type: "\(type(of: payload))"))
-            }
         }
     }
 

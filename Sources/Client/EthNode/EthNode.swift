@@ -105,7 +105,7 @@ public struct EthNode: CapabilityHosting {
     public mutating func sent(_ message: OutboundMessage) { node.sent(message) }
 
     public mutating func topicEvent(_ event: TopicEvent, _ kernel: inout HostContext<any Sendable>) {
-        take(.command(.topic(event)), &kernel)
+        take(.commandReceived(HostCommand.topic(event)), &kernel)
     }
 
     public mutating func take(_ call: HostCall, _ kernel: inout HostContext<any Sendable>) {
@@ -149,7 +149,7 @@ public struct EthNode: CapabilityHosting {
         case .topicMessage(let message): node.call(node.hosts.owner(of: message.topic), call)
         case .talkRequested, .talkEnded: node.call(.consensus, call)
         case .nodeFound: break
-        case .commandReceived(let payload): handle(HostCommand(payload))
+        case .commandReceived(let payload): commandReceived(payload)
         case .clockSet:
             retryDelayedBlocks()
             node.call(.consensus, call)

@@ -17,14 +17,23 @@ package indirect enum HostEvent: Sendable {
     case socketRequest(SocketEffect)
     /// An event for the application, of a type that only the host knows.
     case application(any Sendable)
+
+    /// Classifies an event of a registered host, whose type the kernel doesn't know.
+    init(_ payload: any Sendable) {
+        // Comparing types is much cheaper than a failing cast.
+        self = (type(of: payload) == Self.self ? payload as? Self : nil) ?? .application(payload)
+    }
 }
 
-/// The typed content of `HostCall.commandReceived`: a host's input from the kernel or the application.
+extension HostEffect<any Sendable> {
+    /// A registered host's request to the kernel.
+    package static func kernel(_ event: HostEvent) -> Self { .event(event) }
+}
+
+/// The kernel's command to a registered host, in `HostCall.commandReceived`.
 package enum HostCommand: Sendable {
     /// Progress on a channel to which the host has subscribed with `HostEvent.pieceRequest`.
     case pieces(PieceEvent)
     case socket(SocketInput)
     case topic(TopicEvent)
-    /// A command from the application, of a type that only the host knows.
-    case application(any Sendable)
 }

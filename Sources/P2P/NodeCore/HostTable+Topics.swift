@@ -63,11 +63,11 @@ extension HostTable {
     }
 
     /// Returns the operator's copy of an event that means a loss, because the topic's owner may disregard it.
-    func notice(for event: Topics2Capability.Event) -> KernelNotice? {
+    func notice(for event: Topics2Capability.Event) -> KernelEffect? {
         guard case .change(let change, let owner) = event, change.kind == .lagged || change.kind == .refused else {
             return nil
         }
-        return self[roster.hosts[owner]].map { .topic(change, owner: $0.eventName) }
+        return self[roster.hosts[owner]].map { .topicEvent(change, owner: $0.eventName) }
     }
 
     mutating func updateLegacyPeers(_ node: inout HostContext<any Sendable>) {
@@ -97,7 +97,7 @@ extension HostTable {
         case .topic(let topic):
             withTopics(&node) { $0.handle(event, on: topic, &$1) }
             withTopics2(&node) { $0.handle(event, on: topic, &$1) }
-        case .host(let position): call(roster.hosts[position], .command(.pieces(event)), &node)
+        case .host(let position): call(roster.hosts[position], .commandReceived(HostCommand.pieces(event)), &node)
         }
     }
 

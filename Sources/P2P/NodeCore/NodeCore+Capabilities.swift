@@ -44,9 +44,9 @@ extension NodeCore {
     }
 
     /// Passes a command to the registered host of a capability, if there is one.
-    mutating func deliver(_ command: HostCommand, to name: CapabilityName) {
+    mutating func deliver(_ command: any Sendable, to name: CapabilityName) {
         guard let index = hosts.registered.firstIndex(where: { $0.takesCommands(of: name) }) else { return }
-        call(.registered(index), .command(command))
+        call(.registered(index), .commandReceived(command))
     }
 
     /// Performs the hosts' effects in order. If one calls another host, that host's effects are queued last.
@@ -106,7 +106,7 @@ extension NodeCore {
         switch event {
         case .reach(let event): withReach { $0.handle(event, $1, now: $2) }
         case .topics2(let event):
-            if let notice = hosts.notice(for: event) { append(.notice(notice)) }
+            if let notice = hosts.notice(for: event) { append(notice) }
             withHosts { $0.deliver(event, &$1) }
         case .topics(.message(let message, _)): withHosts { $0.withTopics2(&$1) { $0.receive(message, &$1) } }
         case .topics(.contacts(let contacts, let peer)): addUnverified(contacts.map(NodeContact.init), from: peer)
@@ -118,8 +118,8 @@ extension NodeCore {
         case .admission(.mayRetry(let ids)):
             dialing?.allow(ids)
             for id in ids { peers.retry(id, now: now) }
-        case .admission(.notice(let text)): append(.notice(.admission(text)))
-        case .admission(.storageFailed(let text)): append(.notice(.storageFailed(text)))
+        case .admission(.notice(let text)): emit(.capability(AdmissionGate.name, text))
+        case .admission(.storageFailed(let text)): emit(.peersForgotten(text))
         case .pieceRequest(let request): withHosts { $0.perform(request, of: host, &$1) }
         case .discard(let message): withHosts { $0.discard(message, &$1) }
         case .socketRequest(let effect):

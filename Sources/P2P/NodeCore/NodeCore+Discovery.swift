@@ -49,7 +49,7 @@ extension NodeCore {
             if contact.record != nil { callAll(.nodeFound(contact)) }
         case .returned(let id, let ip): peers.returned(id, to: ip, now: now)
         case .endpointChanged(let former, let current):
-            append(.notice(.reach(.endpointChanged(from: former, to: current))))
+            emit(NodeEvent(.endpointChanged(from: former, to: current)))
         case .talkRequested(let request): talkRequested(request)
         case .talkEnded(let ticket, let response): talkEnded(ticket, response)
         }

@@ -16,7 +16,7 @@ extension KernelEffect {
         case .demandAnswer(let id): (id, .demandAnswer)
         case .pause(let id): (id, .pause(true))
         case .resume(let id): (id, .pause(false))
-        case .sendDatagram, .dial, .resolve, .resolveTexts, .sendMulticast, .run, .reply, .event, .notice, .reach,
+        case .sendDatagram, .dial, .resolve, .resolveTexts, .sendMulticast, .run, .reply, .event, .topicEvent, .reach,
             .socket:
             nil
         }
@@ -86,7 +86,7 @@ extension NodeCore {
 
     /// Redirects the effects on relayed connections to `Reach`, because the driver has no socket for them.
     private mutating func divertToTunnels() {
-        for effect in takeKernelEffects() {
+        for effect in takeEffects() {
             if let (id, order) = effect.asTunnelOrder, id.isRelayed {
                 reach?.perform(order, on: id, now: time.now)
             } else {
@@ -113,7 +113,7 @@ extension NodeCore {
             }
             append(.reach(order))
         case .addressConfirmed(let ip): discovery.changeEndpoint { $0.reached(at: ip) }
-        case .event(let event): append(.notice(.reach(event)))
+        case .event(let event): emit(NodeEvent(event))
         }
     }
 }

@@ -130,7 +130,19 @@ public struct NodeCore: Sendable {
         case .resolved(let lookup, let addresses): resolved(lookup, addresses)
         case .textsResolved(let lookup, let texts): textsResolved(lookup, texts)
         case .multicast(let bytes, let source): handleMulticast(bytes, from: source)
-        case .command(let name, let payload): handle(KernelCommand(payload, to: name))
+        case .command(let name, let payload): deliver(payload, to: name)
+        case .setAdmissionPolicy(let policy): handle(.setPolicy(policy))
+        case .revoke(let revocation, let receiver): handle(.revoke(revocation, receiver))
+        case .changeBans(let change):
+            change.apply(to: &peers, now: now)
+            if !isStopping { savePeers() }
+        case .expect(let id, let addresses): for ip in addresses { peers.expect(id, at: ip) }
+        case .seedDiscovery(let id): seedDiscovery(from: id)
+        case .findNode(let id): if configuration.discoveryEnabled { discovery.search(for: id, now: now) }
+        case .setRecordEntry(let key, let rlp): try? discovery.setEntry(key, rlp: rlp.isEmpty ? nil : rlp)
+        case .reach(let input): handle(input)
+        case .socket(let input): deliver(HostCommand.socket(input), to: .sockets)
+        case .transferProgressed(let id): if connections.isOpen(id) { transfers[id] = now }
         case .clockSet(let offset): clockSet(offset)
         case .controlSent(let bytes): upload.recordControl(bytes: bytes, now: now)
         case .deadlineReached: deadlineReached()
@@ -167,30 +179,16 @@ public struct NodeCore: Sendable {
     }
 
     /// Removes and returns the pending effects, in order.
-    public mutating func takeEffects() -> [NodeEffect] { takeKernelEffects().map(NodeEffect.init) }
+    package mutating func takeEffects() -> [KernelEffect] { exchange(&effects, with: []) }
 
-    package mutating func takeKernelEffects() -> [KernelEffect] { exchange(&effects, with: []) }
+    private mutating func seedDiscovery(from id: NodeID) {
+        guard configuration.discoveryEnabled, let contact = peers.contact(of: id), contact.udpPort != 0 else { return }
+        discovery.seed([contact])
+        discovery.meet(contact, now: now)
+    }
 
-    private mutating func handle(_ command: KernelCommand) {
-        switch command {
-        case .reach(let input): handle(input)
-        case .expect(let id, let addresses): for ip in addresses { peers.expect(id, at: ip) }
-        case .seedDiscovery(let id):
-            guard configuration.discoveryEnabled, let contact = peers.contact(of: id), contact.udpPort != 0 else {
-                return
-            }
-            discovery.seed([contact])
-            discovery.meet(contact, now: now)
-        case .transferProgressed(let id): if connections.isOpen(id) { transfers[id] = now }
-        case .changeBans(let change):
-            change.apply(to: &peers, now: time.now)
-            if !isStopping { savePeers() }
-        case .findNode(let id): if configuration.discoveryEnabled { discovery.search(for: id, now: now) }
-        case .setRecordEntry(let key, let rlp): try? discovery.setEntry(key, rlp: rlp.isEmpty ? nil : rlp)
-        case .admission(let command): withHosts { $0.withGate(&$1) { $0.commandReceived(command, &$1) } }
-        case .socket(let input): deliver(.socket(input), to: .sockets)
-        case .host(let name, let payload): deliver(.application(payload), to: name)
-        }
+    private mutating func handle(_ command: AdmissionGate.Command) {
+        withHosts { $0.withGate(&$1) { $0.commandReceived(command, &$1) } }
     }
 
     private mutating func start() {

@@ -1,6 +1,8 @@
 public import DevP2P
 public import PeerBook
 public import Primitives
+package import Reach
+import Topics
 
 /// An event that a node emits, for applications and logging.
 ///
@@ -33,4 +35,26 @@ public enum NodeEvent: Sendable {
     case descriptorsLacking(limit: Int)
     /// A host name didn't resolve. The string gives the cause, and `again` is the delay until the next lookup.
     case nameNotFound(String, again: Duration)
+}
+
+extension NodeEvent {
+    package init(_ event: ReachEvent) { self = .capability(ReachCapability.name, event) }
+
+    package init(_ event: TopicEvent) { self = .capability(Topics2Capability.name, event) }
+
+    /// The `lagged` or `refused` event of any capability's topic; nil for other events.
+    public var topicEvent: TopicEvent? {
+        if case .capability(_, let payload) = self { payload as? TopicEvent } else { nil }
+    }
+
+    package var ofReach: ReachEvent? {
+        if case .capability(ReachCapability.name, let payload) = self { payload as? ReachEvent } else { nil }
+    }
+
+    /// Returns the typed event if `source` emitted it, and nil otherwise.
+    ///
+    ///     if let decision = event.event(of: RoundRobin.self) { … }
+    public func event<Source: EventSource>(of source: Source.Type) -> Source.Event? {
+        if case .capability(Source.eventName, let payload) = self { payload as? Source.Event } else { nil }
+    }
 }

@@ -1,7 +1,11 @@
 public import DevP2P
 public import NodeLists
 public import NodeRecord
+public import PeerBook
 public import Primitives
+public import Reach
+public import StarlingAdmission
+public import StarlingSockets
 
 /// An input to a node. The driver delivers inputs serially, on the node's event loop.
 public enum NodeInput: Sendable {
@@ -38,6 +42,28 @@ public enum NodeInput: Sendable {
     case trust(NodeID, Bool)
     /// A command to a capability: a value of its `Command` type. It is ignored if no capability has the name.
     case command(CapabilityName, any Sendable)
+    /// Replaces the admission policy, and disconnects the peers that the new one refuses. A node without
+    /// `NodeConfiguration.admission` ignores it.
+    case setAdmissionPolicy(any AdmissionPolicy)
+    /// Submits a revocation, which the node stores and forwards to its peers. The reply is the reason for a rejection, or
+    /// nil. A node without `NodeConfiguration.admission` ignores it.
+    indirect case revoke(Revocation, ReplyTo<RevocationError?> = ReplyTo { _ in })
+    /// Adds or lifts a ban.
+    case changeBans(BanChange)
+    /// Sets the addresses from which a trusted node is expected to connect.
+    case expect(NodeID, at: [IPAddress])
+    /// Lets discovery start from a static peer, as from a bootnode.
+    case seedDiscovery(NodeID)
+    /// Starts a discovery lookup of a node.
+    case findNode(NodeID)
+    /// Sets an entry of the node record. An empty value removes the entry.
+    case setRecordEntry(String, rlp: [UInt8])
+    /// The machine's addresses or port mappings have changed.
+    case reach(ReachInput)
+    /// I/O for the node's protocol other than devp2p, such as BitTorrent.
+    case socket(SocketInput)
+    /// A peer's message is arriving slowly but steadily.
+    case transferProgressed(ConnectionID)
     /// The number of bytes sent over TCP that aren't part of the node's messages: handshakes, pings, Disconnects.
     case controlSent(Int)
     /// Wall-clock time minus the node's monotonic time. The driver measures it periodically, because the system clock

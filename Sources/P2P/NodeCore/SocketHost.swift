@@ -28,14 +28,11 @@ package struct SocketHost<Hosted: SocketProtocol>: CapabilityHosting {
         case .started: hosted.handle(.started, &context)
         case .deadlineReached: hosted.handle(.deadlineReached, &context)
         case .jobCompleted(let ticket): hosted.handle(.jobCompleted(ticket: ticket), &context)
-        case .commandReceived(let payload):
-            switch HostCommand(payload) {
-            case .socket(let input): hosted.handle(input, &context)
-            case .application(let payload):
-                if let command = Payload.open(payload, as: Hosted.Command.self) {
-                    hosted.handle(command: command, &context)
-                }
-            case .pieces, .topic: return
+        case .commandReceived(let command):
+            if case .socket(let input)? = command as? HostCommand {
+                hosted.handle(input, &context)
+            } else if let command = command as? Hosted.Command {
+                hosted.handle(command: command, &context)
             }
         case .stopping: hosted.handle(.stopping, &context)
         case .joined, .sessionOpened, .received, .left, .topicMessage, .nodeFound, .talkRequested,

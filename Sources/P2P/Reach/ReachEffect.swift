@@ -1,6 +1,6 @@
 package import DevP2P
 package import NodeRecord
-package import Primitives
+public import Primitives
 
 /// What `Reach` requests of the node.
 package enum ReachEffect: Sendable {
@@ -31,7 +31,7 @@ package enum ReachOrder: Hashable, Sendable {
 }
 
 /// A notification from the driver to `Reach`.
-package enum ReachInput: Hashable, Sendable {
+public enum ReachInput: Hashable, Sendable {
     /// The local addresses, at startup and after each change, and the address families that the sockets can reach.
     case addresses([IPAddress], reachable: AddressFamilies)
     /// The host has woken from sleep.
@@ -81,7 +81,7 @@ package enum Way: String, Sendable, CaseIterable {
 }
 
 /// An external address, from a router's port mapping or as observed by a STUN server.
-package struct Forwarding: Hashable, Sendable, CustomStringConvertible {
+public struct Forwarding: Hashable, Sendable, CustomStringConvertible {
     package enum Method: String, Sendable {
         case upnp = "UPnP"
         case pmp = "NAT-PMP"
@@ -98,7 +98,7 @@ package struct Forwarding: Hashable, Sendable, CustomStringConvertible {
         (self.method, self.endpoint, self.udpPort) = (method, endpoint, udpPort)
     }
 
-    package var description: String {
+    public var description: String {
         method == .stun
             ? "this node announces \(endpoint), as seen by STUN; others can reach it there if the router forwards that port"
             : "others can reach this node at \(endpoint): the router forwards the port (\(method.rawValue))"

@@ -14,10 +14,10 @@ package struct FetchRequest: Hashable, Sendable {
 }
 
 /// The reason why a `FetchRequest` has failed.
-package struct FetchFailure: Error, Hashable, Sendable, CustomStringConvertible {
+public struct FetchFailure: Error, Hashable, Sendable, CustomStringConvertible {
     /// The HTTP status; nil if there was no response.
     package let status: Int?
-    package let description: String
+    public let description: String
 
     /// Whether only the user can remove the cause: a missing library, or an untrusted certificate.
     package let needsSetup: Bool

@@ -27,7 +27,7 @@ package enum SocketEffect: Hashable, Sendable {
 }
 
 /// Identifies a TCP connection of a `SocketProtocol`.
-package struct StreamID: Hashable, Comparable, Sendable {
+public struct StreamID: Hashable, Comparable, Sendable {
     package let rawValue: UInt64
 
     package init(rawValue: UInt64) { self.rawValue = rawValue }
@@ -40,5 +40,5 @@ package struct StreamID: Hashable, Comparable, Sendable {
 
     package var isAccepted: Bool { rawValue & 1 == 1 }
 
-    package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
+    public static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 }

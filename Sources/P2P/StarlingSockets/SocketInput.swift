@@ -1,7 +1,7 @@
-package import Primitives
+public import Primitives
 
 /// An input to a `SocketProtocol`. Inputs for a stream that the protocol has just closed may still arrive.
-package enum SocketInput: Hashable, Sendable {
+public enum SocketInput: Hashable, Sendable {
     case started
     case listening(port: UInt16)
     case bound(port: UInt16)

@@ -37,15 +37,15 @@ public final class Simulation {
     /// The running hash over all events.
     public internal(set) var trace = Trace()
     /// Called with each effect of a node before it is performed.
-    public var observer: ((SimulatedNode, NodeEffect, Instant) -> Void)?
+    package var observer: ((SimulatedNode, KernelEffect, Instant) -> Void)?
     /// Called with each input of a node before the node handles it.
     public var inputObserver: ((SimulatedNode, NodeInput, Instant) -> Void)?
     /// Called whenever a node crashes or restarts.
     public var lifeObserver: ((SimulatedNode) -> Void)?
 
-    /// Called with each event of a node. Unlike `observer` and `inputObserver`, it allows parallel runs, so the node may already
+    /// Called with each event of a node. Unlike `inputObserver`, it allows parallel runs, so the node may already
     /// have handled later inputs. `now` is the time of the event.
-    package var eventObserver: ((SimulatedNode, NodeEvent) -> Void)?
+    public var eventObserver: ((SimulatedNode, NodeEvent) -> Void)?
     /// Whether `trace` covers the bytes of connections. A run that never reads it can save hashing them.
     package var tracesBytes: Bool = true
     /// The virtual time, readable from inside a job.

@@ -145,7 +145,7 @@ struct ConsensusDriverTests {
     @Test("a program outside asks for the same, and gets its answer")
     mutating func outside() throws {
         let answer = Mutex<ChainResponse?>(nil)
-        let request = EthCommand.request(.setHead(.zero), ReplyTo { response in answer.withLock { $0 = response } })
+        let request = ChainCommand.request(.setHead(.zero), ReplyTo { response in answer.withLock { $0 = response } })
         stage.handle(.command(EthNode.builtIn[0], request))
         guard case .headSet(_, let error?)? = answer.withLock({ $0 }) else { throw Unexpected() }
         #expect(error.reason == .unknownParent(.zero))

@@ -104,7 +104,7 @@ struct HandWire: KernelLoop {
         nodes[end.node].handle(.connection(end.connection, [event]), now: now)
     }
 
-    mutating func perform(_ effect: NodeEffect, of index: Int) throws {
+    mutating func perform(_ effect: KernelEffect, of index: Int) throws {
         switch effect {
         case .run(let id, let job) where holdsJobs: heldJobs.append((index, id, job))
         case .run(let id, let job):
@@ -118,7 +118,8 @@ struct HandWire: KernelLoop {
         case .event(.capability(_, let note as [UInt8])): notes[index].append(note)
         case .event(.offence(_, let offence)): offences.append(offence)
         case .reply(let reply): reply()
-        case .demandAnswer, .sendDatagram, .dial, .pause, .resume, .resolve, .resolveTexts, .sendMulticast, .event:
+        case .demandAnswer, .sendDatagram, .dial, .pause, .resume, .resolve, .resolveTexts, .sendMulticast, .event,
+            .topicEvent, .reach, .socket:
             break
         }
     }

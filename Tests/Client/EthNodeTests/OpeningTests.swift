@@ -166,7 +166,7 @@ struct OpeningTests {
         #expect(answers.values.mapValues { (try? $0.get()) != nil } == [1: false, 2: false])
     }
 
-    private func reply(_ effects: [NodeEffect]) -> [NodeEffect] {
+    private func reply(_ effects: [KernelEffect]) -> [KernelEffect] {
         for case .reply(let reply) in effects { reply() }
         return effects
     }

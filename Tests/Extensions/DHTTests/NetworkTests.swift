@@ -106,7 +106,7 @@ struct NetworkTests {
         try network.perform(.put(item), at: network.anyNode())
         var puts = 0
         network.simulation.inputObserver = { _, input, _ in
-            guard case .command(_, KernelCommand.socket(.datagram(let bytes, _))) = input else { return }
+            guard case .socket(.datagram(let bytes, _)) = input else { return }
             if case .query("put") = KRPCMessage(bytes)?.kind { puts += 1 }
         }
         run(seconds: 5 * 3600)

@@ -182,7 +182,7 @@ struct DownloadTests {
                 ).encoded)
         }
         network.simulation.observer = { _, effect, _ in
-            if case .event(.capability(_, let effect as SocketEffect)) = effect, case .dial(_, let peer) = effect {
+            if case .socket(.dial(_, let peer)) = effect {
                 dialed.append(peer.ip)
             }
         }

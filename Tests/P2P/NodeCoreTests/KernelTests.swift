@@ -101,7 +101,7 @@ struct KernelTests {
         core.handle(.connection(id, [.identified(key(peer).publicKey), .ready(hello)]), now: now)
     }
 
-    private func events(_ effects: [NodeEffect]) -> [Greeter.Event] {
+    private func events(_ effects: [KernelEffect]) -> [Greeter.Event] {
         effects.compactMap { effect in
             if case .event(let event) = effect { event.event(of: Greeter.self) } else { nil }
         }

@@ -40,7 +40,7 @@ struct NamedNodesTests {
         var lookups: [NameLookup] = []
         var warnings: [String] = []
 
-        mutating func perform(_ effect: NodeEffect, of index: Int) {
+        mutating func perform(_ effect: KernelEffect, of index: Int) {
             switch effect {
             case .resolve(let lookup):
                 lookups.append(lookup)

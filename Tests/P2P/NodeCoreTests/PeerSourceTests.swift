@@ -54,7 +54,7 @@ struct PeerSourceTests {
         var datagrams: [Endpoint] = []
         var multicasts: [[UInt8]] = []
 
-        mutating func perform(_ effect: NodeEffect, of index: Int) {
+        mutating func perform(_ effect: KernelEffect, of index: Int) {
             switch effect {
             case .resolveTexts(let lookup):
                 lookups += 1

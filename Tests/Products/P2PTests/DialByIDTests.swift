@@ -45,7 +45,7 @@ struct DialByIDTests {
         let unknown = simulation.nodes.dropFirst(2).filter { addresses(of: $0).isEmpty }.prefix(4)
         #expect(!unknown.isEmpty)
         for node in unknown {
-            simulation.handle(.kernel(.findNode(node.configuration.key.publicKey.nodeID)), at: seeker)
+            simulation.handle(.findNode(node.configuration.key.publicKey.nodeID), at: seeker)
             #expect(simulation.run(until: { _ in addresses(of: node).contains(node.endpoint.ip) }, limit: .seconds(5)))
         }
     }

@@ -19,7 +19,7 @@ struct MembershipTests {
     private func join(_ node: SimulatedNode) -> Bool {
         let id = simulation.nodes[0].configuration.key.publicKey.nodeID
         let peer = try? simulation.connect(node, to: simulation.nodes[0], timeout: .seconds(1))
-        simulation.handle(.kernel(.seedDiscovery(id)), at: node)
+        simulation.handle(.seedDiscovery(id), at: node)
         if peer == nil { simulation.handle(.removePeer(id), at: node) }
         return peer != nil
     }

@@ -50,8 +50,8 @@ struct ChequesTests {
     /// Runs the simulation, and submits transactions as the program does.
     private func run(seconds: Int) {
         var pending: [(SimulatedNode, Transaction)] = []
-        simulation.observer = { node, effect, _ in
-            guard case .event(let event) = effect, case .cash(let transaction) = event.event(of: Credit.self) else {
+        simulation.eventObserver = { node, event in
+            guard case .cash(let transaction) = event.event(of: Credit.self) else {
                 return
             }
             pending.append((node, transaction))

@@ -26,8 +26,9 @@ private final class MixNetwork {
             let mix = Mix(key: DevAccounts.nodeKey(index), directory: directory)
             try simulation.add(hosts: [CapabilityConfiguration(mix)], trusting: directory.map(\.publicKey))
         }
-        simulation.observer = { [unowned self] node, effect, now in
-            guard case .event(let event) = effect, let event = event.event(of: Mix.self) else { return }
+        simulation.eventObserver = { [unowned self] node, event in
+            guard let event = event.event(of: Mix.self) else { return }
+            let now: Instant = simulation.now
             func log(_ from: NodeID, _ to: NodeID?, _ delay: Duration) {
                 let hop = Hop(
                     from: indices[from] ?? -1, to: to.flatMap { indices[$0] }, arrived: now + (.zero - delay), left: now

@@ -63,11 +63,11 @@ struct FieldTests {
             .jobCompleted(JobID(rawValue: 300)), .multicast([], from: place),
             .addPeer(NodeReference("enode://\(key.hex)@127.0.0.1:1?discport=2")),
             .removePeer(key.nodeID), .trust(key.nodeID, false), .controlSent(128), .clockSet(offset: .milliseconds(-5)),
-            .deadlineReached, .stop, .kernel(.reach(.woke)), .kernel(.reach(.addresses([place.ip], reachable: .v6))),
-            .kernel(.reach(.forwarded(Forwarding(.pcp, endpoint: place, udpPort: 9)))),
-            .kernel(.reach(.notForwarded(.v4, "why"))),
-            .kernel(.expect(key.nodeID, at: [place.ip])), .kernel(.seedDiscovery(key.nodeID)),
-            .kernel(.setRecordEntry("quic", rlp: [1])), .kernel(.findNode(key.nodeID)),
+            .deadlineReached, .stop, .reach(.woke), .reach(.addresses([place.ip], reachable: .v6)),
+            .reach(.forwarded(Forwarding(.pcp, endpoint: place, udpPort: 9))),
+            .reach(.notForwarded(.v4, "why")),
+            .expect(key.nodeID, at: [place.ip]), .seedDiscovery(key.nodeID),
+            .setRecordEntry("quic", rlp: [1]), .findNode(key.nodeID),
         ])
     }
 

@@ -130,7 +130,7 @@ struct FollowTests {
             let blocks = try numbers.map { number in
                 HandedBlock(try #require(try store.canonicalHash(number).flatMap { try store.block($0) }))
             }
-            let command = EthCommand.follow(try #require(blocks.last).block.hash, blocks, ReplyTo { _ in })
+            let command = ChainCommand.follow(try #require(blocks.last).block.hash, blocks, ReplyTo { _ in })
             chain.simulation.handle(.command(EthNode.builtIn[0], command), at: node)
         }
         chain.simulation.run(for: .seconds(5))

@@ -78,7 +78,7 @@ struct FollowedExecutionTests {
 
         let next = try Self.block(on: head, in: truth)
         let isVerified = Mutex<Bool?>(nil)
-        let request = EthCommand.request(
+        let request = ChainCommand.request(
             .insert(HandedBlock(next)),
             ReplyTo { response in
                 guard case .inserted(_, let isRight, nil)? = response else { return }

@@ -29,7 +29,7 @@ struct NATTests {
         let node = try simulation.add(configuration)
         simulation.setNAT(kind, of: node)
         simulation.handle(
-            .kernel(.reach(.addresses([kind == nil ? node.endpoint.ip : .v4(0x0a00_0002)], reachable: .v4))), at: node)
+            .reach(.addresses([kind == nil ? node.endpoint.ip : .v4(0x0a00_0002)], reachable: .v4)), at: node)
         return node
     }
 
@@ -97,10 +97,10 @@ struct NATTests {
     @Test func theRecordFollowsTheRouter() throws {
         let node = try add(0, behind: .portRestricted)
         let outer = Endpoint(ip: .v4(0x3000_0001), port: 4000)
-        simulation.handle(.kernel(.reach(.forwarded(Forwarding(.upnp, endpoint: outer, udpPort: 4001)))), at: node)
+        simulation.handle(.reach(.forwarded(Forwarding(.upnp, endpoint: outer, udpPort: 4001))), at: node)
         var record = node.core.status.record
         #expect(record.ip == outer.ip && record.tcp == 4000 && record.udp == 4001)
-        simulation.handle(.kernel(.reach(.notForwarded(.v4, ""))), at: node)
+        simulation.handle(.reach(.notForwarded(.v4, "")), at: node)
         record = node.core.status.record
         #expect(record.ip == node.endpoint.ip && record.tcp == 30303)
     }

@@ -55,7 +55,7 @@ final class PermissionedNetwork {
         let node = try simulation.add(configuration, hosts: hosts)
         if let nat {
             simulation.setNAT(nat, of: node)
-            simulation.handle(.kernel(.reach(.addresses([.v4(0x0a00_0002)], reachable: .v4))), at: node)
+            simulation.handle(.reach(.addresses([.v4(0x0a00_0002)], reachable: .v4)), at: node)
         }
         return node
     }

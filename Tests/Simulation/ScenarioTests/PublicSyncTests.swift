@@ -80,7 +80,8 @@ struct PublicSyncTests {
 
         func give(_ block: Block) {
             for request in [ChainRequest.insert(HandedBlock(block)), .setHead(block.hash)] {
-                simulation.handle(.command(EthNode.builtIn[0], EthCommand.request(request, ReplyTo { _ in })), at: peer)
+                simulation.handle(
+                    .command(EthNode.builtIn[0], ChainCommand.request(request, ReplyTo { _ in })), at: peer)
             }
             simulation.run(for: .milliseconds(20))
         }
@@ -96,7 +97,7 @@ struct PublicSyncTests {
 
         /// Hands the node only this block.
         func announce(_ block: Block) {
-            let command = EthCommand.follow(block.hash, [HandedBlock(block)], ReplyTo { _ in })
+            let command = ChainCommand.follow(block.hash, [HandedBlock(block)], ReplyTo { _ in })
             simulation.handle(.command(EthNode.builtIn[0], command), at: node)
         }
 

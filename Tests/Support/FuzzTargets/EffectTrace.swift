@@ -10,7 +10,7 @@ struct EffectTrace {
 
     var digest: Hash32 { hash.digest() }
 
-    mutating func add(_ effect: NodeEffect) {
+    mutating func add(_ effect: KernelEffect) {
         switch effect {
         case .sendDatagram(let bytes, let to): add("datagram \(to)", bytes)
         case .dial(let id, let to, _): add("dial \(id.rawValue) \(to)")
@@ -24,7 +24,7 @@ struct EffectTrace {
         case .resolveTexts(let lookup): add("texts \(lookup.number) \(lookup.name)")
         case .sendMulticast(let bytes): add("multicast", bytes)
         case .run(let id, let job): add("run \(id.rawValue) \(job.name)")
-        case .reply, .event: break
+        case .reply, .event, .topicEvent, .reach, .socket: break
         }
     }
 

@@ -231,7 +231,7 @@ struct NodeProgram {
         // The node's own loop must not find a moment to act in the past for ever; see reachDeadline.
     }
 
-    private mutating func carryOut(_ effect: NodeEffect) throws(BrokenProperty) {
+    private mutating func carryOut(_ effect: KernelEffect) throws(BrokenProperty) {
         switch effect {
         case .sendDatagram(let bytes, let to):
             try require(bytes.count <= 1280, "a datagram of \(bytes.count) bytes")
@@ -258,7 +258,7 @@ struct NodeProgram {
             for (ticket, result) in answers.take() {
                 trace.add("submitted \(ticket) \((try? result?.get())?.hex ?? "refused")")
             }
-        case .event: break
+        case .event, .topicEvent, .reach, .socket: break
         }
     }
 }

@@ -1,8 +1,8 @@
-public import NodeCore
-public import SansIO
+package import NodeCore
+package import SansIO
 
 /// A test's event loop for one or more kernels on a virtual clock. A conforming type only says what each effect does.
-public protocol KernelLoop {
+package protocol KernelLoop {
     associatedtype Failure: Error
 
     var nodes: [NodeCore] { get set }
@@ -11,18 +11,18 @@ public protocol KernelLoop {
     /// Performs an effect of the node at `index`.
     ///
     /// The effects of an input that it passes to `nodes[index]` come after those already taken. With `handle(_:at:)`, they come first.
-    mutating func perform(_ effect: NodeEffect, of index: Int) throws(Failure)
+    mutating func perform(_ effect: KernelEffect, of index: Int) throws(Failure)
 }
 
 extension KernelLoop {
     /// Passes an input to a node, and performs all effects that follow.
-    public mutating func handle(_ input: NodeInput, at index: Int = 0) throws(Failure) {
+    package mutating func handle(_ input: NodeInput, at index: Int = 0) throws(Failure) {
         nodes[index].handle(input, now: now)
         try drainEffects()
     }
 
     /// Performs effects until no node has any.
-    public mutating func drainEffects() throws(Failure) {
+    package mutating func drainEffects() throws(Failure) {
         var isQuiet = false
         while !isQuiet {
             isQuiet = true
@@ -36,7 +36,7 @@ extension KernelLoop {
     }
 
     /// Advances the clock from deadline to deadline. Of nodes with the same deadline, the first goes first.
-    public mutating func run(for duration: Duration) throws(Failure) {
+    package mutating func run(for duration: Duration) throws(Failure) {
         let end = now + duration
         try drainEffects()
         while true {

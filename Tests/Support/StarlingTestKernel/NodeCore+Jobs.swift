@@ -1,11 +1,11 @@
-public import DevP2P
-public import NodeCore
-public import SansIO
+package import DevP2P
+package import NodeCore
+package import SansIO
 
 extension NodeCore {
     /// Runs and completes the jobs among `effects`, and returns them. The effects that follow stay pending.
     @discardableResult
-    public mutating func completeJobs(in effects: [NodeEffect], now: Instant) -> [Job] {
+    package mutating func completeJobs(in effects: [KernelEffect], now: Instant) -> [Job] {
         var jobs: [Job] = []
         for case .run(let id, let job) in effects {
             job.work()

@@ -74,7 +74,8 @@ struct ReplayRun {
         if step.isFinished { equalSteps += 1 }
         for effect in effects {
             if command.trace { say("    \(replay.summary(of: effect))") }
-            if case .event(let event) = NodeEffect(effect) { try report(event, of: step) }
+            if case .event(let event) = effect { try report(event, of: step) }
+            if case .topicEvent(let event, _) = effect { try report(NodeEvent(event), of: step) }
         }
     }
 

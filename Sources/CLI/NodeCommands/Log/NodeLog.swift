@@ -184,7 +184,7 @@ package struct NodeLog {
         case .unknownCommand(let type):
             line = .limited(
                 .error, "unknown command",
-                "ignored a command of type \(type): the chain takes EthCommand and its engine's Command")
+                "ignored a command of type \(type): the chain accepts only its consensus engine's Command")
         case nil: line = self.line(of: event)
         }
         guard let line, output.levels[part] <= line.level else { return }

@@ -1,4 +1,4 @@
-/// A lookup of a host name, which the driver performs (`NodeEffect.resolve`, `NodeInput.resolved`).
+/// A lookup of a host name, which the driver performs (`KernelEffect.resolve`, `NodeInput.resolved`).
 public struct NameLookup: Hashable, Sendable {
     /// Distinguishes the lookups of one node.
     public let number: UInt64

@@ -60,7 +60,7 @@ extension NodeCore {
 
     /// Restores the sequence numbers of the node lists, so that an older version of a list is refused after a restart too.
     mutating func restoreLists() {
-        if let warning = dns.lists.restore(from: listRecords, now: now) { append(.notice(.storageFailed(warning))) }
+        if let warning = dns.lists.restore(from: listRecords, now: now) { emit(.peersForgotten(warning)) }
     }
 
     private mutating func saveLists() {
@@ -69,7 +69,7 @@ extension NodeCore {
 
     mutating func listsSaved(_ ticket: UInt64) {
         if let error = dns.lists.writeCompleted(ticket, now: now) {
-            append(.notice(.storageFailed("the sequence numbers of the node lists can't be written: \(error)")))
+            emit(.peersForgotten("the sequence numbers of the node lists can't be written: \(error)"))
         } else {
             saveLists()
         }

@@ -13,7 +13,7 @@ extension NodeCore {
     /// Restores the records of an earlier run, then adds the operator's peers, which lifts their bans.
     mutating func restorePeers() {
         archive.recordDamaged(peers.restore(archive.load(), now: now))
-        for warning in archive.takeWarnings() { append(.notice(.storageFailed(warning))) }
+        for warning in archive.takeWarnings() { emit(.peersForgotten(warning)) }
         for contact in configuration.staticPeers.compactMap(\.contact) { peers.addStatic(contact, now: now) }
         for key in configuration.trustedPeers + configuration.privatePeers { peers.addTrusted(key.nodeID, now: now) }
     }
@@ -28,7 +28,7 @@ extension NodeCore {
 
     mutating func peersSaved(_ ticket: UInt64) {
         if let error = archive.writeCompleted(ticket) {
-            append(.notice(.storageFailed("the peer database can't be written: \(error)")))
+            emit(.peersForgotten("the peer database can't be written: \(error)"))
         }
         if archive.lastRecords != nil { savePeers(isLast: true) }
     }

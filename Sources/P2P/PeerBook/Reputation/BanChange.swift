@@ -5,7 +5,7 @@ package import SansIO
 import StarlingAdmission
 
 /// An operator's change to the bans.
-package enum BanChange: Sendable {
+public enum BanChange: Sendable {
     /// Without a duration, the ban lasts until it is lifted.
     case ban(BanTarget, Duration?)
     /// Lifts manual and automatic bans, and clears the scores. A range includes all addresses in it.

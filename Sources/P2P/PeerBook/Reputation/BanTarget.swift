@@ -1,15 +1,15 @@
 import EthCrypto
 import NodeRecord
-package import Primitives
-package import StarlingAdmission
+public import Primitives
+public import StarlingAdmission
 
 /// The subject of an operator's ban.
-package enum BanTarget: Hashable, Sendable, LosslessStringConvertible {
+public enum BanTarget: Hashable, Sendable, LosslessStringConvertible {
     case node(NodeID)
     case range(AddressRange)
 
     /// Parses a node ID, a public key, an enode URL, an ENR, an IP address or a CIDR range.
-    package init?(_ text: String) {
+    public init?(_ text: String) {
         if let id = NodeID(hex: text) ?? (PublicKey(hex: text) ?? (try? NodeReference(text))?.publicKey)?.nodeID {
             self = .node(id)
         } else if let range = AddressRange(text) {
@@ -19,7 +19,7 @@ package enum BanTarget: Hashable, Sendable, LosslessStringConvertible {
         }
     }
 
-    package var description: String {
+    public var description: String {
         switch self {
         case .node(let id): id.hex
         case .range(let range): range.description

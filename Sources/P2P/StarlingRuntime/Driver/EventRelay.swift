@@ -1,5 +1,3 @@
-import NodeCore
-
 /// The receiver of one host's events, which then bypass the node's event stream.
 struct EventRelay {
     let receive: (any Sendable) -> Void
@@ -7,7 +5,7 @@ struct EventRelay {
     let lagged: (UInt64) -> Void
 
     init<Event: Sendable>(_ receiver: @escaping (Event) -> Void, lagged: @escaping (UInt64) -> Void = { _ in }) {
-        receive = { if let event = Payload.open($0, as: Event.self) { receiver(event) } }
+        receive = { if let event = $0 as? Event { receiver(event) } }
         self.lagged = lagged
     }
 }

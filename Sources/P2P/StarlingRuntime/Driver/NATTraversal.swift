@@ -48,7 +48,7 @@ extension NATTraversal {
         let mappers: [PortMapper] = families.compactMap { family in
             guard let mapping = configuration.portMapping else { return nil }
             return PortMapper(mapping, ports: ports, family: family, key: configuration.node.key, home: driver.home) {
-                [weak driver] in driver?.handle(.kernel(.reach($0)))
+                [weak driver] in driver?.handle(.reach($0))
             }
         }
         self.init(

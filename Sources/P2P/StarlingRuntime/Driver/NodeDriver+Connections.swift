@@ -55,7 +55,7 @@ extension NodeDriver: ConnectionOwner {
                 connections[id]?.hasEnded = true
                 setup.logger.trace("connection ended", metadata: ["connection": "\(id)", "cause": "\(cause)"])
             }
-        case .progressed: deliver(.kernel(.transferProgressed(id)))
+        case .progressed: deliver(.transferProgressed(id))
         case .congested(let isCongested): deliver(.congested(id, isCongested))
         case .closed:
             if let state = connections.removeValue(forKey: id), !state.hasEnded {

@@ -33,7 +33,7 @@ extension NodeDriver {
     /// Notifies the node of address changes and of a resume from suspend, and then renews the port mappings.
     func pollNetwork() {
         guard let input = natTraversal?.monitor.poll(at: NodeClock.systemTime()) else { return }
-        handle(.kernel(.reach(input)))
+        handle(.reach(input))
         // Routes appear shortly after the address.
         for mapper in natTraversal?.mappers ?? [] { mapper.renew(in: .milliseconds(500)) }
     }

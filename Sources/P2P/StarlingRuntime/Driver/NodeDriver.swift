@@ -168,7 +168,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         isFlushScheduled = false
         if case let control = setup.bytes.takeControlBytes(), control > 0 { deliver(.controlSent(control)) }
         setup.withhold(core.withheldCapability)
-        for effect in recorder?.takeEffects(of: &core) ?? core.takeKernelEffects() { perform(effect) }
+        for effect in recorder?.takeEffects(of: &core) ?? core.takeEffects() { perform(effect) }
         outgoing.flush()
         guard !isStopping else { return checkIdle() }
         timer.set(core.deadline, on: home, clock: setup.clock, calling: self)
@@ -194,11 +194,9 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         case .reply(let reply): reply()
         case .reach(let order): natTraversal?.perform(order, on: loops.group.next(), core.configuration)
         case .socket(let effect): socketDriver?.perform(effect)
-        case .notice(let notice):
-            if case .topic(let event, let owner) = notice, event.kind == .lagged {
-                relays[owner]?.lagged(UInt64(event.count))
-            }
-            events.emit(NodeEvent(notice))
+        case .topicEvent(let event, let owner):
+            if event.kind == .lagged { relays[owner]?.lagged(UInt64(event.count)) }
+            events.emit(NodeEvent(event))
         case .event(.capability(let name, let event)):
             if let relay = relays[name] { relay.receive(event) } else { events.emit(.capability(name, event)) }
         case .event(let event):
@@ -227,11 +225,11 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
     /// Passes the addresses in a trusted node's URL to the node. With a proxy, host names are not resolved locally.
     func reserveCapacity(for node: NodeReference) {
         let id = node.publicKey.nodeID
-        if let ip = node.contact?.ip { return handle(.kernel(.expect(id, at: [ip]))) }
+        if let ip = node.contact?.ip { return handle(.expect(id, at: [ip])) }
         guard case .name(let host)? = node.name?.host, setup.proxy == nil else { return }
         Task {
             let addresses = await self.resolver.addresses(host)
-            self.home.execute { if !self.isStopping { self.handle(.kernel(.expect(id, at: addresses))) } }
+            self.home.execute { if !self.isStopping { self.handle(.expect(id, at: addresses)) } }
         }
     }
 
@@ -262,7 +260,7 @@ final class NodeDriver: NIOScheduledCallbackHandler, @unchecked Sendable {
         for text in diagnostics.warnings(for: core, now: now, hasRoute: { Route.to($0) != nil }) { warn(text) }
     }
 
-    func warn(_ text: String) { events.emit(NodeEvent(.reach(.cannotConnect(text)))) }
+    func warn(_ text: String) { events.emit(NodeEvent(.cannotConnect(text))) }
 
     private func run(_ id: JobID, _ job: Job) {
         runningJobs += 1

@@ -12,7 +12,7 @@ package protocol NodeRecorder: AnyObject, Sendable {
     /// Replaces `NodeCore.handle`.
     func handle(_ input: NodeInput, now: Instant, by core: inout NodeCore)
 
-    /// Replaces `NodeCore.takeKernelEffects`.
+    /// Replaces `NodeCore.takeEffects`.
     func takeEffects(of core: inout NodeCore) -> [KernelEffect]
 
     /// Replaces `Job.work`.

@@ -17,7 +17,10 @@ extension NodeService {
     ///
     /// - Throws: `notRunning`; `noSuchCapability`.
     public func revoke(_ revocation: Revocation) async throws(NodeServiceError) -> RevocationError? {
-        try await ask(AdmissionGate.name) { KernelCommand.admission(.revoke(revocation, $0)) }
+        let driver: NodeDriver = try running(AdmissionGate.name)
+        return await withCheckedContinuation { continuation in
+            driver.handle(.revoke(revocation, ReplyTo { continuation.resume(returning: $0) }))
+        }
     }
 }
 

@@ -44,7 +44,7 @@ extension NodeService {
         driver?.connections[id].map { !$0.hasEnded && $0.handler.awaitsAnswer(since: start) } ?? false
     }
 
-    package func send(_ command: KernelCommand) throws(NodeServiceError) { try running().handle(.kernel(command)) }
+    package func send(_ input: NodeInput) throws(NodeServiceError) { try running().handle(input) }
 }
 
 // Controlling a running node.

@@ -62,7 +62,7 @@ final class SocketDriver: ServiceAttachment, @unchecked Sendable {
     }
 
     func handle(_ input: SocketInput) {
-        if let driver, !driver.isStopping { driver.handle(.kernel(.socket(input))) }
+        if let driver, !driver.isStopping { driver.handle(.socket(input)) }
     }
 
     func streamEnded(_ id: StreamID) {

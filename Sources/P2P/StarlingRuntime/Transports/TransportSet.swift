@@ -81,7 +81,7 @@ final class TransportSet: @unchecked Sendable {
         entries.merge(changes) { $1 }
         guard let driver, !driver.isStopping else { return }
         for (key, value) in entries.sorted(by: { $0.key < $1.key }) {
-            driver.handle(.kernel(.setRecordEntry(key, rlp: value ?? [])))
+            driver.handle(.setRecordEntry(key, rlp: value ?? []))
             guard driver.core.status.record.value(of: key).map(Array.init) != value else { continue }
             driver.warn("the node record has no room for the entry '\(key)', so other nodes may dial this one over TCP")
         }

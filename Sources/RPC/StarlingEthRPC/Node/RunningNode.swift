@@ -216,8 +216,8 @@ extension RunningNode: NodeAccess {
         }
     }
 
-    package func send(_ command: KernelCommand) async throws(RPCError) {
-        do throws(NodeServiceError) { try await service.send(command) } catch { throw .failed("\(error)") }
+    package func send(_ input: NodeInput) async throws(RPCError) {
+        do throws(NodeServiceError) { try await service.send(input) } catch { throw .failed("\(error)") }
     }
 
     package func resumeSigning(isForced: Bool) async throws(RPCError) -> SigningStatus {

@@ -97,7 +97,7 @@ package protocol NodeAccess: Sendable {
     /// Runs `body` on the `NodeCore`, to read state that snapshots omit.
     func readKernel<Value: Sendable>(_ body: @Sendable (NodeCore) -> Value) async throws(RPCError) -> Value
 
-    func send(_ command: KernelCommand) async throws(RPCError)
+    func send(_ input: NodeInput) async throws(RPCError)
 
     /// The node's message traces (admin_startTrace).
     var traces: MessageTraces { get async throws(RPCError) }
@@ -125,7 +125,7 @@ extension NodeAccess {
         throw .failed("this node has no peers")
     }
 
-    package func send(_ command: KernelCommand) async throws(RPCError) { throw .failed("this node has no peers") }
+    package func send(_ input: NodeInput) async throws(RPCError) { throw .failed("this node has no peers") }
 
     package var traces: MessageTraces { get async throws(RPCError) { throw .failed("this node has no peers") } }
 

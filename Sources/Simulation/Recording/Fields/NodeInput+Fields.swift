@@ -29,7 +29,18 @@ extension NodeInput {
         case .addPeer(let node): out.byte(11).put(node)
         case .removePeer(let id): out.byte(12).put(id)
         case .trust(let id, let isTrusted): out.byte(13).put(id).put(isTrusted)
-        case .command(let name, let payload): try KernelCommand(payload, to: name).write(to: out)
+        case .command(let name, let payload): try Self.write(command: payload, for: name, to: out)
+        case .reach(let input): out.byte(21).put(input)
+        case .expect(let id, let addresses): out.byte(32).put(id).put(addresses)
+        case .setAdmissionPolicy(let policy): out.byte(34).put(AdmissionGate.Command.setPolicy(policy))
+        case .revoke(let revocation, let receiver): out.byte(34).put(AdmissionGate.Command.revoke(revocation, receiver))
+        case .setRecordEntry(let key, let rlp): out.byte(35).put(key).bytes(rlp)
+        case .seedDiscovery(let id): out.byte(39).put(id)
+        case .transferProgressed(let id): out.byte(64).put(id)
+        case .changeBans(.ban(let target, let duration)): out.byte(65).put(target.description).put(duration)
+        case .changeBans(.lift(let target)): out.byte(66).put(target.description)
+        case .findNode(let id): out.byte(40).put(id)
+        case .socket(let input): out.byte(36).put(input)
         case .controlSent(let bytes): out.byte(16).put(bytes)
         case .clockSet(let offset): out.byte(17).put(offset)
         case .deadlineReached: out.byte(18)
@@ -60,23 +71,23 @@ extension NodeInput {
         case 18: .deadlineReached
         case 19: .stop
         case 20: try .command(fields.take(), ChainCommand.submit(Submission(batch: fields.take(), ReplyTo { _ in })))
-        case 21: try .kernel(.reach(fields.take()))
+        case 21: try .reach(fields.take())
         case 22:
             try .command(
                 fields.take(), ChainCommand.submit(Submission(batch: fields.take(), isRestored: true, ReplyTo { _ in }))
             )
-        case 32: try .kernel(.expect(fields.take(), at: fields.take()))
+        case 32: try .expect(fields.take(), at: fields.take())
         case 33: try .command(fields.take(), ChainCommand.submit(Submission(checked: fields.take(), ReplyTo { _ in })))
-        case 34: try .kernel(.admission(fields.take()))
-        case 35: try .kernel(.setRecordEntry(fields.take(), rlp: fields.bytes()))
-        case 36: try .kernel(.socket(fields.take()))
+        case 34: try Self(fields.take(AdmissionGate.Command.self))
+        case 35: try .setRecordEntry(fields.take(), rlp: fields.bytes())
+        case 36: try .socket(fields.take())
         case 37: try .command(.sockets, fields.take(ContentCommand.self))
         case 38: try .command(fields.take(), ChainCommand.historyStored)
-        case 39: try .kernel(.seedDiscovery(fields.take()))
-        case 40: try .kernel(.findNode(fields.take()))
-        case 64: try .kernel(.transferProgressed(fields.take()))
-        case 65: try .kernel(.changeBans(.ban(required(BanTarget(fields.take(String.self))), fields.take())))
-        case 66: try .kernel(.changeBans(.lift(required(BanTarget(fields.take(String.self))))))
+        case 39: try .seedDiscovery(fields.take())
+        case 40: try .findNode(fields.take())
+        case 64: try .transferProgressed(fields.take())
+        case 65: try .changeBans(.ban(required(BanTarget(fields.take(String.self))), fields.take()))
+        case 66: try .changeBans(.lift(required(BanTarget(fields.take(String.self)))))
         case 80: try .command(fields.take(), ChainCommand.awaitReady(after: fields.take(), ReplyTo { _ in }))
         case 48: try .command(fields.take(), ChainCommand.allowSenders(fields.take()))
         case 81: try .command(fields.take(), ChainCommand.dropOnReorganization(fields.take()))
@@ -95,30 +106,23 @@ struct UnrecordableCommand: Error, CustomStringConvertible {
     var description: String { "a command of type \(type) to \(recipient) can't be recorded" }
 }
 
-extension KernelCommand {
-    fileprivate func write(to out: FieldWriter) throws(UnrecordableCommand) {
-        switch self {
-        case .reach(let input): out.byte(21).put(input)
-        case .expect(let id, let addresses): out.byte(32).put(id).put(addresses)
-        case .admission(let command): out.byte(34).put(command)
-        case .setRecordEntry(let key, let rlp): out.byte(35).put(key).bytes(rlp)
-        case .seedDiscovery(let id): out.byte(39).put(id)
-        case .transferProgressed(let id): out.byte(64).put(id)
-        case .changeBans(.ban(let target, let duration)): out.byte(65).put(target.description).put(duration)
-        case .changeBans(.lift(let target)): out.byte(66).put(target.description)
-        case .findNode(let id): out.byte(40).put(id)
-        case .socket(let input): out.byte(36).put(input)
-        case .host(let name, let payload):
-            // One branch for each kind of `RecordedHost`.
-            if let command = ChainCommand(payload) {
-                try command.write(for: name, to: out)
-            } else if let command = Payload.open(payload, as: RelayCommand<RawMessage>.self) {
-                out.byte(15).put(name).put(command)
-            } else if let command = Payload.open(payload, as: ContentCommand.self) {
-                out.byte(37).put(command)
-            } else {
-                throw UnrecordableCommand(type: type(of: payload), recipient: name)
-            }
+extension NodeInput {
+    /// Has one case for each kind of `RecordedHost`.
+    fileprivate static func write(
+        command: any Sendable, for name: CapabilityName, to out: FieldWriter
+    ) throws(UnrecordableCommand) {
+        switch command {
+        case let command as ChainCommand: try command.write(for: name, to: out)
+        case let command as RelayCommand<RawMessage>: out.byte(15).put(name).put(command)
+        case let command as ContentCommand: out.byte(37).put(command)
+        default: throw UnrecordableCommand(type: type(of: command), recipient: name)
+        }
+    }
+
+    fileprivate init(_ command: AdmissionGate.Command) {
+        switch command {
+        case .setPolicy(let policy): self = .setAdmissionPolicy(policy)
+        case .revoke(let revocation, let receiver): self = .revoke(revocation, receiver)
         }
     }
 }

@@ -95,7 +95,7 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
         guard entries.isRecording else { return core.handle(input, now: now) }
         entries.requester = RecordingFormat.home
         core.handle(input, now: now)
-        let new = core.takeKernelEffects()
+        let new = core.takeEffects()
         recordEffects(new, deadline: core.deadline)
         if effects.isEmpty { effects = new } else { effects += new }
     }
@@ -112,7 +112,7 @@ package final class Recorder: NodeRecorder, @unchecked Sendable {
     package func takeEffects(of core: inout NodeCore) -> [KernelEffect] {
         defer { effects = [] }
         // The core has pending effects only after recording has stopped.
-        let later = core.takeKernelEffects()
+        let later = core.takeEffects()
         return later.isEmpty ? effects : effects + later
     }
 

@@ -76,7 +76,7 @@ package struct NodeReplay {
             }
         case .input(let input):
             core?.handle(input, now: step.time)
-            effects = core?.takeKernelEffects() ?? []
+            effects = core?.takeEffects() ?? []
             deadline = core?.deadline
         case .job(_, let job): job.work()
         }
@@ -122,7 +122,7 @@ package struct NodeReplay {
         }
     }
 
-    package func summary(of effect: KernelEffect) -> String { NodeEffect(effect).summary(names) }
+    package func summary(of effect: KernelEffect) -> String { effect.summary(names) }
 
     private var names: [CapabilityName] { core?.localHello.capabilities.map(\.name) ?? [] }
 }

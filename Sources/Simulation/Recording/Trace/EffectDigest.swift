@@ -49,7 +49,7 @@ extension EffectDigest {
         case .reply: self.init(.reply, out)
         case .event(let event): self.init(.event, Self.write(event, to: out))
         // The format stores these as events.
-        case .notice(let notice): self.init(.event, Self.write(NodeEvent(notice), to: out))
+        case .topicEvent(let event, _): self.init(.event, Self.write(NodeEvent(event), to: out))
         case .reach: self.init(.event, out.byte(6).put(ReachCapability.name))
         case .socket(let effect): self.init(.event, effect.writeDigestInput(to: out.byte(13)))
         }

@@ -16,7 +16,7 @@ extension NodeInput {
             "connection \(id): " + events.map { $0.summary(names) }.joined(separator: "; ")
         case .jobCompleted(let id): "job \(id.rawValue) completed"
         case .command(let name, let payload):
-            switch ChainCommand(payload) {
+            switch payload as? ChainCommand {
             case .submit(let submission):
                 "submit " + submission.transactions.map(\.hash.description).joined(separator: " ")
             case .call(let call): "call \(call.method)"
@@ -24,8 +24,11 @@ extension NodeInput {
                 .dropOnReorganization, .diskLow, nil:
                 "command to \(name)"
             }
+        // These have large contents.
+        case .socket, .setAdmissionPolicy, .revoke, .setRecordEntry: caseName(self)
         case .start, .accepted, .dialFailed, .dialPostponed, .congested, .resolved, .textsResolved, .addPeer,
-            .removePeer, .trust, .controlSent, .clockSet, .deadlineReached, .stop:
+            .removePeer, .trust, .controlSent, .clockSet, .deadlineReached, .stop, .changeBans, .expect, .seedDiscovery,
+            .findNode, .reach, .transferProgressed:
             "\(self)"
         }
     }
@@ -42,7 +45,7 @@ extension ConnectionEvent {
     }
 }
 
-extension NodeEffect {
+extension KernelEffect {
     func summary(_ names: [CapabilityName]) -> String {
         switch self {
         case .sendDatagram(let bytes, let endpoint): "sendDatagram to \(endpoint), \(bytes.count) bytes"
@@ -55,7 +58,9 @@ extension NodeEffect {
         case .reply: "reply"
         case .event(.capability(let name, let event)): "event of \(name): \(caseName(event))"
         case .event(let event): "event \(caseName(event))"
-        case .disconnect, .demandAnswer, .pause, .resume, .resolve, .resolveTexts: "\(self)"
+        case .topicEvent(let event, let owner): "event of \(owner): \(event)"
+        case .socket(let effect): "socket \(caseName(effect))"
+        case .reach, .disconnect, .demandAnswer, .pause, .resume, .resolve, .resolveTexts: "\(self)"
         }
     }
 }

@@ -75,7 +75,7 @@ final class PublicNetworkRun {
     /// end.
     private func playSlot(_ node: SimulatedNode) throws -> Bool {
         let block = try chain.grow(now: simulation.now)
-        let command = EthCommand.follow(block.hash, [HandedBlock(block)], ReplyTo { _ in })
+        let command = ChainCommand.follow(block.hash, [HandedBlock(block)], ReplyTo { _ in })
         simulation.handle(.command(EthNode.name, command), at: node)
         simulation.run(for: .seconds(PublicChain.slotSeconds))
         result.records = simulation.crowd?.recordCount ?? 0

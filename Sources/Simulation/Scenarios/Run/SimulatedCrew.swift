@@ -223,7 +223,7 @@ final class SimulatedCrew {
             let target = BanTarget.node(network.contact(peer).id)
             let change: BanChange = bans ? .ban(target, nil) : .lift(target)
             if let obstacle = change.obstacle(in: node.core) { throw Misstatement(obstacle) }
-            simulation.handle(.kernel(.changeBans(change)), at: node)
+            simulation.handle(.changeBans(change), at: node)
         case .dropOnReorganization(let hashes):
             journals[node.index]?.removeAll { hashes.contains($0.hash) }
             simulation.handle(.chain(.dropOnReorganization(hashes)), at: node)

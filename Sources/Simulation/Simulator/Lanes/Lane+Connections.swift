@@ -108,7 +108,7 @@ extension Lane {
             return enqueue(.closed(from, after: nil), node)
         }
         connection.machine.receive(bytes[...], now: node.clock.local(now))
-        if connection.machine.takeProgress() { handle(.kernel(.transferProgressed(id)), at: node) }
+        if connection.machine.takeProgress() { handle(.transferProgressed(id), at: node) }
         flush(id, connection, of: node)
     }
 

@@ -53,7 +53,7 @@ extension Lane {
         case .socket(let arrival):
             guard let input = node.sockets?.receive(arrival) else { return }
             enqueue(.trace(Trace.Event(.socket, input.payload)), node)
-            handle(.kernel(.socket(input)), at: node)
+            handle(.socket(input), at: node)
         case .start: simulation.restartOrRetry(node)
         case .resolved(let lookup, let addresses): handle(.resolved(lookup, addresses), at: node)
         case .textsResolved(let lookup, let texts): handle(.textsResolved(lookup, texts), at: node)
@@ -63,8 +63,8 @@ extension Lane {
     }
 
     func drainEffects(of node: SimulatedNode) {
-        for effect in node.core.takeKernelEffects() {
-            simulation.observer?(node, NodeEffect(effect), now)
+        for effect in node.core.takeEffects() {
+            simulation.observer?(node, effect, now)
             switch effect {
             case .sendDatagram(let bytes, let to): sendDatagram(node.outgoing(bytes), to: to, from: node)
             case .dial(let id, let to, let key): enqueue(.dial(id, to: to, key), node)
@@ -97,7 +97,7 @@ extension Lane {
             case .socket(let effect):
                 if node.sockets == nil { node.sockets = VirtualSockets(of: node, in: simulation) }
                 node.sockets?.perform(effect)
-            case .notice(let notice): emit(NodeEvent(notice), of: node)
+            case .topicEvent(let event, _): emit(NodeEvent(event), of: node)
             case .event(let event): emit(event, of: node)
             }
         }

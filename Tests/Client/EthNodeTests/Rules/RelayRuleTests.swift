@@ -196,7 +196,7 @@ struct RelayRuleTests {
         try stage.join(1, sharing: [Stage.eth68])
         stage.holdsJobs = true
         let transaction = try Blobs.transaction(1)
-        stage.handle(.command(EthNode.builtIn[0], EthCommand.submit(transaction, ReplyTo { _ in })))
+        stage.handle(.command(EthNode.builtIn[0], ChainCommand.submit(Submission(transaction, ReplyTo { _ in }))))
         stage.push(forge, by: 1)
         while stage.head == 0 {
             try stage.complete(try #require(stage.held.map { "\($0.job.name)" }.first { $0 != "check transactions" }))

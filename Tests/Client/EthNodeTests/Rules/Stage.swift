@@ -243,7 +243,7 @@ struct Stage: KernelLoop {
         while !held.isEmpty { try completeFirst() }
     }
 
-    mutating func perform(_ effect: NodeEffect, of index: Int) {
+    mutating func perform(_ effect: KernelEffect, of index: Int) {
         switch effect {
         case .run(let id, let job):
             jobs.append("\(job.name)")
@@ -261,7 +261,8 @@ struct Stage: KernelLoop {
         case .reply(let reply): reply()
         case .event(let event): events.append(event)
         case .resolveTexts(let lookup): lookups.append(lookup)
-        case .demandAnswer, .sendDatagram, .resolve, .sendMulticast: break
+        case .topicEvent(let event, _): events.append(NodeEvent(event))
+        case .demandAnswer, .sendDatagram, .resolve, .sendMulticast, .reach, .socket: break
         }
     }
 

@@ -92,7 +92,7 @@ struct StateRuleTests {
         }
         #expect(stage.node.ethNode.sync.downloads.pivot?.block.hash == forge.heads[11].hash)
         let blocks = rival.blocks.map { HandedBlock($0) }
-        let command = EthCommand.follow(rival.heads[21].hash, blocks, ReplyTo { _ in })
+        let command = ChainCommand.follow(rival.heads[21].hash, blocks, ReplyTo { _ in })
         stage.handle(.command(EthNode.builtIn[0], command))
         stage.run(for: .seconds(5))
         #expect(stage.head == 22)
@@ -109,7 +109,7 @@ struct StateRuleTests {
             $0.chain.trust = .nobody
         }
         let blocks = forge.blocks.map { HandedBlock($0) }
-        stage.handle(.command(EthNode.builtIn[0], EthCommand.follow(forge.heads[99].hash, blocks, ReplyTo { _ in })))
+        stage.handle(.command(EthNode.builtIn[0], ChainCommand.follow(forge.heads[99].hash, blocks, ReplyTo { _ in })))
         stage.run(for: .seconds(1))
         try #require(stage.head == 100)
         try stage.join(1, sharing: [Stage.eth69], head: forge.heads.last)
