@@ -49,8 +49,9 @@ extension EthNode {
         case .committed(_, let error?): node.emit(.sealingFailed("\(error)"))
         case .inserted(let block, _, let error?):
             node.emit(.blockRejected(number: block.number, hash: block.hash, why: "\(error)"))
-        case .headSet(_, nil): headSet(by: requester)
-        case .headSet(_, let error?): if let why = error.reorgRefusal { node.emit(.trustFailed(why)) }
+        case .headSet(_, nil), .headChosen(nil): headSet(by: requester)
+        case .headSet(_, let error?), .headChosen(let error?):
+            if let why = error.reorgRefusal { node.emit(.trustFailed(why)) }
         case .built(let built, _): if let why = built.hindrance { node.emit(.sealingFailed("\(why)")) }
         case .judged, .inserted, .declared: break
         }
@@ -93,7 +94,7 @@ extension ChainRequest {
         case .build(let draft): .notBuilt(.execution(error), draft)
         case .judge(let block):
             .judged(block, ImportError(number: block.number, hash: block.hash, reason: .execution(error)))
-        case .commit, .insert, .setHead, .declare, .reportFailure: nil
+        case .commit, .insert, .setHead, .chooseHead, .declare, .reportFailure: nil
         }
     }
 
@@ -109,6 +110,7 @@ extension ChainRequest {
         case .insert(let handed):
             .inserted(handed.block, isVerified: false, error(handed.block.hash, handed.block.number))
         case .setHead(let hash): .headSet(hash, error(hash))
+        case .chooseHead: .headChosen(error(.zero))
         case .declare(let finality, let hash): .declared(finality, hash, error(hash))
         case .reportFailure: nil
         }

@@ -124,8 +124,7 @@ public struct ChainImporter: Sendable {
         return run.finish()
     }
 
-    /// Makes a stored block the head, even if the rules prefer another one. With `ForkChoice.preferred` the rules choose among
-    /// the head and the blocks with votes.
+    /// Makes a stored block the head, even if the rules prefer another one.
     ///
     /// - Returns: as `importBlocks`; the failure is `finalized` if a finalized block would leave the canonical chain, and
     ///   `stateNotKept` if the change needs a state or body that is pruned. After a failure, nothing has changed.
@@ -136,11 +135,7 @@ public struct ChainImporter: Sendable {
         known.pendingDiff = pendingDiff
         var run = ImportRun(importer: self, known: known, now: now)
         do throws(ImportError.Reason) {
-            if hash == ForkChoice.preferred {
-                try run.chooseHead()
-            } else {
-                try run.setHead(hash, checksRewind: checksRewind)
-            }
+            try run.setHead(hash, checksRewind: checksRewind)
         } catch {
             run.outcome.failure = ImportFailure(index: 0, error: ImportError(error, for: hash, in: chain))
         }

@@ -70,6 +70,7 @@ package struct ChainUpdater: Sendable {
         case .setHead(let hash):
             update = ChainUpdate(importer.setHead(hash, pendingDiff: tip.pendingDiff, now: now), in: store)
             update.response = .headSet(hash, update.outcome.failure?.error)
+        case .chooseHead: update = chooseHead()
         case .declare(let finality, let hash):
             do throws(ImportError.Reason) {
                 try importer.declare(finality, hash)
@@ -83,6 +84,21 @@ package struct ChainUpdater: Sendable {
             }
         case .reportFailure: break
         }
+        return update
+    }
+
+    /// Lets the rules choose among the head and the stored blocks with votes. A failure names the former head.
+    private func chooseHead() -> ChainUpdate {
+        var known = ImportKnowledge()
+        known.pendingDiff = tip.pendingDiff
+        var run = ImportRun(importer: importer, known: known, now: now)
+        do throws(ImportError.Reason) {
+            try run.chooseHead()
+        } catch {
+            run.outcome.failure = ImportFailure(index: 0, error: ImportError(error, for: tip.head.hash, in: store))
+        }
+        var update = ChainUpdate(run.finish(), in: store)
+        update.response = .headChosen(update.outcome.failure?.error)
         return update
     }
 

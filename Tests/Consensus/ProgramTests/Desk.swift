@@ -199,6 +199,9 @@ final class Desk {
             return .judged(block, nil)
         case .commit(let block): return .committed(block, importer.importBlocks([block], now: now).failure?.error)
         case .setHead(let hash): return .headSet(hash, importer.setHead(hash, now: now).failure?.error)
+        case .chooseHead:
+            let tip = ChainTip(head: head, finality: Finalities())
+            return ChainUpdater(importer: importer, tip: tip, now: now).perform(request).response
         case .declare, .insert, .reportFailure: return nil
         }
     }

@@ -109,7 +109,7 @@ struct FieldTests {
         draft.withdrawals = [Withdrawal(index: 1, validatorIndex: 2, address: Fixture.address(3), amount: 4)]
         let requests: [ChainRequest] = [
             .build(draft), .judge(block), .commit(block), .insert(HandedBlock(block, accessList: [0xc0])),
-            .setHead(hash), .declare(.safe, hash), .reportFailure("why"),
+            .setHead(hash), .chooseHead, .declare(.safe, hash), .reportFailure("why"),
         ]
         let values: [ConsensusValue] = [.null, .bool(true), .number(0.1), .list([["a": .string("b")]])]
         var commands: [ChainCommand] = requests.map { .request($0, ReplyTo { _ in }) }

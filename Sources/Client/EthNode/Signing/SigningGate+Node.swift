@@ -88,7 +88,7 @@ extension ChainResponse {
         switch self {
         case .built(let built, _): built.block.header
         case .judged(let block, let error): error?.exceedsVotingLimits == false ? nil : block.header
-        case .notBuilt, .committed, .inserted, .headSet, .declared: nil
+        case .notBuilt, .committed, .inserted, .headSet, .headChosen, .declared: nil
         }
     }
 }

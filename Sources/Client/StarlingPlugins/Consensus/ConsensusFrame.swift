@@ -43,6 +43,8 @@ indirect enum ConsensusFrame {
         case .committed(let block, let error), .inserted(let block, _, let error):
             (ConsensusRequest.commit, block.hash, error.map { "\($0)" })
         case .headSet(let hash, let error): (ConsensusRequest.setHead, hash, error.map { "\($0)" })
+        // No frame requests this.
+        case .headChosen(let error): (ConsensusRequest.setHead, .zero, error.map { "\($0)" })
         case .declared(.safe, let hash, let error): (ConsensusRequest.declareSafe, hash, error.map { "\($0)" })
         case .declared(.finalized, let hash, let error): (ConsensusRequest.declareFinal, hash, error.map { "\($0)" })
         }

@@ -153,7 +153,7 @@ struct ProgramEvent: Sendable {
         case .judged(let block, let error): outcome(.judge(block.hash), block.hash, error)
         case .committed(let block, let error), .inserted(let block, _, let error):
             outcome(.commit(block.hash, round: 0, seals: []), block.hash, error)
-        case .headSet(ForkChoice.preferred, let error): outcome(.chooseHead(votes: [:]), nil, error)
+        case .headChosen(let error): outcome(.chooseHead(votes: [:]), nil, error)
         case .headSet(let hash, let error): outcome(.setHead(hash), hash, error)
         case .declared(let finality, let hash, let error): outcome(.declare(finality, hash), hash, error)
         }

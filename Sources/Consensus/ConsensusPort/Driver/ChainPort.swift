@@ -88,10 +88,10 @@ public struct ChainPort: Sendable {
     }
 
     /// Unpins the block of `setHead`, and runs fork choice over the head and the stored blocks in `forkChoice.votes`.
-    /// The response is `headSet` with `ForkChoice.preferred`.
+    /// The response is `headChosen`.
     public mutating func chooseHead() {
         forkChoice.held = nil
-        requests.append(.setHead(ForkChoice.preferred))
+        requests.append(.chooseHead)
     }
 
     /// Declares a canonical block and all of its ancestors safe or finalized. A safe (justified) block stays canonical

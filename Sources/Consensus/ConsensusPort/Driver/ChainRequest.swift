@@ -10,8 +10,9 @@ public indirect enum ChainRequest: Sendable {
     case commit(Block)
     /// Stores a block from a trusted source, and executes it if the node can. The head doesn't change.
     case insert(HandedBlock)
-    /// With `ForkChoice.preferred`, the rules choose the block.
     case setHead(Hash32)
+    /// Lets the rules choose among the head and the stored blocks that have votes.
+    case chooseHead
     case declare(Finality, Hash32)
     case reportFailure(String)
 }
@@ -42,6 +43,8 @@ public indirect enum ChainResponse: Sendable {
     case inserted(Block, isVerified: Bool, ImportError?)
     /// The error is nil if the block is the head now.
     case headSet(Hash32, ImportError?)
+    /// The error is nil if fork choice has run, whether or not the head has changed.
+    case headChosen(ImportError?)
     /// The error is nil if the block is safe or finalized now.
     case declared(Finality, Hash32, ImportError?)
 }
@@ -60,7 +63,7 @@ extension ChainResponse {
     package var missingBlock: Hash32? {
         switch self {
         case .notBuilt(.unknownParent, let draft): draft.parent
-        case .judged(_, let error), .committed(_, let error), .headSet(_, let error):
+        case .judged(_, let error), .committed(_, let error), .headSet(_, let error), .headChosen(let error):
             if case .unknownParent(let hash) = error?.reason { hash } else { nil }
         case .built, .notBuilt, .inserted, .declared: nil
         }

@@ -14,9 +14,6 @@ public struct ForkChoice: Sendable {
     /// The block pinned by the engine's last `setHead`; nil after `chooseHead`.
     public package(set) var held: Hash32?
 
-    /// A placeholder for "the block that the rules prefer" in the request and the response of `ChainPort.chooseHead`.
-    public static let preferred = Hash32(filledBy: { _ = $0.initializeMemory(as: UInt8.self, repeating: 0xff) })
-
     public init() {}
 
     /// Whether a branch contains the finalized block and the pinned blocks: the safe one and `held`. False if the store

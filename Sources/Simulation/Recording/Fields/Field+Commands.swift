@@ -53,6 +53,7 @@ extension ChainRequest: Field {
         case .commit(let block): out.byte(2).put(block)
         case .insert(let handed): out.byte(3).put(handed)
         case .setHead(let hash): out.byte(4).put(hash)
+        case .chooseHead: out.byte(9)
         case .declare(let finality, let hash): out.byte(5).put(finality).put(hash)
         case .reportFailure(let text): out.byte(6).put(text)
         }
@@ -69,6 +70,7 @@ extension ChainRequest: Field {
         case 6: try .reportFailure(fields.take())
         case 7: try .build(readDraftWithTransactions(from: &fields, allowsSkipping: false))
         case 8: try .build(readDraftWithTransactions(from: &fields, allowsSkipping: true))
+        case 9: .chooseHead
         default: throw MalformedField()
         }
     }

@@ -139,7 +139,7 @@ package final class ReplicaChain {
         case .built(let built, _): replica.observe(.built(built.block))
         case .notBuilt(let error, _): replica.observe(.complained("no block is built: \(error)"))
         case .committed(_, let error?): replica.observe(.complained("it can't commit \(error)"))
-        case .committed, .judged, .inserted, .headSet, .declared: break
+        case .committed, .judged, .inserted, .headSet, .headChosen, .declared: break
         }
         // As in a node, the response precedes `chainChanged`.
         replica.notify(.responded(response))
