@@ -99,7 +99,10 @@ extension EthNode {
         let number = block.header.number
         switch block.source.path {
         // The other protocols enforce their own rate limits.
-        case .eth: guard intake.mayPush(peer, now: node.now) else { return node.report(.spam, by: peer.floodingBlocks) }
+        case .eth:
+            guard intake.mayPush(peer, now: node.now) else {
+                return node.report(.spam.detailed("too many unrequested blocks", in: "NewBlock"), by: peer)
+            }
         case .gossip, .pieces:
             node.emit(.blockArrived(hash: block.hash, number: number, at: node.now, sealedHere: false))
         }

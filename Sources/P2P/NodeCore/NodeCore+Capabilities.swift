@@ -40,7 +40,6 @@ extension NodeCore {
         if !peers.witnesses.isEmpty { context.witnesses = peers.witnesses }
         body(&hosts, &context)
         random = context.random
-        if let reported = context.violations { violations += reported }
     }
 
     /// Passes a command to the registered host of a capability, if there is one.
@@ -57,7 +56,6 @@ extension NodeCore {
             budget -= 1
             perform(effect, of: host)
         }
-        if !violations.isEmpty, hosts.roster.effects.isEmpty { violations = [] }
     }
 
     private mutating func perform(_ effect: HostEffect<HostEvent>, of host: HostID) {

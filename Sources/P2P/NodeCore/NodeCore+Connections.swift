@@ -161,7 +161,7 @@ extension NodeCore {
         guard let connection = connections.removeValue(forKey: id) else { return }
         upload.remove(id)
         peers.disconnected(id, cause, now: now)
-        if let detail = OffenceDetail(id, cause) { drainPeerBook(after: detail) }
+        if let detail = OffenceDetail(cause) { drainPeerBook(after: detail) }
         hosts.closed(id)
         for index in connection.hello?.shared ?? [] { call(at: index, .left(id, index: index)) }
         guard let peer = connection.peer else { return }
@@ -173,10 +173,14 @@ extension NodeCore {
 
     mutating func report(_ offence: Offence, by id: ConnectionID) {
         let connection = connections[id]
-        let detail = violations.take(offence, by: id)
-        let verdict = peers.report(offence, by: id, now: now)
+        var detail: OffenceDetail = offence.detail ?? OffenceDetail()
+        detail.rule = detail.rule ?? offence.rule
+        // The peer book keeps offences for a long time, and needs only their kind.
+        let verdict = peers.report(Offence(offence.kind), by: id, now: now)
         guard verdict != .excused else { return }
-        if let peer = connection?.peer ?? connection?.session?.peer { emit(.offence(peer.with(detail), offence)) }
+        if let peer = connection?.peer ?? connection?.session?.peer {
+            emit(.offence(peer, Offence(offence.kind, detail: detail)))
+        }
         if case .disconnect(let reason) = verdict { close(id, reason) }
         drainPeerBook(after: detail)
     }
@@ -212,15 +216,6 @@ extension NodeCore {
                 emit(.peerBook(event))
             }
         }
-    }
-}
-
-extension [OffenceDetail] {
-    /// Removes and returns the details of a connection's next offence.
-    fileprivate mutating func take(_ offence: Offence, by id: ConnectionID) -> OffenceDetail {
-        var detail = firstIndex { $0.connection == id }.map { remove(at: $0) } ?? OffenceDetail(id)
-        detail.rule = detail.rule ?? offence.rule
-        return detail
     }
 }
 

@@ -36,8 +36,6 @@ public struct NodeCore: Sendable {
     /// `localHello.withheld`. It is stored, because a driver reads it after each input.
     package internal(set) var withheldCapability: CapabilityName?
     var dialedCount: UInt64 = 0
-    /// `HostContext.violations`, until their offences are handled.
-    var violations: [OffenceDetail] = []
     var peers: PeerBook
     var dialing: ApplicationDialing?
     /// The latest decisions of the peer book.

@@ -191,7 +191,7 @@ extension PeerBook {
 extension Offence {
     /// Whether the peer failed to send requested or announced data, which an upload limit can also cause.
     fileprivate var isLateness: Bool {
-        switch self {
+        switch kind {
         case .requestTimeout, .uselessResponse, .brokenPromise: true
         default: false
         }

@@ -234,15 +234,15 @@ package struct NodeLog {
             .limited(.info, "\(peer.direction) peer disconnected", of: peer, "peer \(peer) disconnected: \(cause)")
         case .connectionRefused(let endpoint, let reason):
             .limited(.debug, "connection refused", "connection with \(endpoint) refused: \(reason)")
-        case .offence(let peer, .wrongFork):
+        case .offence(let peer, let offence) where offence == .wrongFork:
             .limited(
                 .warning, Offence.wrongFork.words, of: peer,
                 "peer \(peer): \(Offence.wrongFork.words): its network ID, genesis block or fork schedule differs; if it "
-                    + "belongs to this network, compare --network, --genesis and --networkid" + peer.offenceDetail)
+                    + "belongs to this network, compare --network, --genesis and --networkid" + offence.detailSuffix)
         case .offence(let peer, let offence):
             .limited(
                 .warning, offence.words, of: peer,
-                "peer \(peer): \(offence.words)" + peer.offenceDetail)
+                "peer \(peer): \(offence.words)" + offence.detailSuffix)
 
         case .peerBook(let decision): line(of: decision)
         case .capability(let name, let payload):
@@ -309,8 +309,11 @@ package struct NodeLog {
     }
 }
 
+extension Offence {
+    fileprivate var detailSuffix: String { detail.map { " (\($0.text))" } ?? "" }
+}
+
 extension Peer {
-    fileprivate var offenceDetail: String { traits.violation.map { " (\($0.text))" } ?? "" }
     fileprivate var direction: String { isInbound ? "inbound" : "outbound" }
 }
 

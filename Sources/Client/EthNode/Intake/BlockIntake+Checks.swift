@@ -84,7 +84,7 @@ extension BlockIntake {
         case .valid, .orphan, .early, .unknownAuthor: block.report(.dropped, &node)
         case .fault(.bodyMismatch): block.report(.bodyMismatch, &node)
         case .fault(.undecodable(let error)):
-            node.report(error.offence, by: block.source.peer.violating("\(error)", in: "NewBlock"))
+            node.report(error.offence.detailed("\(error)", in: "NewBlock"), by: block.source.peer)
             block.report(.dropped, &node)
         case .fault(.rejected(let error)): reject(block.source, block.header, error, &node)
         }

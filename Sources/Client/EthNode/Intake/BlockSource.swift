@@ -44,10 +44,10 @@ struct BlockSource: Sendable {
         switch (path, outcome) {
         case (.eth, .verified), (.eth, .dropped), (.eth, .ignored): break
         case (.eth, .bodyMismatch):
-            node.report(.protocolBreach, by: peer.violating("the body doesn't match the header", in: "NewBlock"))
+            node.report(.protocolBreach.detailed("the body doesn't match the header", in: "NewBlock"), by: peer)
         // go-ethereum pushed blocks after checking only the header, so this is no provable violation.
         case (.eth, .invalidCopy), (.eth, .invalid):
-            node.report(.invalidBlock, by: peer.violating("block \(hash) is invalid", in: "NewBlock"))
+            node.report(.invalidBlock.detailed("block \(hash) is invalid", in: "NewBlock"), by: peer)
 
         case (.gossip, .verified(let checked)):
             guard let total = checked.totalDifficulty else { return }
@@ -58,7 +58,7 @@ struct BlockSource: Sendable {
         case (.gossip, .bodyMismatch): node.withBlocks { $0.bodyMismatched(hash, &$1) }
         case (.gossip, .invalidCopy):
             node.report(
-                .invalidBlock, by: peer.violating("block \(hash) has invalid seals", in: "CompactBlock", of: "blocks"))
+                .invalidBlock.detailed("block \(hash) has invalid seals", in: "CompactBlock", of: "blocks"), by: peer)
             // The other peers' copies are assembled next.
             report(.bodyMismatch, of: hash, &node)
         // Honest peers forward blocks before executing them, so only an invalid header is an offence.
@@ -73,8 +73,4 @@ struct BlockSource: Sendable {
         case (.pieces, .invalid): node.withBlocks { $0.blockRejected(hash, offence: nil, from: peer, &$1) }
         }
     }
-}
-
-extension Peer {
-    var floodingBlocks: Peer { violating("too many unrequested blocks", in: "NewBlock") }
 }

@@ -142,13 +142,13 @@ struct EthSessions: Capability {
         switch (sessions[peer.connection], message) {
         case (.awaitingStatus(let sentHead), .status(let status)): check(status, sentHead: sentHead, of: peer, &node)
         case (.awaitingStatus, _), (_, .status), (nil, _):
-            node.report(.protocolBreach, by: peer.violating("Status must be sent first, and only once"))
+            node.report(.protocolBreach.detailed("Status must be sent first, and only once"), by: peer)
             node.disconnect(peer, .subprotocolError)
         case (.open, .getBlockHeaders), (.open, .getBlockBodies), (.open, .getReceipts),
             (.open, .getBlockAccessLists):
             serve(message, to: peer, &node)
         case (.open, .blockRangeUpdate(let range)) where !range.isValid:
-            node.report(.protocolBreach, by: peer.violating("the block range is invalid"))
+            node.report(.protocolBreach.detailed("the block range is invalid"), by: peer)
             node.disconnect(peer, .subprotocolError)
         // The message is ignored if the peer has no slot.
         case (.open, _): if members.contains(peer.connection) { node.emit(.message(peer, message)) }
@@ -193,7 +193,7 @@ struct EthSessions: Capability {
         if let refusal = chain.refusal(of: status, version: EthVersion(of: peer)) {
             sessions[peer.connection] = nil
             node.refuseSession(with: peer, label: refusal.label, reason: "\(refusal)")
-            node.report(refusal.offence, by: peer.violating("\(refusal)"))
+            node.report(refusal.offence.detailed("\(refusal)"), by: peer)
             node.disconnect(peer, .subprotocolError)
         } else {
             sessions[peer.connection] = .open(Serving())
@@ -216,7 +216,7 @@ struct EthSessions: Capability {
         if serving.isRunning {
             guard serving.waiting.append(request) else {
                 sessions[peer.connection] = .open(serving)
-                return node.report(.spam, by: peer.violating("too many pending requests"))
+                return node.report(.spam.detailed("too many pending requests"), by: peer)
             }
             if !serving.isBusy, serving.waiting.count >= Self.highWatermark {
                 serving.isBusy = true

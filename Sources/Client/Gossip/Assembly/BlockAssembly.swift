@@ -193,12 +193,12 @@ extension BlockAssembly {
             }
         case .expected(let request):
             guard case .transactions(let hash, let wanted) = request.pending.kind else {
-                actions.append(.report(.protocolBreach, peer.violating("the request was for a whole block")))
+                actions.append(.report(.protocolBreach.detailed("the request was for a whole block"), peer))
                 return failed(request.pending, id, now: now)
             }
             if count > 0, count != wanted {
                 actions.append(
-                    .report(.protocolBreach, peer.violating("the number of transactions differs from the request")))
+                    .report(.protocolBreach.detailed("the number of transactions differs from the request"), peer))
             }
             if count == 0 { actions.append(.report(.uselessResponse, peer)) }
             // The block may have been completed in another way.
@@ -221,13 +221,13 @@ extension BlockAssembly {
                 } else if !partial.answered(index, try decode()) {
                     // The peer's transactions don't match the short ids that it sent, so its form is invalid.
                     actions.append(
-                        .report(.invalidResponse, peer.violating("the transactions don't match their short IDs")))
+                        .report(.invalidResponse.detailed("the transactions don't match their short IDs"), peer))
                     partial.refute(index)
                 } else if let credit {
                     actions.append(credit)
                 }
             } catch {
-                actions.append(.report(error.offence, peer.violating("\(error)")))
+                actions.append(.report(error.offence.detailed("\(error)"), peer))
                 partial.spend(index)
             }
         }
@@ -246,7 +246,7 @@ extension BlockAssembly {
         case .late: return partials.blocks.first { $0.hasAskedWhole(id, of: peer) }.map { ($0.hash, nil) }
         case .expected(let request):
             if case .whole(let hash) = request.pending.kind { return (hash, request.sentAt) }
-            actions.append(.report(.protocolBreach, peer.violating("the request was for transactions")))
+            actions.append(.report(.protocolBreach.detailed("the request was for transactions"), peer))
             failed(request.pending, id, now: now)
         }
         return nil

@@ -57,7 +57,7 @@ extension BlockGossip {
             assembly.add(form, of: hash, number: compact.header.number)
             node.emit(.assemble(hash))
         } catch {
-            node.report(error.offence, by: peer.violating("\(error)", in: "CompactBlock"))
+            node.report(error.offence.detailed("\(error)", in: "CompactBlock"), by: peer)
         }
     }
 
@@ -156,7 +156,7 @@ extension BlockGossip {
         _ compact: CompactBlock, of peer: Peer, by block: Block, _ node: inout CapabilityContext<Self>
     ) {
         guard states[peer.connection] != nil, !compact.matches(block) else { return }
-        node.report(.falseCompactBlock, by: peer.violating(in: "CompactBlock"))
+        node.report(.falseCompactBlock.detailed(in: "CompactBlock"), by: peer)
     }
 
     /// Checks all forms against a block whose body is known to be valid.
@@ -194,7 +194,7 @@ extension BlockGossip {
             }
             if sentAt != nil { node.report(.uselessResponse, by: peer) }
         } catch {
-            node.report(error.offence, by: peer.violating("\(error)"))
+            node.report(error.offence.detailed("\(error)"), by: peer)
         }
         assembly.blockFailed(hash, by: id, of: peer, now: node.now)
         carryOutAssembly(&node)

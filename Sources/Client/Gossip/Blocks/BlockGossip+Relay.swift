@@ -80,7 +80,7 @@ extension BlockGossip {
         mesh.lost(TopicMessageID(prefixOf: hash), now: node.now)
         if block.origin?.form == nil, let liar = block.senders.first, states[liar.connection] != nil {
             // The block arrived in a response: its sender has chosen every byte.
-            node.report(.invalidResponse, by: liar.violating("the body doesn't match the header", in: "Blocks"))
+            node.report(.invalidResponse.detailed("the body doesn't match the header", in: "Blocks"), by: liar)
         }
         if var partial = block.origin?.partial {
             if let form = block.origin?.form { partial.refute(form) }
@@ -109,7 +109,7 @@ extension BlockGossip {
         carryOut(&node)
         guard let offence else { return }
         for peer in senders.contains(peer) ? senders : [peer] + senders where states[peer.connection] != nil {
-            node.report(offence, by: peer.violating("block \(hash) is invalid", in: "CompactBlock"))
+            node.report(offence.detailed("block \(hash) is invalid", in: "CompactBlock"), by: peer)
         }
     }
 

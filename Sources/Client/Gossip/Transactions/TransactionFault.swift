@@ -10,7 +10,7 @@ enum TransactionFault {
 extension TransactionGossipAction {
     static func fault(_ fault: TransactionFault, by peer: Peer) -> Self {
         func report(_ offence: Offence, _ message: String, _ rule: String) -> Self {
-            .offence(offence, by: peer.violating(rule, in: message))
+            .offence(offence.detailed(rule, in: message), by: peer)
         }
         return switch fault {
         case .badPush: report(.protocolBreach, "Transactions", "a transaction is repeated or has blobs")
@@ -22,7 +22,7 @@ extension TransactionGossipAction {
             report(.protocolBreach, "NewPooledTransactionHashes", "the type or size differs from the transaction's")
         case .unpayable: report(.spam, "Transactions", "nearly all transactions are unpayable")
         case .falseCells: report(.protocolBreach, "Cells", "the cells don't match the request or their proofs")
-        case .shortIDs: .offence(.protocolBreach, by: peer.violating(in: "short IDs", of: "st.txids"))
+        case .shortIDs: .offence(.protocolBreach.detailed(in: "short IDs", of: "st.txids"), by: peer)
         case .invalid(let error): report(.invalidTransaction, "Transactions or PooledTransactions", "\(error)")
         case .malformed(let error): report(error.offence, "Transactions or PooledTransactions", "\(error)")
         }

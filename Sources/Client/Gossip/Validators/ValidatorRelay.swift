@@ -101,8 +101,8 @@ package struct ValidatorRelay: Capability {
         guard !isAwaited || entry.outlined != nil else { return }
         if verdict == .reject {
             node.report(
-                .invalidMessage,
-                by: message.peer.violating("the consensus engine has rejected it", in: "validator message"))
+                .invalidMessage.detailed("the consensus engine has rejected it", in: "validator message"),
+                by: message.peer)
         }
         guard verdict == .accept, let outlined = entry.outlined ?? OutlinedMessage(message.bytes) else { return }
         offer(outlined, id: id, except: message.peer, &node)
@@ -221,8 +221,8 @@ package struct ValidatorRelay: Capability {
             case .send(let message, let peer): node.send(message, to: peer)
             case .breach(let peer):
                 node.report(
-                    .invalidResponse,
-                    by: peer.violating("the response doesn't match the announced message", in: "Outline"))
+                    .invalidResponse.detailed("the response doesn't match the announced message", in: "Outline"),
+                    by: peer)
                 node.disconnect(peer, .protocolBreach)
             case .complete(let id, let outlined, let peer):
                 node.run("rebuild a consensus message") {

@@ -84,7 +84,7 @@ extension BlockDownloader {
         guard isCurrent, let syncPeer = session?.syncPeer else { return }
         switch failure.error.cause {
         case .sender:
-            outbox.append(.report(.invalidBlock, by: syncPeer.violating("\(failure.error)", in: "BlockHeaders")))
+            outbox.append(.report(.invalidBlock.detailed("\(failure.error)", in: "BlockHeaders"), by: syncPeer))
             end(now, backOff: true)
         case .clock(let until):
             peers[syncPeer.connection]?.notBefore = wall.moment(of: until)
@@ -127,7 +127,7 @@ extension BlockDownloader: Downloader {
     mutating func report(_ offence: Offence, by peer: Peer) {
         let isAboutBodies = offence == .invalidResponse || offence == .malformedMessage
         let rule = "the response doesn't match the requested headers"
-        outbox.append(.report(offence, by: isAboutBodies ? peer.violating(rule, in: "BlockBodies") : peer))
+        outbox.append(.report(isAboutBodies ? offence.detailed(rule, in: "BlockBodies") : offence, by: peer))
     }
 }
 

@@ -214,7 +214,7 @@ extension BlockDownloader {
     mutating func penalizeSyncPeer(_ offence: Offence, _ now: Instant) {
         guard let current = session else { return }
         let rule = offence == .malformedMessage ? nil : "the headers aren't the requested ones, or aren't linked"
-        outbox.append(.report(offence, by: current.syncPeer.violating(rule, in: "BlockHeaders")))
+        outbox.append(.report(offence.detailed(rule, in: "BlockHeaders"), by: current.syncPeer))
         stopHeaders(now)
     }
 

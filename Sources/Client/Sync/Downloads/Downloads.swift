@@ -179,7 +179,7 @@ package struct Downloads: Sendable {
             self[kind].received(.receipts(list), requestID: id, from: peer, now: now)
         case (let kind?, .blockAccessLists(_, let list)) where kind.records == .accessLists:
             self[kind].received(.accessLists(list), requestID: id, from: peer, now: now)
-        default: unexpected(id, from: peer.violating(in: "message \(response.id)"))
+        default: unexpected(id, from: peer, in: "message \(response.id)")
         }
     }
 
@@ -195,12 +195,13 @@ package struct Downloads: Sendable {
                 return outbox.append(.report(.protocolBreach, by: peer))
             }
             self[kind].received(lists, requestID: id, from: peer, now: now)
-        default: unexpected(id, from: peer.violating(in: "\(message)", of: "snap"))
+        default: unexpected(id, from: peer, in: "\(message)", of: "snap")
         }
     }
 
-    private mutating func unexpected(_ id: UInt64, from peer: Peer) {
-        if scheduler.isUnsolicited(id, from: peer) { outbox.append(.report(.unsolicitedResponse, by: peer)) }
+    private mutating func unexpected(_ id: UInt64, from peer: Peer, in message: String, of name: String? = nil) {
+        guard scheduler.isUnsolicited(id, from: peer) else { return }
+        outbox.append(.report(.unsolicitedResponse.detailed(in: message, of: name), by: peer))
     }
 }
 

@@ -9,7 +9,7 @@ extension DownloadsAction {
         case .run(let task):
             let name: StaticString = kind.isBackfill ? "backfill history" : "check records"
             self = .run(DownloadJob(name: name, isBackground: kind.isBackfill) { .records(kind, task.run(on: $0)) })
-        case .report(let offence, let peer): self = .report(offence, by: peer.violating(in: kind.records?.responseName))
+        case .report(let offence, let peer): self = .report(offence.detailed(in: kind.records?.responseName), by: peer)
         case .credit(let merit, let peer, let bytes, let latency):
             self = .credit(merit, to: peer, bytes: bytes, latency: latency)
         case .failed(let why): self = .failed(why)
@@ -20,7 +20,7 @@ extension DownloadsAction {
         switch action {
         case .send(let message, let peer): self = .send(message, to: peer)
         case .run(let task): self = .run(DownloadJob(name: "check headers") { .headers(task.run(on: $0)) })
-        case .report(let offence, let peer): self = .report(offence, by: peer.violating(in: "BlockHeaders"))
+        case .report(let offence, let peer): self = .report(offence.detailed(in: "BlockHeaders"), by: peer)
         case .credit(let merit, let peer, let bytes, let latency):
             self = .credit(merit, to: peer, bytes: bytes, latency: latency)
         case .found(let head, let changed): self = .trusted(head, changed: changed)
@@ -34,7 +34,7 @@ extension DownloadsAction {
         case .send(let message, let peer): self = .send(message, to: peer)
         case .run(let task): self = .run(DownloadJob(name: "check a download") { .blocks(task.run(on: $0)) })
         case .importBlocks(let blocks, let id): self = .importBlocks(blocks, id: id)
-        case .report(let offence, let peer): self = .report(offence, by: peer.violating(in: "BlockHeaders"))
+        case .report(let offence, let peer): self = .report(offence.detailed(in: "BlockHeaders"), by: peer)
         case .credit(let merit, let peer, let bytes, let latency):
             self = .credit(merit, to: peer, bytes: bytes, latency: latency)
         case .started(let target): self = .started(target: target)
@@ -49,7 +49,7 @@ extension DownloadsAction {
         case .send(let message, let peer): self = .ask(message, of: peer)
         case .run(let task) where task.isExclusive: self = .openState(task)
         case .run(let task): self = .run(DownloadJob(name: "check a state") { .state(task.run(on: $0)) })
-        case .report(let offence, let peer): self = .report(offence, by: peer.violating(in: "response", of: "snap"))
+        case .report(let offence, let peer): self = .report(offence.detailed(in: "response", of: "snap"), by: peer)
         case .credit(let merit, let peer, let bytes, let latency):
             self = .credit(merit, to: peer, bytes: bytes, latency: latency)
         case .fetchLists: return nil
@@ -63,7 +63,7 @@ extension DownloadsAction {
         switch action {
         case .send(let message, let peer): self = .ask(message, of: peer)
         case .check(let check): self = .run(DownloadJob(name: "check an offer") { .inquiry(check.run(on: $0)) })
-        case .report(let offence, let peer): self = .report(offence, by: peer.violating(in: "AccountRange", of: "snap"))
+        case .report(let offence, let peer): self = .report(offence.detailed(in: "AccountRange", of: "snap"), by: peer)
         }
     }
 }

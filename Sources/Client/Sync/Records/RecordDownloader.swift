@@ -302,6 +302,6 @@ extension RecordDownloader: Downloader {
 
     mutating func report(_ offence: Offence, by peer: Peer) {
         let rule = offence == .invalidResponse ? "the records don't match the requested headers" : nil
-        outbox.append(.report(offence, by: rule == nil ? peer : peer.violating(rule, in: kind.responseName)))
+        outbox.append(.report(rule == nil ? offence : offence.detailed(rule, in: kind.responseName), by: peer))
     }
 }

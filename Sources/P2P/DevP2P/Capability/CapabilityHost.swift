@@ -169,7 +169,7 @@ public struct CapabilityHost<C: Capability>: CapabilityHosting {
             return
         }
         withContext(&node) { $0.received(message, from: peer, &$1) }
-        if node.violations?.isEmpty == false { node.attributeViolations(to: message, from: connection) }
+        if node.hasOffences { node.attributeOffences(to: message, from: connection) }
     }
 
     @usableFromInline mutating func remove(_ connection: ConnectionID, _ node: inout HostContext<C.Event>) {

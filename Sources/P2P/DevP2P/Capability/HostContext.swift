@@ -20,8 +20,8 @@ public struct HostContext<Event: Sendable>: Sendable {
     /// The nodes that refuse this one because another node with its ID is connected to them; nil if there are none.
     /// `lend` doesn't pass it on.
     package var witnesses: Set<NodeID>? = nil
-    /// The details of the offences in `effects`, in the same order; nil if there are none.
-    @usableFromInline package var violations: [OffenceDetail]? = nil
+    /// Whether an offence was reported, which saves a search of `effects` after each message.
+    @usableFromInline var hasOffences: Bool = false
     /// The `received` calls for the same host that are queued behind the current one. The host may remove and handle
     /// some of them during the current call.
     @usableFromInline package var pendingMessages: PendingMessages = PendingMessages()
@@ -54,7 +54,7 @@ public struct HostContext<Event: Sendable>: Sendable {
         context.congested = congested
         body(&context)
         random = context.random
-        if let reported = context.violations, violations?.append(contentsOf: reported) == nil { violations = reported }
+        if context.hasOffences { hasOffences = true }
         return context.effects
     }
 }

@@ -15,9 +15,6 @@ package struct PeerTraits: Sendable {
     /// The capabilities in the peer's Hello, including those that this node doesn't share.
     package var offered: [CapabilityName] = []
 
-    /// The details of an offence. Set only in the copy of the peer that `Peer.violating` returns.
-    package var violation: OffenceDetail?
-
     package init() {}
 }
 

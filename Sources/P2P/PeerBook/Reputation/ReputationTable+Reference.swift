@@ -110,7 +110,7 @@ extension Offence {
     package var rule: String { summary.prefix(1).lowercased() + summary.dropFirst().dropLast() }
 
     fileprivate var summary: String {
-        switch self {
+        switch kind {
         case .malformedMessage: "The payload is not valid RLP for its message type."
         case .unknownMessageID: "The message id is not defined by the capability."
         case .oversizedMessage: "The message exceeds a size or element limit."
@@ -141,7 +141,7 @@ extension Offence {
 extension Offence {
     /// Whether a third party could have made an honest node commit the offence.
     fileprivate var otherCause: String {
-        switch self {
+        switch kind {
         case .malformedMessage: "No. A peer encodes its own messages and decodes messages before forwarding them."
         case .unknownMessageID: "No. Message ids are negotiated in this connection's Hello."
         case .oversizedMessage:

@@ -64,7 +64,7 @@ public struct ReputationTable: Hashable, Sendable {
     /// Offences that an honest peer can commit on a bad link have few points, so they matter only if repeated within
     /// minutes.
     private static func rule(for offence: Offence) -> Rule {
-        switch offence {
+        switch offence.kind {
         // Provable violations: demonstrably false data, and bytes that no implementation accepts. The likely cause is a
         // bug in the peer, so most of them only disconnect it.
         case .invalidResponse, .falseCompactBlock: Rule(200, isSubjective: false, .subprotocolError)

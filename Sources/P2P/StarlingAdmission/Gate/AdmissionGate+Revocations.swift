@@ -57,7 +57,7 @@ extension AdmissionGate {
         let unknown: [[UInt8]] = encoded.filter { !revocations.list.contains(encoded: $0) }
         guard !unknown.isEmpty, !options.policy.founders.isEmpty else { return }
         guard revocations.spend(unknown.count, of: peer.id, now: node.now) else {
-            return node.report(.spam, by: peer.violating("too many unknown revocations"))
+            return node.report(.spam.detailed("too many unknown revocations"), by: peer)
         }
         node.run("verify revocations") { .verified(try? unknown.map { try Revocation(encoded: $0) }, from: peer) }
     }
@@ -65,7 +65,7 @@ extension AdmissionGate {
     mutating func verified(_ verified: [Revocation]?, from peer: Peer, _ node: inout CapabilityContext<Self>) {
         guard let verified else {
             return node.report(
-                .protocolBreach, by: peer.violating("a revocation isn't validly signed", in: "Revocations"))
+                .protocolBreach.detailed("a revocation isn't validly signed", in: "Revocations"), by: peer)
         }
         // An honest peer may have other founders, so a rejection is no offence.
         if let error = accept(verified, from: peer, &node) {

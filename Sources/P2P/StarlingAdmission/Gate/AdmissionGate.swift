@@ -135,7 +135,7 @@ package struct AdmissionGate: Capability {
             shareRevocations(with: index, &node)
         case .revocations(let encoded) where applicants[index].isAdmitted: verify(encoded, from: peer, &node)
         case .credential, .admitted, .revocations:
-            node.report(.protocolBreach, by: peer.violating("the message is repeated or out of order"))
+            node.report(.protocolBreach.detailed("the message is repeated or out of order"), by: peer)
             node.disconnect(peer, .protocolBreach)
         }
     }

@@ -21,7 +21,7 @@ extension MessageProtocol {
             }
             sendQueued(to: peer, &node)
         } catch {
-            node.report(.protocolBreach, by: peer.violating("\(error)"))
+            node.report(.protocolBreach.detailed("\(error)"), by: peer)
             node.disconnect(peer, .protocolBreach)
             // Frames that are already in flight must not continue a stream after the gap.
             endSession(with: peer, &node)

@@ -112,7 +112,7 @@ package struct PiecesCapability: Capability {
         case .subscribe(let channel, let stripes):
             if !exchange.receivedSubscribe(channel, stripes: stripes, from: connection, now: now, random: &node.random)
             {
-                node.report(.protocolBreach, by: peer.violating("too many channels"))
+                node.report(.protocolBreach.detailed("too many channels"), by: peer)
             }
         case .unsubscribe(let channel): exchange.receivedUnsubscribe(channel, from: connection, now: now)
         case .ping(let nonce):
@@ -176,7 +176,7 @@ package struct PiecesCapability: Capability {
         if exchange.lacks(index, of: id) {
             // The ID commits to the hashes, and every node checks a piece before it forwards it.
             guard manifest.matches(bytes, at: index) else {
-                return node.report(.invalidResponse, by: peer.violating("the piece doesn't match its manifest"))
+                return node.report(.invalidResponse.detailed("the piece doesn't match its manifest"), by: peer)
             }
             store.store(bytes, at: index, of: id)
         }

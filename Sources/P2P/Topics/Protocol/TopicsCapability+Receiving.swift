@@ -12,7 +12,7 @@ extension TopicsCapability {
                 !known.values.contains(subscription.topic)
             else {
                 return node.report(
-                    .protocolBreach, by: peer.violating("the topic or its number is repeated or out of range"))
+                    .protocolBreach.detailed("the topic or its number is repeated or out of range"), by: peer)
             }
             states[peer.connection]?.topics[subscription.number] = subscription.topic
             states[peer.connection]?.closedTopics.remove(subscription.number)
@@ -37,7 +37,7 @@ extension TopicsCapability {
         guard let state = states[peer.connection] else { return nil }
         guard let topic = state.topics[number] else {
             if !state.closedTopics.contains(number) {
-                node.report(.protocolBreach, by: peer.violating("the topic number was never subscribed"))
+                node.report(.protocolBreach.detailed("the topic number was never subscribed"), by: peer)
             }
             return nil
         }

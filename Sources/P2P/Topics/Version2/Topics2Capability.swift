@@ -307,7 +307,7 @@ package struct Topics2Capability: Capability {
         for (offence, connection) in exchange(&context.offences, with: []) {
             guard let peer = sessions[connection]?.peer else { continue }
             let rule = offence == .protocolBreach ? "it exceeds the flow control or subscription limits" : nil
-            node.report(offence, by: peer.violating(rule, in: rule == nil ? "Publish" : nil))
+            node.report(offence.detailed(rule, in: rule == nil ? "Publish" : nil), by: peer)
             // The two sides' flow control counters now disagree, so disconnect even if the peer book wouldn't.
             if offence == .protocolBreach { node.disconnect(peer, .protocolBreach) }
         }

@@ -70,7 +70,7 @@ extension StateDownloader: Downloader {
         case .invalid:
             let message = result.request.message.map { "response to \($0.id)" }
             let rule = "the data doesn't match the state root"
-            report(.invalidResponse, by: request.peer.violating(rule, in: message, of: "snap"))
+            report(.invalidResponse.detailed(rule, in: message, of: "snap"), by: request.peer)
             scheduler.finish(request, .failed(.invalid))
         }
         if let next = jobs.dropResponse(to: request) { check(next) }
