@@ -577,7 +577,6 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         tests("NamesTests", "names TestVectors", publicOnly: true),
         tests("OwnChainTests", "own-chain", publicOnly: true),
         tests("P2PTests", "StarlingTesting Logging StarlingTestIO"),
-        tests("ReleaseTests", "Starling TestVectors", publicOnly: true, exclude: ["Names"]),
         tests(
             "TechniquesTests",
             """

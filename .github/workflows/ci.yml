@@ -45,7 +45,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          # The nightly tier builds the examples of earlier releases.
+          # The nightly tier tests the last release's examples and pages.
           fetch-depth: 0
       # The workspace belongs to the runner's user, and the container runs as root.
       - name: Let Git use the workspace

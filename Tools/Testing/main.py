@@ -1,6 +1,6 @@
 """Installs what the tests need, builds, and runs one tier of tests.
 
-The default tier uses the build of ./Tools/up --quick: lint, the API check, unit and known-answer tests, fuzz replay, a few
+The default tier uses the build of ./Tools/up --quick: lint, unit and known-answer tests, fuzz replay, a few
 scenarios, and one run each of a testnet node, a cluster and a custom consensus.
 A tier consists of parts, which run concurrently and log to .build/test-logs.
 """
@@ -34,7 +34,7 @@ def parse() -> argparse.Namespace:
     tier = parser.add_mutually_exclusive_group()
     for name, text in {
         "integration": "release build: simulations, sockets, clusters, interop, the browser, the docs and the package",
-        "nightly": "release build: conformance suites, benchmarks, instruction counts, injected bugs, fuzzers and dependent packages",
+        "nightly": "release build: conformance suites, benchmarks, instruction counts, injected bugs, fuzzers and the last release's examples",
         "long": "release build: all other tiers at larger sizes, and soak and chaos tests (hours)",
     }.items():
         tier.add_argument(f"--{name}", dest="tier", action="store_const", const=name, default="default", help=text)

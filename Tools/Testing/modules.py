@@ -18,7 +18,7 @@ UNIT: list[str] = named("""
 # The integration tier: simulations and long chains, which keep a core busy.
 COMPUTE: list[str] = named("Signing Scenario Swarm Sync Trials EthNode DHT Torrent ChainImport Voting Snapshot")
 # The integration tier: sockets and processes, which mostly wait.
-NETWORK: list[str] = named("Cluster NodeRPC Program NodeNIO Content P2P History Names OwnChain Recording QUIC Techniques Examples Release")
+NETWORK: list[str] = named("Cluster NodeRPC Program NodeNIO Content P2P History Names OwnChain Recording QUIC Techniques Examples")
 ALL: list[str] = NETWORK + COMPUTE + UNIT
 # The nightly tier takes these modules and slow suites from the two lists above: propagation models, teaching examples and campaigns.
 NIGHTLY: list[str] = [*named("Swarm Techniques"), "ScenarioTests.DialShareTests", "SigningTests.LongSequenceTests"]

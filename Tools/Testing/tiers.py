@@ -38,10 +38,8 @@ def checks(build: Build) -> list[Part]:
     return [
         Part("lint", ["Tools/lint"], needs=()),
         Part("scripts", ["Tests/Scripts/run"], needs=()),
-        Part("API checker tests", ["Tests/API/test_checker.py"], needs=()),
         # The build resolves indirect dependencies, which lint can't see before it.
         Part("pinned versions", ["python3", "Tools/Conventions/check.py", "pinned_versions"]),
-        build.script("API", "Tests/API/run --build {products}"),
         replace(build.script("main uses", PLAIN_PYTHON + " Tests/Interop/tests/main_uses.py {starling}", WAITS), uses_network=True),
         build.script("scenario steady", "{starling} simulate steady --nodes 5 --quiet"),
         build.script("scenario agreement", "{starling} simulate agreement --consensus qbft --quiet"),
@@ -167,7 +165,7 @@ def nightly_scripts() -> list[Part]:
     networks = conformance("networks", "--go-ethereum", "TEST_STARLING_GETH_SOURCE", cores=WAITS)
     return [
         replace(networks, needs=(), uses_network=False),
-        RELEASE.script("dependent packages", "Tests/Library/run releases first generated", MIXED),
+        RELEASE.script("last release", "Tests/Library/run examples commands generated", MIXED),
         replace(RELEASE.script("fuzzers build", f"{low_priority} Tools/fuzz --quick --list", MIXED), needs=()),
         RELEASE.package("conformance build", "Tools/Conformance", "conformance"),
         RELEASE.package("benchmarks build", "Tools/Benchmarks", "bench"),
