@@ -189,6 +189,10 @@ class RuleTests(unittest.TestCase):
     def test_banned_constructs(self):
         self.expect_banned("try! f()", "a as! B", "fatalError()", "f()  // TODO", "f()  // FIXME", ".unsafeFlags([])")
 
+    def test_no_deprecations(self):
+        self.expect_banned('@available(*, deprecated, renamed: "b")', "@available(swift, deprecated: 6)", "        *, deprecated,")
+        self.expect({FILE: 'warn("the option is deprecated, so remove it")'})
+
     def test_sanitized_output(self):
         self.expect_banned("Swift.print(a)", "fputs(a, b)", except_in="Sources/L/CommandSupport/Output.swift")
         self.expect_banned("print(a)", except_in="Sources/L/CommandSupport/A.swift")

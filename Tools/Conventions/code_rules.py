@@ -58,6 +58,16 @@ def banned_constructs(project: Project) -> Iterator[Finding]:
     yield from ban(project.sources, lexical, "may name another file than the user meant; use UserPath")
 
 
+def no_deprecations(project: Project) -> Iterator[Finding]:
+    """No declaration is deprecated: a replaced one is deleted."""
+    message = "deprecated declaration; delete it, and add an upgrade step to CHANGELOG.md if the last release's manual shows it"
+    for file in project.sources + project.examples:
+        for line in file.code_with("deprecated"):
+            # The formatter can move the arguments of a long attribute to their own lines.
+            if re.search(r"(?:@available\([\w*:., ]*|^(?:[\w*]+, )?)\bdeprecated\s*(?:[,:)]|$)", line.text):
+                yield Finding(file.path, line.number, message)
+
+
 def sanitized_output(project: Project) -> Iterator[Finding]:
     """Output can contain untrusted text, so it goes through the functions that escape it."""
     explanation = "bypasses output sanitization; use CommandSupport/Terminal/Output.swift or OutputDescriptor.writeLine"
@@ -113,6 +123,7 @@ def shared_results(project: Project) -> Iterator[Finding]:
 
 
 RULES: list[Rule] = [
+    no_deprecations,
     sans_io, banned_constructs, sanitized_output, tcp_options, terminal_detection, eth_versions, plaintext_transports,
     mock_signatures, shared_results,
 ]

@@ -3,9 +3,6 @@ import EthWire
 /// The limits and intervals of transaction gossip. The defaults are go-ethereum's where it has them (eth.md, section
 /// 3).
 public struct TransactionGossipLimits: Hashable, Sendable {
-    /// Has no effect: the node remembers which peers know a transaction for as long as the transaction is in the pool.
-    @available(*, deprecated, message: "the pool's limits now bound what is remembered of peers")
-    public var knownPerPeer = 32_768
     /// The number of transactions, and of announcements, that wait to be sent to a peer. If there are more,
     /// the peer gets them from a paced pass over the pool.
     public var queuePerPeer = 4_096

@@ -30,8 +30,7 @@ public protocol ConsensusDriver: Capability {
     /// Called when `chain.head`, `chain.finalized`, `chain.isSyncing` or `chain.maySign` has changed.
     mutating func chainChanged(_ node: inout CapabilityContext<Self>)
 
-    /// Called with the response to a request made through `chain`. Every engine must implement it; the compiler warns
-    /// otherwise.
+    /// Called with the response to a request made through `chain`.
     mutating func chainResponded(_ response: ChainResponse, _ node: inout CapabilityContext<Self>)
 
     /// Called when the pool has new executable transactions, for chains without empty blocks.
@@ -53,9 +52,6 @@ public protocol ConsensusDriver: Capability {
 
     /// Called when the operator calls one of `methods`. Reply to the call, now or after a job.
     mutating func handleRPC(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>)
-
-    /// The former name of `handleRPC`, whose default implementation calls it. Deprecated.
-    mutating func called(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>)
 }
 
 extension ConsensusDriver {
@@ -107,8 +103,7 @@ extension ConsensusDriver {
     }
 
     public static var methods: [ConsensusMethod] { [] }
-    public mutating func handleRPC(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) { called(call, &node) }
-    public mutating func called(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
+    public mutating func handleRPC(_ call: ConsensusCall, _ node: inout CapabilityContext<Self>) {
         node.reply(.failure(.failed("the consensus has no method \(call.method)")), to: call.receiver)
     }
 }

@@ -29,9 +29,6 @@ public protocol ConsensusPlugin: ConsensusDriver {
     /// default, if the genesis is valid or names another consensus.
     static func validate(genesis: Genesis) -> String?
 
-    /// The former name of `validate(genesis:)`, whose default implementation calls it. Deprecated.
-    static func obstacle(in genesis: Genesis) -> String?
-
     /// Whether a node signs blocks with its node key, which identifies it to peers. False by default, which allows a
     /// separate validator key.
     static var usesNodeKey: Bool { get }
@@ -50,8 +47,7 @@ extension ConsensusPlugin {
     public static var usesNodeKey: Bool { false }
     public static var usesWeights: Bool { false }
     public static var faultBound: FaultBound { .third }
-    public static func validate(genesis: Genesis) -> String? { obstacle(in: genesis) }
-    public static func obstacle(in genesis: Genesis) -> String? { nil }
+    public static func validate(genesis: Genesis) -> String? { nil }
 
     /// Returns why the genesis weights are invalid for this consensus, as a clause about the chain; nil if they are
     /// valid or absent.
