@@ -627,12 +627,6 @@ let package = Package(
         library("StarlingCrypto"),
         library("StarlingQUIC"),
         library("StarlingBitTorrent"),
-        // The products of earlier releases.
-        .library(name: "DevP2P", targets: ["DevP2P"]),
-        .library(name: "NodeCore", targets: ["NodeCore"]),
-        .library(name: "NodeNIO", targets: ["NodeNIO"]),
-        .library(name: "NodeRPC", targets: ["NodeRPC"]),
-        .library(name: "Simulator", targets: ["Links", "Simulator"]),
         // For the packages under Tools: the protocol modules and the database.
         .library(
             name: "StarlingRooms",

@@ -15,7 +15,7 @@ let package = Package(
             name: "bench",
             dependencies: [
                 "CBench", .product(name: "StarlingRooms", package: "starling"),
-                .product(name: "NodeNIO", package: "starling"), .product(name: "NodeRPC", package: "starling"),
+                .product(name: "StarlingRPC", package: "starling"),
                 .product(name: "StarlingQUIC", package: "starling"),
             ],
             swiftSettings: [
