@@ -20,7 +20,7 @@ extension ClusterCommand {
                 crash 3 (or kill 3)         SIGKILL, and restart when the fault ends
                 pause 3                     SIGSTOP, until the fault ends
                 restart 3                   SIGKILL, then restart immediately
-                wipe 3                      kill a node and delete its database
+                wipe 3                      like crash, but also delete the database
                 skew 3 --by -30s            shift a node's clock
                 disk 3                      simulate a full disk
                 clear [NAME]                end one fault, or all

@@ -16,7 +16,7 @@ extension SignedHeightFiles {
         if let chosen, setup.signer != nil { try Folder.make(chosen) }
         let outside = [chosen, beside].compactMap(\.self).first(where: survives)
         if outside == nil, let source = setup.signerSource, beside == nil || survives(source) {
-            throw SignedHeightError(unrecorded: "the validator key has no directory outside the data directory")
+            throw SignedHeightError(unrecorded: "the validator key is in no directory that outlives the data directory")
         }
         let pending = try SigningRule.Override.take(from: setup.folder)
         // The devnet owns its key, so a new data directory follows its peers, or starts the chain over.
@@ -26,6 +26,9 @@ extension SignedHeightFiles {
             setup.chain, store: store, in: [setup.folder, chosen, outside].compactMap(\.self), optional: beside,
             override: override)
         for file in files where file.copy.access == .locked { warn("\(SignedHeightError(locked: file.path))") }
+        if pending?.isForced == false, record.resumeAfter == nil {
+            warn("'validators resume' had no effect; it needs --force")
+        }
         guard let block = options.resumeBlock else { return }
         warn("remove --miner.resume-after \(block) before the next start, or it could fork the chain after a restore")
     }

@@ -45,6 +45,6 @@ extension SignedHeightError {
     package init(unrecorded reason: String) {
         description =
             "\(reason), so the signed height can't be kept; set --miner.height-dir to a writable directory "
-            + "that outlives the data directory"
+            + "outside the data directory"
     }
 }

@@ -150,6 +150,7 @@ def new_machines(network: Validators) -> None:
 
     network.run("db", "backup", "--datadir", validator.folder, f"{network.folder}/backup")
     network.run("db", "restore", "--datadir", f"{network.folder}/trial", f"{network.folder}/backup")
+    assert "--force" in network.run("validators", "resume", "--datadir", f"{network.folder}/trial", status=1)
     trial = network.start("trial", peer=follower)
     advances(trial)
     original = validator.call("admin_nodeInfo")["id"]

@@ -79,7 +79,8 @@ extension ValidatorsCommand {
             guard store != nil || !files.isEmpty else {
                 throw SetupError("\(directory) has neither a chain nor a signed height; pass the validator's --datadir")
             }
-            let isRefused = !force && records.contains { $0.isFar(above: head) }
+            // After a restore into a new directory, only the node knows where its records are.
+            let isRefused = !force && (files.isEmpty || records.contains { $0.isFar(above: head) })
             if !isRefused { try SigningRule.Override(block: head, isForced: force).leave(in: directory) }
             return [
                 "outcome": isRefused ? "alone" : "pending",

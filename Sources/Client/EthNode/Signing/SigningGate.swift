@@ -194,17 +194,16 @@ package struct SigningGate: Sendable {
         if let twin {
             return "another node \(twin); stop one of the two, and if the remaining one doesn't sign, \(command) for it"
         }
+        let start = "this validator's database may lack blocks that its key has signed, so it doesn't sign until "
+        if record.mayResume(at: head) { return start + "the start-up wait has ended, and no peer is ahead" }
         let evidence =
-            record.mayResume(at: head)
-            ? "the start-up wait has ended, and no peer is ahead"
-            : head < record.height
-                ? "peers supply block \(record.height), which its key may have signed"
-                : "the other validators seal a new block"
+            head < record.height
+            ? "peers supply block \(record.height), which its key may have signed"
+            : "the other validators seal a new block"
         let remedy =
             head == 0
             ? "if no other node has blocks, and you want to start the network over,"
-            : "if no other node uses the key or has a block after \(head), \(command), or"
-        return "this validator's database may lack blocks that its key has signed, so it doesn't sign until "
-            + "\(evidence); \(remedy) restart with --miner.resume-after \(head)"
+            : "if the chain stays halted, and no other node uses the key or has a block after \(head), \(command), or"
+        return start + "\(evidence); \(remedy) restart with --miner.resume-after \(head)"
     }
 }

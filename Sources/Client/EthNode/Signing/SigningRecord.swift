@@ -39,7 +39,7 @@ package struct SigningRecord: Hashable, Sendable {
     /// Whether another process held a record's lock when the node started.
     package var isLocked: Bool = false
     /// The operator's assurance, at this start, that no node has a block after this one.
-    var resumeAfter: UInt64?
+    package var resumeAfter: UInt64?
     var past: Past = .init()
 
     var isWaiting: Bool { isLocked || awaited != .unneeded }
