@@ -40,7 +40,7 @@ extension NodeCore {
     private mutating func perform(_ release: Upload.Release) {
         switch release {
         case .send(let id, let message): transmit(message, to: id)
-        case .grant(let bytes): deliver(.socket(.uploadGranted(bytes: bytes)), to: .sockets)
+        case .grant(let bytes): deliver(HostCommand.socket(.uploadGranted(bytes: bytes)), to: .sockets)
         case .serve(let entry, let bytes):
             let response = PendingResponse(connection: entry.job.connection, reservedBytes: bytes, startedAt: now)
             run(entry.job.job(bytes: bytes), for: .serving(entry.host, ticket: entry.job.ticket, response))
