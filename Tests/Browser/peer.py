@@ -88,7 +88,8 @@ SIGNALS = """
     return [recipient.decode(offer), recipient.decode(encode(changed)), other.decode(offer), foreign.decode(offer)].map(
         (message) => message?.sender === sender.address);"""
 
-# Acts as a node that announces two messages, of which the tab has one, and then sends both. Returns what the tab sent and delivered.
+# Acts as a node that pushes a message, announces it and two others, sends one of those in parts, and has lost the rest. Its last
+# message is for an ended subscription. Returns what the tab sent after its Subscribe, and what it delivered.
 ANNOUNCEMENTS = """
     const [{ Topics }, { createSuite }, { encode }, { fromText, toText, toHex }] = await Promise.all(
         ["topics", "suite", "rlp", "bytes"].map((name) => import(`/${name}.js`)));
@@ -96,12 +97,42 @@ ANNOUNCEMENTS = """
     const topics = new Topics(suite);
     const unsubscribe = topics.subscribe("t", (content) => delivered.push(toText(content)));
     topics.opened((id, item) => sent.push([id, toHex(encode(item)).slice(2)]));
-    const ids = ["t\\0old", "t\\0new"].map((text) => suite.hash(fromText(text)).subarray(0, 16));
-    for (const [id, item] of [[0, [[9, "t"]]], [2, [9]], [7, [9, "old"]], [4, [9, ids]], [7, [9, "old"]], [7, [9, "new"]]]) {
-        topics.received(id, encode(item));
-    }
+    const items = ["old", "new", "bad"].map((text) => [suite.hash(fromText(`t\\0${text}`)).subarray(0, 16), 3]);
+    const messages = [
+        [0, [[[9, "t", 0, 0]]]], [4, [0, "old", 1]], [5, [0, items]], [10, [0, "ne", 0, 3, 1]], [10, [0, "w", 2, 3, 1]],
+        [7, [0, [items[2][0]]]], [8, [0, [[items[2][0], 1]]]]];
+    for (const [id, item] of messages) topics.received(id, encode(item));
     unsubscribe();
-    return [sent, delivered];"""
+    topics.received(4, encode([0, "end", 1]));
+    return [sent.slice(1), delivered];"""
+
+# Publishes 300 messages of 16 KiB to a mock node. Returns how many were accepted, and how many were sent before and after a Credit.
+CREDIT = """
+    const [{ Topics }, { createSuite }, { encode }] = await Promise.all(["topics", "suite", "rlp"].map((name) => import(`/${name}.js`)));
+    const topics = new Topics(createSuite());
+    let sent = 0;
+    topics.subscribe("t", () => {});
+    topics.opened((id) => (sent += id === 4));
+    topics.received(0, encode([[[9, "t", 0, 0]]]));
+    const counts = [Array.from({ length: 300 }, () => topics.publish("t", new Uint8Array(16384))).filter(Boolean).length, sent];
+    topics.received(2, encode([2 * (16384 + 512)]));
+    return [...counts, sent];"""
+
+# Publishes 40 messages of 16 KiB, which is more than a connection's credit, from one peer to another. Returns how many arrive.
+BURST = """
+    const { BrowserPeer } = await import("/peer.js");
+    const peers = [new BrowserPeer({ genesisHash }), new BrowserPeer({ genesisHash })];
+    const received = new Set();
+    for (const peer of peers) {
+        peer.subscribe("browser/signal", (content) => content.length === 16384 && received.add(content[0]));
+        await peer.connect();
+    }
+    for (let number = 0; number < 40; number++) peers[0].publish("browser/signal", new Uint8Array(16384).fill(number));
+    for (const end = performance.now() + 60_000; received.size < 40 && performance.now() < end; ) {
+        await new Promise((resolve) => setTimeout(resolve, 50));
+    }
+    for (const peer of peers) peer.close();
+    return received.size;"""
 
 
 def start_node(network, name, genesis, transports, *options):
@@ -267,9 +298,12 @@ def check_validator_change(network, tab, node):
 
 
 def check_topic_messages(tab):
-    """The tab sends Subscribe, Want for the missing message, and Prune before Unsubscribe."""
-    expected = [(0, [[0, b"t"]]), (5, [keccak(b"t\0new")[:16]]), (3, [0, 10, []]), (1, [0])]
+    """The tab returns all credit, requests only what it lacks, acknowledges everything, and sends within its own credit."""
+    wanted = [keccak(b"t\0" + text)[:16] for text in (b"new", b"bad")]
+    expected: list[tuple[int, list[object]]] = [(3, [9, 16384]), (2, [515]), (2, [96]), (6, [9, wanted]), (9, [9, 515, 0])]
+    expected += [(2, [514]), (2, [513]), (9, [9, 515, 0]), (9, [9, 515, 0]), (2, [32]), (9, [9, 0, 1]), (1, [0, []]), (2, [515])]
     assert tab.run(ANNOUNCEMENTS) == [[[code, rlp.encode(item).hex()] for code, item in expected], ["old", "new"]]
+    assert tab.run(CREDIT) == [32 + 249, 32, 34]
 
 
 def check_topics(first, second, node):
@@ -334,6 +368,8 @@ def run(network, browser, transports, screenshot):
     check_bodies(tab, node)
     network.ok("checks a body against its transactions root")
     check_topic_messages(tab)
+    assert tab.run(BURST, genesisHash=node.info["genesisHash"]) == 40
+    network.ok("topic messages follow the flow control of topics/2")
     check_topics(tab, other_tab, node)
     network.ok("two tabs chat through the node, one of them from plain HTTP")
     check_direct_link(tab, other_tab, node, screenshot)
