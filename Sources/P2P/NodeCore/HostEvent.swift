@@ -7,7 +7,6 @@ package import Topics
 /// The typed content of `HostEffect.event`: a host's output for the kernel or the application.
 package indirect enum HostEvent: Sendable {
     case reach(ReachCapability.Event)
-    case topics(TopicsCapability.Event)
     case topics2(Topics2Capability.Event)
     case pieces(PieceEvent)
     case admission(AdmissionGate.Event)

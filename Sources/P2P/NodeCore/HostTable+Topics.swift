@@ -5,7 +5,7 @@ import Primitives
 import SansIO
 import Topics
 
-// Routes requests and events between the registered hosts, `topics/2`, `topics/1` and `st.piece/1`.
+// Routes requests and events between the registered hosts, `topics/2` and `st.piece/1`.
 extension HostTable {
     /// Performs a host's request for a topic.
     ///
@@ -17,9 +17,7 @@ extension HostTable {
         switch request {
         case .subscribe(let topic):
             withTopics2(&node) { $0.subscribe(to: topic, owner: owner, &$1) }
-            withTopics(&node) { $0.subscribe(to: topic, owner: owner, &$1) }
-            updateLegacyPeers(&node)
-            guard let open = topics.capability.subscription(to: topic, owner: owner), !open.publishers.isEmpty else {
+            guard let open = topics2.capability.subscription(to: topic, owner: owner), !open.publishers.isEmpty else {
                 return
             }
             let publishers = Set(open.publishers.compactMap { Address($0.bytes.suffix(Address.byteCount)) })
@@ -27,38 +25,32 @@ extension HostTable {
                 $0.subscribe(to: PieceChannel(topic: topic), publishers: publishers, owner: .topic(topic), &$1)
             }
         case .unsubscribe(let topic):
-            guard topics.capability.subscription(to: topic, owner: owner) != nil else { return }
+            guard topics2.capability.subscription(to: topic, owner: owner) != nil else { return }
             withTopics2(&node) { $0.unsubscribe(from: topic, &$1) }
-            withTopics(&node) { $0.unsubscribe(from: topic, owner: owner, &$1) }
             withPieces(&node) { $0.unsubscribe(from: PieceChannel(topic: topic), &$1) }
         case .publish(let topic, let bytes):
             let timestamp = node.wall.unixTime(at: node.now).unixSeconds
-            var peers: [ConnectionID]?
-            if let manifest = topics.capability.manifest(
-                for: bytes, on: topic, owner: owner, key: key, timestamp: timestamp),
-                !topics2.capability.hasSeen(manifest.subject)
+            var isInPieces = false
+            if let manifest = topics2.capability.manifest(
+                for: bytes, on: topic, owner: owner, key: key, timestamp: timestamp)
             {
-                withPieces(&node) { peers = $0.publish(manifest, payload: bytes, &$1) }
-                if let peers { withTopics(&node) { $0.publishedPieces(of: manifest, to: peers, &$1) } }
+                withPieces(&node) { isInPieces = $0.publish(manifest, payload: bytes, &$1) != nil }
             }
-            withTopics2(&node) { $0.publish(bytes, on: topic, owner: owner, isInPieces: peers != nil, &$1) }
+            withTopics2(&node) { $0.publish(bytes, on: topic, owner: owner, isInPieces: isInPieces, &$1) }
         case .judge(let id, let verdict):
-            if topics.capability.stores(id) { withTopics(&node) { $0.judge(id, verdict, owner: owner, &$1) } }
             withTopics2(&node) { $0.judge(id, verdict, owner: owner, &$1) }
         }
     }
 
     mutating func discard(_ message: TopicMessage, _ node: inout HostContext<any Sendable>) {
-        if topics.capability.stores(message.id) { withTopics(&node) { $0.discard(message.id, &$1) } }
         withTopics2(&node) { $0.discard(message, &$1) }
     }
 
-    /// Passes an event of `topics/2` to the topic's owner, or to `topics/1`.
+    /// Passes an event of `topics/2` to the topic's owner.
     mutating func deliver(_ event: Topics2Capability.Event, _ node: inout HostContext<any Sendable>) {
         switch event {
         case .message(let message, let owner): call(roster.hosts[owner], .topicMessage(message), &node)
         case .change(let change, let owner): notify(roster.hosts[owner], of: change, &node)
-        case .bridged(let id, let bytes, let topic): withTopics(&node) { $0.forward(id, bytes, on: topic, &$1) }
         }
     }
 
@@ -68,12 +60,6 @@ extension HostTable {
             return nil
         }
         return self[roster.hosts[owner]].map { .topicEvent(change, owner: $0.eventName) }
-    }
-
-    mutating func updateLegacyPeers(_ node: inout HostContext<any Sendable>) {
-        for (topic, peers) in topics.capability.takeChangedSubscribers() {
-            withTopics2(&node) { $0.setLegacyPeers(peers, of: topic, &$1) }
-        }
     }
 
     /// Performs a host's request for its own channel.
@@ -94,9 +80,7 @@ extension HostTable {
     /// Passes an event of `st.piece/1` to the owner of its channel.
     mutating func deliver(_ event: PieceEvent, _ node: inout HostContext<any Sendable>) {
         switch event.owner {
-        case .topic(let topic):
-            withTopics(&node) { $0.handle(event, on: topic, &$1) }
-            withTopics2(&node) { $0.handle(event, on: topic, &$1) }
+        case .topic(let topic): withTopics2(&node) { $0.handle(event, on: topic, &$1) }
         case .host(let position): call(roster.hosts[position], .commandReceived(HostCommand.pieces(event)), &node)
         }
     }
@@ -107,18 +91,11 @@ extension HostTable {
         return id == PiecesMessage.Kind.manifest.rawValue && index == pieces.index
     }
 
-    mutating func withTopics2(
+    private mutating func withTopics2(
         _ node: inout HostContext<any Sendable>,
         _ body: (inout Topics2Capability, inout Topics2Capability.Context) -> Void
     ) {
         roster.enqueue(topics2.run(&node, body), from: .topics2, as: HostEvent.topics2)
-    }
-
-    private mutating func withTopics(
-        _ node: inout HostContext<any Sendable>,
-        _ body: (inout TopicsCapability, inout CapabilityContext<TopicsCapability>) -> Void
-    ) {
-        roster.enqueue(topics.run(&node, body), from: .topics, as: HostEvent.topics)
     }
 
     private mutating func withPieces(

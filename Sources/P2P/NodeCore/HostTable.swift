@@ -10,10 +10,9 @@ enum HostID: Hashable, Sendable {
     case reach
     /// An index into `HostTable.registered`.
     case registered(Int)
-    case topics
+    case topics2
     case pieces
     case gate
-    case topics2
 }
 
 /// The hosts of a node's capabilities.
@@ -22,8 +21,6 @@ struct HostTable: Sendable {
     private var reach: CapabilityHost<ReachCapability>?
     /// The application's hosts, in the order of registration.
     private(set) var registered: [any CapabilityHosting] = []
-    /// `topics/1`, which has only the peers without `topics/2`.
-    var topics: CapabilityHost<TopicsCapability>
     var topics2: CapabilityHost<Topics2Capability>
     var pieces: CapabilityHost<PiecesCapability>
     /// Nil for a node that admits everyone.
@@ -36,10 +33,9 @@ struct HostTable: Sendable {
 
     /// Consecutive messages for one host, which `deliverMessages` passes to it together.
     private var inbox: PendingMessages = PendingMessages()
-    private var inboxHost: HostID = .topics
+    private var inboxHost: HostID = .topics2
 
     init(_ configuration: NodeConfiguration) {
-        topics = CapabilityHost(TopicsCapability(timeoutScale: configuration.timeoutScale))
         topics2 = CapabilityHost(Topics2Capability(timeoutScale: configuration.timeoutScale))
         pieces = CapabilityHost(PiecesCapability(timeoutScale: configuration.timeoutScale))
         if configuration.reach != nil { reach = CapabilityHost(ReachCapability()) }
@@ -67,10 +63,9 @@ struct HostTable: Sendable {
         roster = HostRoster()
         reach?.join(&roster, as: .reach)
         for index in registered.indices { registered[index].join(&roster, as: .registered(index)) }
-        topics.join(&roster, as: .topics)
+        topics2.join(&roster, as: .topics2)
         pieces.join(&roster, as: .pieces)
         gate?.join(&roster, as: .gate)
-        topics2.join(&roster, as: .topics2)
     }
 
     /// A copy of a host, for infrequent queries.
@@ -78,10 +73,9 @@ struct HostTable: Sendable {
         switch host {
         case .reach: reach
         case .registered(let index): registered[index]
-        case .topics: topics
+        case .topics2: topics2
         case .pieces: pieces
         case .gate: gate
-        case .topics2: topics2
         }
     }
 
@@ -93,9 +87,6 @@ struct HostTable: Sendable {
         case .reach: roster.enqueue(reach?.call(call, &node), from: host, as: HostEvent.reach)
         case .registered(let index):
             roster.enqueue(registered[index].dispatch(call, &node), from: host, as: HostEvent.init)
-        case .topics:
-            roster.enqueue(topics.call(call, &node), from: host, as: HostEvent.topics)
-            updateLegacyPeers(&node)
         case .topics2: roster.enqueue(topics2.call(call, &node), from: host, as: HostEvent.topics2)
         case .pieces: roster.enqueue(pieces.call(call, &node), from: host, as: HostEvent.pieces)
         case .gate: roster.enqueue(gate?.call(call, &node), from: host, as: HostEvent.admission)
@@ -115,7 +106,6 @@ struct HostTable: Sendable {
         switch roster.owner(of: message.capability) {
         case .reach: reach?.sent(message)
         case .registered(let index): registered[index].sent(message)
-        case .topics: topics.sent(message)
         case .topics2: topics2.sent(message)
         case .pieces: pieces.sent(message)
         case .gate: gate?.sent(message)

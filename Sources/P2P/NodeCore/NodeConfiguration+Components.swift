@@ -13,7 +13,7 @@ import Topics
 extension NodeConfiguration {
     private var privateIDs: Set<NodeID> { Set(privatePeers.map(\.nodeID)) }
 
-    /// Topics ignore peers beyond their table's capacity, so tabs must leave entries for nodes, including trusted ones.
+    /// The block mesh ignores peers beyond its table's capacity, so tabs must leave entries for nodes, including trusted ones.
     package static let maxPeersWithBrowsers: Int = TopicMesh.maxPeers - 12
 
     /// Clamps a number of slots to more than a process can use, so that arithmetic on it can't overflow.

@@ -106,8 +106,6 @@ extension NodeCore {
         case .topics2(let event):
             if let notice = hosts.notice(for: event) { append(notice) }
             withHosts { $0.deliver(event, &$1) }
-        case .topics(.message(let message, _)): withHosts { $0.withTopics2(&$1) { $0.receive(message, &$1) } }
-        case .topics(.contacts(let contacts, let peer)): addUnverified(contacts.map(NodeContact.init), from: peer)
         case .pieces(let event): withHosts { $0.deliver(event, &$1) }
         case .admission(.admitted(let id)):
             admitted(id)

@@ -84,7 +84,7 @@ extension NodeCore {
 
     /// The names of the capabilities that every node has.
     public static var builtIn: [CapabilityName] {
-        [TopicsCapability.name, PiecesCapability.name, Topics2Capability.name]
+        [Topics2Capability.name, PiecesCapability.name]
     }
 
     /// The peer count, start time and node record (ENR).

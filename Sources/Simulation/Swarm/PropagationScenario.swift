@@ -86,7 +86,7 @@ public struct PropagationScenario: Sendable {
         guard piecesShare > 0 else { return false }
         return form == .compact
             ? blockBytes - BlockLoad.headerBytes >= BlockPayload.minTransactionBytes
-            : (TopicsCapability.minPiecesBytes...PieceLayout.maxPayloadBytes).contains(blockBytes)
+            : (Topics2Capability.minPiecesBytes...PieceLayout.maxPayloadBytes).contains(blockBytes)
     }
 
     /// When a block is produced.

@@ -38,13 +38,13 @@ private struct Snapshots: Capability {
 @Suite("Large topic messages over st.piece/1, between whole nodes")
 struct LargeTopicTests {
     enum LastNode: CaseIterable {
-        case current, old, trustsAnotherPublisher
+        case current, withoutPieces, trustsAnotherPublisher
     }
 
-    private static let (topics, pieces, topics2) = (1, 2, 3)
+    private static let (topics, pieces) = (1, 2)
 
     /// Three nodes in a line. The first is the trusted publisher.
-    private func line(_ last: LastNode, versions: [Int] = [topics, topics]) throws -> HandWire {
+    private func line(_ last: LastNode) throws -> HandWire {
         let now = Instant(unixSeconds: 1_760_000_000)
         let keys = try (1...3).map { try PrivateKey([UInt8](repeating: $0, count: 32)) }
         let nodes = try keys.indices.map { index in
@@ -58,19 +58,20 @@ struct LargeTopicTests {
             return node
         }
         var wire = try HandWire(nodes, keys: keys, now: now)
-        try wire.connect(0, 1, sharing: [0, versions[0], Self.pieces])
-        try wire.connect(1, 2, sharing: last == .old ? [0, versions[1]] : [0, versions[1], Self.pieces])
+        try wire.connect(0, 1, sharing: [0, Self.topics, Self.pieces])
+        try wire.connect(1, 2, sharing: [0, Self.topics] + (last == .withoutPieces ? [] : [Self.pieces]))
         try wire.run(for: .seconds(3))
         return wire
     }
 
-    /// Publishes a message. Returns how often each node got it, and the receivers of Publish in `topics/1`.
+    /// Publishes a message. Returns how often each node got it, and the nodes to which `topics/2` carried its content.
     private func publish(
         _ bytes: [UInt8], at node: Int = 0, _ wire: inout HandWire
     ) throws -> (deliveries: [Int], whole: [Int]) {
         var whole: [Int] = []
         wire.arrives = { _, to, message in
-            if message.capability == Self.topics, message.id == TopicsMessageID.publish.rawValue { whole.append(to) }
+            let kind = message.capability == Self.topics ? Topics2Message.Kind(rawValue: message.id) : nil
+            if kind == .publish || kind == .part, !whole.contains(to) { whole.append(to) }
             return true
         }
         try wire.handle(.command(Snapshots.name, bytes), at: node)
@@ -93,9 +94,9 @@ struct LargeTopicTests {
         #expect(try publish([UInt8](repeating: 1, count: size), at: node, &wire).whole == [1, 2 - node])
     }
 
-    @Test(arguments: LastNode.allCases, [[topics2, topics2], [topics2, topics], [topics, topics2]])
-    func messagesCrossBothVersionsOrAreReportedAsLost(last: LastNode, versions: [Int]) throws {
-        var wire = try line(last, versions: versions)
+    @Test(arguments: LastNode.allCases)
+    func messagesArriveOrAreReportedAsLost(last: LastNode) throws {
+        var wire = try line(last)
         #expect(try publish([2], at: 2, &wire).deliveries == [1, 1, 0])
         for size in [1, 256 << 10] {
             #expect(try publish([UInt8](repeating: 1, count: size), &wire).deliveries == [0, 1, 1])
@@ -103,11 +104,11 @@ struct LargeTopicTests {
         let large = try publish([UInt8](repeating: 1, count: 1 << 20 + 1), &wire)
         #expect(large.deliveries == [0, 1, last == .current ? 1 : 0] && wire.offences.isEmpty)
         let lagged = wire.nodes.map { $0.host(CapabilityHost<Snapshots>.self)?.capability.lagged }
-        #expect(lagged == [0, 0, last != .current && versions[1] == Self.topics2 ? 1 : 0])
+        #expect(lagged == [0, 0, last == .current ? 0 : 1])
     }
 
-    @Test func aRejectedMessagePenalizesNoForwarderAndReachesNoOldPeer() throws {
-        var wire = try line(.old)
+    @Test func aRejectedMessagePenalizesNoForwarderAndReachesNoPeerWithoutPieces() throws {
+        var wire = try line(.withoutPieces)
         #expect(try publish([UInt8](repeating: 0, count: 256 << 10), &wire).deliveries == [0, 1, 0])
         #expect(wire.offences.isEmpty)
     }

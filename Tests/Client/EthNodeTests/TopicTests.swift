@@ -77,7 +77,7 @@ struct TopicTests {
         0, EthVersion.offered(withCells: true).count + 4, EthVersion.offered(withCells: true).count + 3
     )
 
-    /// Three nodes in a line, which share topics/1 and the capability.
+    /// Three nodes in a line, which share topics/2 and the capability.
     private func line(sharing places: [Int] = [topics, notes], limit: Int64? = nil) throws -> HandWire {
         let now = Instant(unixSeconds: 1_760_000_000)
         let keys = try (1...3).map { try PrivateKey([UInt8](repeating: $0, count: 32)) }
@@ -126,14 +126,14 @@ struct TopicTests {
         let wrong: [UInt8] = [4]
         #expect(try publish(wrong, &wire) == [[], [wrong], []])
         #expect(wire.offences == [.invalidMessage])
-        // It has lost its place in the mesh, but may still publish.
+        // It may still publish.
         try wire.run(for: .seconds(2))
         #expect(try publish([1], &wire) == [[], [[1]], [[1]]])
         try wire.run(for: .seconds(20))
         #expect(wire.offences == [.invalidMessage])
     }
 
-    @Test("of a peer that is ignored no message is taken, until that is over; it stays in the mesh meanwhile")
+    @Test("of a peer that is ignored no message is taken, until that is over")
     func ignored() throws {
         var wire = try line(sharing: [Self.eth68, Self.topics, Self.notes])
         let answer = EthMessage.receipts(requestID: 9, EncodedReceipts([[Receipt]](), form: .withBloom))
@@ -146,53 +146,35 @@ struct TopicTests {
         #expect(try publish([1, 8], &wire) == [[], [[1, 8]], [[1, 8]]])
     }
 
-    @Test(
-        "under an upload limit no message of a topic comes after the node has left it, and the others keep their order")
+    @Test("under an upload limit, what a node has sent before it left a topic arrives in order, and is no offence")
     func leavingUnderALimit() throws {
         var wire = try line(limit: 2_000)
-        var sent: [TopicsMessage] = []
-        wire.arrives = { from, _, message in
-            if from == 0, message.capability == Self.topics, let rlp = message.rlp,
-                let topics = try? TopicsMessage(id: message.id, payload: rlp[...])
-            {
-                sent.append(topics)
-            }
-            return true
-        }
         var random = NodeRandom(seed: 5)
-        for _ in 0..<12 { try wire.handle(.command(Notes.name, Notes.Command.publish([1] + random.bytes(700))), at: 0) }
+        let notes: [[UInt8]] = (0..<12).map { _ in [1] + random.bytes(700) }
+        for note in notes { try wire.handle(.command(Notes.name, Notes.Command.publish(note)), at: 0) }
         try wire.handle(.command(Notes.name, Notes.Command.leave), at: 0)
         try wire.run(for: .seconds(20))
-        let published = sent.indices.filter { if case .publish = sent[$0] { true } else { false } }
-        let left = try #require(sent.firstIndex { if case .unsubscribe = $0 { true } else { false } })
-        #expect((1..<12).contains(published.count) && published.allSatisfy { $0 < left })
+        #expect((1..<12).contains(wire.notes[1].count) && notes.starts(with: wire.notes[1]))
         #expect(wire.offences.isEmpty)
     }
 
-    @Test("what an honest peer may send under a number that it has just closed is no offence; a number from nowhere is")
+    @Test("what an honest peer may send around the end of a subscription is no offence; a repeated subscription is")
     func closedNumbers() throws {
         var wire = try line()
-        let say = { (message: TopicsMessage, wire: inout HandWire) in
+        let say = { (message: Topics2Message, wire: inout HandWire) in
             try wire.inject(OutboundMessage(message, capability: Self.topics), from: 0, to: 1)
         }
-        try say(.unsubscribe([0]), &wire)
-        let late: [TopicsMessage] = [
-            .publish(topic: 0, [1, 9]), .graft([0]), .prune(topic: 0, MeshPrune(seconds: 60)),
-            .have(topic: 0, [TopicMessageID(1, 2)]),
-            .unsubscribe([0]),
+        let late: [Topics2Message] = [
+            .unsubscribe(0, lost: []), .topic(7, .publish([1, 8], isValidated: true)), .topic(0, .push(maxBytes: 1)),
+            .topic(0, .have([.init(TopicMessageID(1, 2), 1)])), .topic(0, .want([TopicMessageID(1, 2)])),
+            .unsubscribe(0, lost: []), .subscribe([.init(number: 1, topic: Notes.topic)]),
         ]
         for message in late { try say(message, &wire) }
         #expect(wire.offences.isEmpty && wire.notes[1].isEmpty)
-        // The number has a new meaning, and again the old one.
-        try say(.subscribe([TopicSubscription(number: 0, topic: Topic("other"))]), &wire)
-        try say(.publish(topic: 0, [1, 9]), &wire)
-        try say(.unsubscribe([0]), &wire)
-        try say(.subscribe([TopicSubscription(number: 0, topic: Notes.topic)]), &wire)
-        #expect(wire.offences.isEmpty && wire.notes[1].isEmpty)
-        try say(.publish(topic: 0, [1, 9]), &wire)
+        try say(.topic(0, .publish([1, 9], isValidated: true)), &wire)
         #expect(wire.notes[1] == [[1, 9]])
         wire.mayClose = true
-        try say(.graft([7]), &wire)
+        try say(.subscribe([.init(number: 2, topic: Notes.topic)]), &wire)
         #expect(wire.offences == [.protocolBreach])
     }
 

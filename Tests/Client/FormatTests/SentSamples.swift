@@ -131,14 +131,19 @@ enum SentSamples {
     }
 
     private static func topics() -> [(String, [UInt8])] {
-        let messages: [(String, TopicsMessage)] = [
-            ("Subscribe", .subscribe([TopicSubscription(number: 1, topic: Topic("sample"))])),
-            ("Unsubscribe", .unsubscribe([1])), ("Graft", .graft([1])), ("Prune", .prune(topic: 1, prune)),
-            ("Have", .have(topic: 1, ids)), ("Want", .want(ids)), ("DontWant", .dontWant(ids)),
-            ("Publish", .publish(topic: 1, [1, 2, 3])),
+        let items = [Topics2Message.Item(ids[0], 5)]
+        let subscription = Topics2Message.Subscription(
+            number: 1, topic: Topic("sample"), ageMilliseconds: 2, sessionMilliseconds: 3)
+        let messages: [(String, Topics2Message)] = [
+            ("Subscribe", .subscribe([subscription])), ("Unsubscribe", .unsubscribe(1, lost: items)),
+            ("Credit", .credit(512)), ("Push", .topic(1, .push(maxBytes: 2))),
+            ("Publish", .topic(1, .publish([1, 2, 3], isValidated: true))), ("Have", .topic(1, .have(items))),
+            ("Want", .topic(1, .want(ids))), ("Gone", .topic(1, .gone(ids))), ("Lost", .topic(1, .lost(items))),
+            ("Ack", .topic(1, .ack(announced: 2, reports: 3))),
+            ("Part", .topic(1, .part([1, 2, 3], offset: 4, total: 9, isValidated: false))),
         ]
-        let id = TopicsCapability.messageID([1, 2, 3], Topic("sample"))
-        return samples("topics/1", messages) + [("topics/1 message id", id.bytes)]
+        let id = Topics2Capability.messageID([1, 2, 3], Topic("sample"))
+        return samples("topics/2", messages) + [("topics/2 message id", id.bytes)]
     }
 
     private static func txids() -> [(String, [UInt8])] {

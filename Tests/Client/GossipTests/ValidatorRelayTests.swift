@@ -43,7 +43,7 @@ private struct Relay {
 
     @discardableResult
     mutating func receiveOnTopic(_ bytes: [UInt8], from peer: Peer = makePeer(1)) -> TopicMessageID {
-        let id = TopicsCapability.messageID(bytes, topic)
+        let id = Topics2Capability.messageID(bytes, topic)
         call(.topicMessage(TopicMessage(topic: topic, id: id, bytes: bytes, from: peer)))
         return id
     }
@@ -113,7 +113,7 @@ private struct Relay {
     private var relay = Relay()
 
     init() throws {
-        id = TopicsCapability.messageID(bytes, topic)
+        id = Topics2Capability.messageID(bytes, topic)
         proposal = try #require(OutlinedMessage(bytes, carrying: Self.block))
     }
 

@@ -112,7 +112,7 @@ struct KernelTests {
         let store = MemoryStore()
         var core = try node(on: store)
         #expect(
-            core.localHello.capabilities.map(\.name.description) == ["greet/1", "topics/1", "st.piece/1", "topics/2"])
+            core.localHello.capabilities.map(\.name.description) == ["greet/1", "topics/2", "st.piece/1"])
         #expect(NodeCore.columns.map(\.name) == ["peers", "capabilities"])
         core.handle(.stop, now: now)
         #expect(core.status.record.ethEntry == nil)

@@ -94,7 +94,7 @@ struct SlowLinkTests {
         #expect(simulation.nodes.allSatisfy { $0.offenceCount == 0 })
     }
 
-    /// The message is too large for `topics/1`, so nothing replaces a transfer that expires.
+    /// The message is too large for `topics/2`, so nothing replaces a transfer that expires.
     @Test func aLargeMessageCrossesSeveralSlowLinks() throws {
         let network = Network(nodes: 24, signers: 1, period: 600, isPublic: true)
         let links = LinkModel(minimumDelay: .seconds(5), maximumDelay: .seconds(5))

@@ -79,22 +79,6 @@ private func checkReceipts(_ receipts: EncodedReceipts, _ name: String) throws(B
     try require(isSame, "\(name): receipts, written anew, differ")
 }
 
-/// The messages of topics/1.
-public func fuzzTopics(_ bytes: [UInt8]) throws(BrokenProperty) {
-    for payload in RLPMender.variants(bytes) {
-        for id in 0...TopicsMessage.reservedIDs {
-            let name = "topics/1 message \(id)"
-            // Numbers of topics and their names, of one byte and more, become values of eight and more; there are at most 64.
-            let message = try HeldMemory.bounded(name, wireBytes: payload.count, factor: id <= 3 ? 64 : 2) {
-                try? TopicsMessage(id: id, payload: payload[...])
-            }
-            guard let message else { continue }
-            try require(message.id == id, "\(name) becomes message \(message.id)")
-            try checkEncoding(message, version: 1, of: payload, name)
-        }
-    }
-}
-
 /// The messages of st.bft/1 and st.tips/1.
 public func fuzzBFT(_ bytes: [UInt8]) throws(BrokenProperty) {
     for payload in RLPMender.variants(bytes) {

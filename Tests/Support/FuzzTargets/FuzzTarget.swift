@@ -36,7 +36,6 @@ public struct FuzzTarget: Sendable {
             "connection", "a session after Hello: codes, snappy, time", maxBytes: 8192, seeds: Seeds.connection,
             run: fuzzConnection),
         FuzzTarget("eth", "messages of eth/68 and eth/69", maxBytes: 16_384, seeds: Seeds.eth, run: fuzzEth),
-        FuzzTarget("topics", "messages of topics/1", maxBytes: 4096, seeds: Seeds.topics, run: fuzzTopics),
         FuzzTarget(
             "topics2", "messages and sessions of topics/2", maxBytes: 2048, seeds: Seeds.topics2, run: fuzzTopics2),
         FuzzTarget("blocks", "messages of blocks/1", maxBytes: 16_384, seeds: Seeds.blocks, run: fuzzBlocks),

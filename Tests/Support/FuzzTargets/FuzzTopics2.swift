@@ -30,7 +30,7 @@ public func fuzzTopics2(_ bytes: [UInt8]) throws(BrokenProperty) {
 private struct Topics2Session {
     static let topic = FuzzNotes.topic
     static let contents = (0..<8).map { [UInt8](repeating: UInt8($0), count: $0 < 6 ? $0 : 40_000) }
-    static let ids = contents.map { TopicsCapability.messageID($0, topic) } + [TopicMessageID(0, 1)]
+    static let ids = contents.map { Topics2Capability.messageID($0, topic) } + [TopicMessageID(0, 1)]
 
     var host = CapabilityHost(Topics2Capability(maxStoredCost: 60_000))
     var node = HostContext<Topics2Capability.Event>(now: Instant(unixSeconds: 1), random: NodeRandom(seed: 1))

@@ -44,7 +44,7 @@ struct HostileEthPeer {
         let count =
             (EthVersion.offered(withCells: true).map { Int($0.messageCount) }
             + [
-                Int(BlocksMessage.reservedIDs), 1, Int(TxIDsMessage.reservedIDs), Int(TopicsMessage.reservedIDs),
+                Int(BlocksMessage.reservedIDs), 1, Int(TxIDsMessage.reservedIDs), Int(Topics2Message.reservedIDs),
             ])[capability]
         switch input.choice(8) {
         case 0: return (capability, UInt8(input.choice(count)), input.block())
@@ -74,7 +74,7 @@ struct HostileEthPeer {
         return (capability, message.messageID.rawValue, writer.bytes)
     }
 
-    private func encoded(_ message: TopicsMessage) -> (Int, UInt8, [UInt8]) {
+    private func encoded(_ message: Topics2Message) -> (Int, UInt8, [UInt8]) {
         var writer = RLPWriter()
         message.encode(into: &writer)
         return (Self.topics, message.id, writer.bytes)
@@ -224,20 +224,20 @@ struct HostileEthPeer {
     }
 
     /// About the topic that the node has, or another one.
-    private func aboutTopics(_ input: inout FuzzInput) -> TopicsMessage {
+    private func aboutTopics(_ input: inout FuzzInput) -> Topics2Message {
         let topic = UInt64(input.choice(3))
         let ids = hashes(&input).map { TopicMessageID(prefixOf: $0) }
         switch input.choice(8) {
         case 0:
             let name = input.choice(4) > 0 ? FuzzNotes.topic : Topic("nothing")
-            return .subscribe([TopicSubscription(number: topic, topic: name)])
-        case 1: return .graft([topic])
-        case 2: return .prune(topic: topic, MeshPrune(seconds: input.uint64(), contacts: [contact]))
-        case 3: return .have(topic: topic, ids)
-        case 4: return .want(ids)
-        case 5: return .dontWant(ids)
-        case 6: return .publish(topic: topic, input.block()[...])
-        default: return .unsubscribe([topic])
+            return .subscribe([.init(number: topic, topic: name)])
+        case 1: return .topic(topic, .push(maxBytes: 1_024))
+        case 2: return .credit(Int(clamping: input.uint64()))
+        case 3: return .topic(topic, .have(ids.map { .init($0, 2) }))
+        case 4: return .topic(topic, .want(ids))
+        case 5: return .topic(topic, .lost(ids.map { .init($0, 1) }))
+        case 6: return .topic(topic, .publish(input.block(), isValidated: true))
+        default: return .unsubscribe(topic, lost: [])
         }
     }
 

@@ -103,17 +103,6 @@ extension Seeds {
         return writer.bytes
     }
 
-    @Sendable static func topics() -> [[UInt8]] {
-        let ids = [TopicMessageID(1, 2), TopicMessageID(.max, 0)]
-        let contact = MeshContact(endpoint: Fixed.endpoints[1], publicKey: Fixed.peerKeys[1].publicKey)
-        let messages: [TopicsMessage] = [
-            .subscribe([TopicSubscription(number: 63, topic: FuzzNotes.topic)]), .unsubscribe([1, .max]), .graft([0]),
-            .prune(topic: 1, MeshPrune(seconds: 60, contacts: [contact])), .have(topic: 1, ids), .want(ids),
-            .dontWant(ids), .publish(topic: .max, [1, 2, 3]),
-        ]
-        return messages.map(encoded)
-    }
-
     @Sendable static func bft() -> [[UInt8]] {
         guard let block = FixedChain.shared?.blocks[2],
             let outline = MessageOutline(of: block.rlp, carrying: block)

@@ -1,6 +1,6 @@
 /// Programs of `fuzzNode`: each begins with a byte about the node.
 extension Seeds {
-    // A peer comes, with eth/69, topics/1 and blocks/1, and says its Status; another one comes with eth/68.
+    // A peer comes, with eth/69, topics/2 and blocks/1, and says its Status; another one comes with eth/68.
     private static let joins: [UInt8] = [1, 0, 2, 0, 1, 2, 0, 3, 4, 0, 0, 0, 5, 0, 0, 0, 1, 1]
     private static let other: [UInt8] = [1, 2, 2, 1, 1, 2, 1, 0, 4, 1, 0, 0, 5, 0, 0, 0, 1, 1]
     /// Jobs end, in their order.
@@ -18,7 +18,7 @@ extension Seeds {
         [4, 0, 0, 2, 5, 0, kind] + choices + work
     }
 
-    /// The same by topics/1, of a kind of `HostileEthPeer.aboutTopics`.
+    /// The same by topics/2, of a kind of `HostileEthPeer.aboutTopics`.
     private static func topics(_ kind: UInt8, _ choices: UInt8...) -> [UInt8] {
         [4, 0, 0, 1, 5, 0, 0, kind] + choices + work
     }
@@ -26,7 +26,7 @@ extension Seeds {
     /// The peer grafts in the mesh of blocks, and prunes it with a contact.
     private static let mesh = blocks(5, 0, 0) + blocks(5, 0, 1, 1, 60)
 
-    /// The peer has the node's topic, grafts, publishes what is right, late, wrong and nothing, prunes and leaves.
+    /// The peer has the node's topic, asks for pushes, publishes four kinds of notes, returns credit and leaves.
     private static let notes =
         topics(0, 1) + topics(1) + topics(6, 0, 2, 1, 7) + topics(6, 0, 2, 2, 7) + topics(6, 0, 2, 3, 7)
         + topics(6, 0, 0) + topics(2, 1, 60) + topics(7)

@@ -75,7 +75,7 @@ package struct ValidatorRelay: Capability {
 
     package mutating func send(_ bytes: [UInt8], carrying block: Block?, _ node: inout Context) {
         guard let channel else { return }
-        let id = TopicsCapability.messageID(bytes, channel.topic)
+        let id = Topics2Capability.messageID(bytes, channel.topic)
         // A peer's copy would make the topic drop this one as a duplicate.
         guard !unjudged.contains(id) else { return judge(id, .accept, &node) }
         guard bytes.count > channel.maxSmallBytes else { return node.publish(bytes, on: channel.topic) }
@@ -230,7 +230,7 @@ package struct ValidatorRelay: Capability {
                     let message = TopicMessage(topic: topic, id: id, bytes: bytes, from: peer)
                     return JobResult(
                         entry: UnjudgedMessages.Entry(message: message, outlined: outlined),
-                        matchesID: TopicsCapability.messageID(bytes, topic) == id)
+                        matchesID: Topics2Capability.messageID(bytes, topic) == id)
                 }
             }
         }

@@ -82,6 +82,6 @@ package enum TopicFlow: Sendable {
     case idle
     /// Some messages are unacknowledged, and at least one neighbour is ready for more.
     case sending
-    /// No neighbour is ready for more, or messages are queued for `topics/1` peers.
+    /// No neighbour is ready for more.
     case congested
 }

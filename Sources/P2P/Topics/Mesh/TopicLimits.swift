@@ -93,8 +93,6 @@ public struct TopicLimits: Hashable, Sendable {
     public var maxSeen = 16_384
     /// How long an id is remembered (v1.0: 120 s).
     public var seenLifetime = Duration.seconds(120)
-    /// The maximum size of a message, in bytes.
-    public var maxMessageBytes = 1 << 20
     /// The minimum size of a message for which a node sends `dontWant` to its mesh neighbours on receipt (v1.2). For a
     /// smaller message, `dontWant` would cost as much as the copies it saves.
     public var dontWantBytes = 1_024
@@ -118,10 +116,6 @@ public struct TopicLimits: Hashable, Sendable {
     public var maxWanted = 1_024
     /// The maximum number of refused messages that haven't arrived yet, in each of two generations.
     public var maxRefusals = 1_024
-    /// The bytes of messages that a peer may publish at once. Each message counts 256 bytes more than its size.
-    public var publishBurst = 16.0 * 1_048_576
-    /// The bytes of messages that a peer may publish per second.
-    public var publishPerSecond = 4.0 * 1_048_576
     /// The burst limit for a peer's prunes with contacts (*referrals*). It allows one for each topic
     /// (`Topic.maxCount`), because all meshes of a starting network are pruned at the same time.
     public var referralBurst = 64.0

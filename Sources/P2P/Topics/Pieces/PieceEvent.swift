@@ -18,7 +18,7 @@ package struct PieceEvent: Sendable {
     }
 
     package let owner: Owner
-    /// The payload's ID in `blocks/1` or `topics/1`, as claimed by the publisher.
+    /// The payload's ID in `blocks/1` or `topics/2`, as claimed by the publisher.
     package let subject: TopicMessageID
     package let change: Change
 }

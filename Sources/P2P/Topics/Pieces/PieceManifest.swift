@@ -8,7 +8,7 @@ package import RLP
 ///     [channel, subject, timestamp, size, [hash, …], signature]
 package struct PieceManifest: Hashable, Sendable {
     package let channel: PieceChannel
-    /// The ID of the payload in `blocks/1` or `topics/1`, as claimed by the publisher.
+    /// The ID of the payload in `blocks/1` or `topics/2`, as claimed by the publisher.
     package let subject: TopicMessageID
     /// The Unix time of publication, in seconds. It limits replays.
     package let timestamp: UInt64

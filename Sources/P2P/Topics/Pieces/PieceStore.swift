@@ -18,7 +18,6 @@ struct PieceStore: Sendable {
 
     static let maxBytes: Int = 64 << 20
     static let maxPublisherBytes: Int = 16 << 20
-    /// The same rate as `topics/1` allows for one peer's Publish messages.
     private static let publisherBytesPerSecond: Double = 4 * 1_048_576
     /// The minimum size that a payload counts as, which bounds the number of entries.
     private static let minCharge: Int = 256 << 10

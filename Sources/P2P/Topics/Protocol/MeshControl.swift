@@ -1,7 +1,6 @@
 package import DevP2P
 
-/// The control messages of a mesh. Each capability has its own encoding, which omits the topic if the capability has
-/// only one.
+/// The control messages of a mesh. The capability encodes them, and omits the topic if it has only one.
 package protocol MeshControl: VersionedMessage {
     /// The sender has added the receiver to its mesh of a topic.
     static func graft(of topic: Int) -> Self

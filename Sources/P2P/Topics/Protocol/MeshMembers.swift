@@ -2,7 +2,7 @@ package import DevP2P
 import Primitives
 import SansIO
 
-/// The adapter between a `TopicMesh` and its peers, shared by all capabilities that have a mesh.
+/// The adapter between a `TopicMesh` and its peers.
 ///
 ///     a peer joins or leaves  -> join, leave   -> the mesh
 ///     a prune arrives         -> received      -> the mesh; its contacts become dial candidates

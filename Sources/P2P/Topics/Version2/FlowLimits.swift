@@ -1,6 +1,6 @@
 /// The limits that both sides of a `topics/2` session must know (docs/specs/topics-2.md). None depends on time.
-enum FlowLimits {
-    static let maxMessageBytes: Int = 1 << 20
+package enum FlowLimits {
+    package static let maxMessageBytes: Int = 1 << 20
     /// The maximum number of IDs in one wire message.
     static let maxItems: Int = 1_024
     /// The credit that an announcement or a loss report takes.

@@ -152,7 +152,7 @@ struct MessageFetcher: Sendable {
     }
 
     mutating func transferStarted(_ id: TopicMessageID, now: Instant) {
-        if transfers[id] == nil { transfers[id] = now + TopicsCapability.piecesPatience }
+        if transfers[id] == nil { transfers[id] = now + Topics2Capability.piecesPatience }
     }
 
     mutating func transferEnded(_ id: TopicMessageID) { transfers[id] = nil }

@@ -6,7 +6,7 @@ import SansIO
 struct PendingVerdicts: Sendable {
     struct Message: Sendable {
         let entry: MessageLog.Entry
-        /// Nil if the message arrived over `topics/1` or `st.piece/1`.
+        /// Nil if the message arrived over `st.piece/1`.
         let source: ConnectionID?
         let wasRequested: Bool
         /// The neighbours that have it.

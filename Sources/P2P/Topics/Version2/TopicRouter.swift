@@ -18,8 +18,6 @@ struct TopicRouter: Sendable {
     /// The capability's index in the node's list of hosts.
     let owner: Int
     let number: UInt64
-    /// The subscribers that have only `topics/1`.
-    private(set) var legacyPeers: [Peer] = []
     private(set) var pending = PendingVerdicts()
 
     let since: Instant
@@ -76,7 +74,8 @@ struct TopicRouter: Sendable {
         _ neighbour: Neighbour, age: Duration = .zero, delay: Duration = .zero, _ context: inout RouterContext
     ) {
         guard topic.admits(neighbour.peer) else { return }
-        emitArrival(of: neighbour.peer, &context)
+        if feeds.isEmpty { emit(.joined, &context) }
+        emit(.neighbourUp(neighbour.peer), &context)
         let start = log.replayStart(age: age, delay: delay, now: context.now)
         let missed = outages.reports(before: start, of: log, age: age + delay, now: context.now)
         feeds.append(NeighbourFeed(neighbour, cursor: start, missed: missed, context))
@@ -94,17 +93,6 @@ struct TopicRouter: Sendable {
         for item in lost {
             fetcher.suspect(item, from: nil, &context)
             receiveCover(item, from: connection, &context)
-        }
-    }
-
-    mutating func setLegacyPeers(_ peers: [Peer], _ context: inout RouterContext) {
-        let current = Set(peers)
-        let previous = Set(legacyPeers)
-        for peer in legacyPeers where !current.contains(peer) { emit(.neighbourDown(peer), &context) }
-        legacyPeers.removeAll { !current.contains($0) }
-        for peer in peers where !previous.contains(peer) {
-            emitArrival(of: peer, &context)
-            legacyPeers.append(peer)
         }
     }
 
@@ -134,7 +122,7 @@ struct TopicRouter: Sendable {
         switch (body, index(of: connection)) {
         case (.publish(let bytes, let isValidated), _):
             // Under an upload limit, an Unsubscribe can overtake the peer's last messages.
-            let id = TopicsCapability.messageID(bytes, topic)
+            let id = Topics2Capability.messageID(bytes, topic)
             guard !isIgnored else {
                 fetcher.refused(id, by: connection, &context)
                 return fetcher.suspect(Item(id, 1), from: connection, &context)
@@ -183,19 +171,16 @@ struct TopicRouter: Sendable {
         }
     }
 
-    /// Handles a message that arrived over `topics/1` or `st.piece/1`.
-    mutating func receive(_ message: TopicMessage, _ context: inout RouterContext) {
-        guard context.seen.insert(message.id, now: context.now) else { return }
-        let entry = MessageLog.Entry(id: message.id, bytes: message.bytes, time: context.now)
-        deliver(
-            .init(entry: entry, source: nil, wasRequested: false, holders: fetcher.resolve(message.id)), message.peer,
-            &context)
-    }
-
     mutating func handle(_ event: PieceEvent, _ context: inout RouterContext) {
         switch event.change {
         case .started: fetcher.transferStarted(event.subject, now: context.now)
-        case .completed: fetcher.transferEnded(event.subject)
+        case .completed(let bytes, let peer):
+            fetcher.transferEnded(event.subject)
+            let id = Topics2Capability.messageID(bytes, topic)
+            guard context.seen.insert(id, now: context.now) else { return }
+            // Without a source, a rejection penalizes no peer: peers forward pieces before they can validate them.
+            let entry = MessageLog.Entry(id: id, bytes: bytes, time: context.now)
+            deliver(.init(entry: entry, source: nil, wasRequested: false, holders: fetcher.resolve(id)), peer, &context)
         case .failed:
             fetcher.transferEnded(event.subject)
             fetcher.suspect(Item(event.subject, 1), from: nil, &context)
@@ -265,10 +250,10 @@ struct TopicRouter: Sendable {
         deliver(.init(entry: entry, source: next.connection, wasRequested: false, holders: others), next.peer, &context)
     }
 
-    /// Returns false for a duplicate.
-    mutating func publish(_ entry: MessageLog.Entry, _ context: inout RouterContext) -> Bool {
+    /// Sends a message of this node, unless it is a duplicate.
+    mutating func publish(_ entry: MessageLog.Entry, _ context: inout RouterContext) {
         hasNewRequest = true
-        guard context.seen.insert(entry.id, now: context.now) else { return false }
+        guard context.seen.insert(entry.id, now: context.now) else { return }
         if topic.isTyped, let end = burst.hold(entry.cost, now: context.now) {
             batchDeadline = min(batchDeadline ?? end, end)
             log.append(entry)
@@ -276,7 +261,6 @@ struct TopicRouter: Sendable {
             forward(entry, holders: fetcher.resolve(entry.id), &context)
             ownEnd = log.end
         }
-        return true
     }
 
     private mutating func forward(_ entry: MessageLog.Entry, holders: [ConnectionID], _ context: inout RouterContext) {
@@ -371,10 +355,7 @@ extension TopicRouter {
     }
 
     /// Sends the requests and emits the events that the last input has caused.
-    ///
-    /// - Parameter isBridgeBusy: whether messages are queued for `topics/1` peers. Those peers get no loss reports, so
-    ///   a topic that has any counts as congested meanwhile.
-    mutating func finishInput(isBridgeBusy: Bool, random: inout NodeRandom, _ context: inout RouterContext) {
+    mutating func finishInput(random: inout NodeRandom, _ context: inout RouterContext) {
         fetcher.flush(&context)
         let losses = fetcher.takeLosses()
         forward(losses: losses, context)
@@ -383,8 +364,7 @@ extension TopicRouter {
 
         guard hasNewRequest || flow != .idle else { return }
         let flows = feeds.indices.map { feeds[$0].flow(ownEnd: ownEnd, context) }
-        let isCongested =
-            !flows.isEmpty && flows.allSatisfy { $0 == .congested } || isBridgeBusy && !legacyPeers.isEmpty
+        let isCongested = !flows.isEmpty && flows.allSatisfy { $0 == .congested }
         let previous = exchange(
             &flow,
             with: isCongested ? .congested : flows.allSatisfy { $0 == .idle } && !burst.isHolding ? .idle : .sending)
@@ -395,11 +375,6 @@ extension TopicRouter {
 
     private func index(of connection: ConnectionID) -> Int? {
         feeds.indices.first { feeds[$0].neighbour.connection == connection }
-    }
-
-    private func emitArrival(of peer: Peer, _ context: inout RouterContext) {
-        if feeds.isEmpty, legacyPeers.isEmpty { emit(.joined, &context) }
-        emit(.neighbourUp(peer), &context)
     }
 
     private func emit(_ change: TopicEvent.Change, _ context: inout RouterContext) {

@@ -1,4 +1,6 @@
 package import DevP2P
+package import EthCrypto
+import Primitives
 import SansIO
 
 /// `topics/2`: publish/subscribe with flow control (docs/specs/topics-2.md).
@@ -6,7 +8,7 @@ import SansIO
 /// A neighbour gets each message or a report of its loss, and no offence depends on timing. This type holds the
 /// sessions, and a `TopicRouter` for each subscription. A topic's *owner* is the capability that has subscribed to it.
 /// Owners get all their messages and events from this type, so the node also passes it the messages that arrive over
-/// `topics/1` and `st.piece/1`.
+/// `st.piece/1`.
 package struct Topics2Capability: Capability {
     package typealias Message = Topics2Message
     package typealias Context = CapabilityContext<Self>
@@ -15,8 +17,6 @@ package struct Topics2Capability: Capability {
     package enum Event: Sendable {
         case message(TopicMessage, owner: Int)
         case change(TopicEvent, owner: Int)
-        /// A message to send to the `topics/1` peers.
-        case bridged(TopicMessageID, [UInt8], Topic)
     }
 
     private struct Session: Sendable {
@@ -29,7 +29,13 @@ package struct Topics2Capability: Capability {
     }
 
     package static let name = CapabilityName("topics", version: 2)
-    package static let limits: IngressLimits = TopicsCapability.limits
+    /// The ingress limits, which admit a message of the maximum size plus its envelope.
+    package static let limits = IngressLimits(
+        maxMessageBytes: FlowLimits.maxMessageBytes + 1_024, maxBufferedBytes: 4 << 20, maxBufferedMessages: 256)
+    /// Smaller messages gain too little from pieces.
+    package static let minPiecesBytes: Int = 256 << 10
+    /// How long an announced message isn't requested while its pieces are arriving.
+    package static let piecesPatience: Duration = .seconds(2)
     /// The minimum assumed difference between the times at which the two sides started a session.
     private static let minStartSkew: Duration = .milliseconds(50)
 
@@ -41,7 +47,6 @@ package struct Topics2Capability: Capability {
     private var nextNumber: UInt64 = 0
     /// When to return the credit that is withheld from each connection.
     private var creditReturns = DeadlineHeap<ConnectionID>()
-    private var bridge = LegacyBridge()
     private var laggedCount: UInt64 = 0
 
     /// - Parameter maxStoredCost: the memory for the messages of all topics.
@@ -54,12 +59,12 @@ package struct Topics2Capability: Capability {
     /// Empty until the node subscribes to a topic.
     package var namedMetrics: [NamedMetric] {
         guard nextNumber > 0 else { return [] }
-        return [
-            .counter("topic_messages_missed_total", "Topic messages that didn't reach this node.", laggedCount),
-            .counter(
-                "topic_legacy_messages_dropped_total", "Topic messages above the rate that topics/1 peers accept.",
-                bridge.droppedCount),
-        ]
+        return [.counter("topic_messages_missed_total", "Topic messages that didn't reach this node.", laggedCount)]
+    }
+
+    /// The first 16 bytes of the Keccak-256 hash of name, zero byte and content.
+    package static func messageID(_ bytes: some Collection<UInt8>, _ topic: Topic) -> TopicMessageID {
+        TopicMessageID(prefixOf: Keccak256.hash(topic.bytes + [0] + bytes))
     }
 
     // MARK: Requests of the topics' owners
@@ -99,7 +104,10 @@ package struct Topics2Capability: Capability {
         finish(&node)
     }
 
-    package func hasSeen(_ id: TopicMessageID) -> Bool { context.seen.contains(id) }
+    /// Returns a topic as its owner subscribed to it, with its publishers; nil if `owner` doesn't own it.
+    package func subscription(to topic: Topic, owner: Int) -> Topic? {
+        index(of: topic).flatMap { routers[$0].owner == owner ? routers[$0].topic : nil }
+    }
 
     /// - Parameter isInPieces: whether the message was just published over `st.piece/1`.
     package mutating func publish(
@@ -109,8 +117,8 @@ package struct Topics2Capability: Capability {
         guard let index = index(of: topic), routers[index].owner == owner else {
             return refuse("can't publish on \(topic) without subscribing to it", topic, owner, &node)
         }
-        let id = TopicsCapability.messageID(bytes, topic)
-        guard bytes.count <= FlowLimits.maxMessageBytes || isInPieces || hasSeen(id) else {
+        let id = Self.messageID(bytes, topic)
+        guard bytes.count <= FlowLimits.maxMessageBytes || isInPieces || context.seen.contains(id) else {
             let limits = "1 MiB, or 4 MiB at 4 MiB per second for the topic's publishers"
             return refuse("can't publish \(bytes.count) bytes on \(topic): the limit is \(limits)", topic, owner, &node)
         }
@@ -118,8 +126,8 @@ package struct Topics2Capability: Capability {
         if routers[index].topic.isTyped, routers[index].pending.contains(id) {
             // Publishing a message that awaits its verdict is how `CapabilityContext.forwardUnvalidated` forwards it.
             apply(nil, to: id, at: index)
-        } else if routers[index].publish(entry, &context) {
-            sendToLegacyPeers(entry, at: index)
+        } else {
+            routers[index].publish(entry, &context)
         }
         finish(&node)
     }
@@ -138,33 +146,30 @@ package struct Topics2Capability: Capability {
     }
 
     private mutating func apply(_ verdict: TopicVerdict?, to id: TopicMessageID, at index: Int) {
-        guard let message = routers[index].judge(id, verdict, &context) else { return }
-        if let source = message.source { scheduleCredit(for: source) }
-        // `topics/1` forwards the accepted messages that it has received itself.
-        if message.source != nil || verdict == nil { sendToLegacyPeers(message.entry, at: index) }
-    }
-
-    private mutating func sendToLegacyPeers(_ entry: MessageLog.Entry, at index: Int) {
-        guard !routers[index].legacyPeers.isEmpty, entry.bytes.count <= FlowLimits.maxMessageBytes else { return }
-        bridge.append(LegacyBridge.Message(id: entry.id, bytes: entry.bytes, topic: routers[index].topic))
+        if let source = routers[index].judge(id, verdict, &context)?.source { scheduleCredit(for: source) }
     }
 
     private func refuse(_ reason: String, _ topic: Topic, _ owner: Int, _ node: inout Context) {
         node.emit(.change(TopicEvent(.refused(reason), on: topic), owner: owner))
     }
 
-    // MARK: Inputs from `topics/1` and `st.piece/1`
+    // MARK: Messages that travel over `st.piece/1`
 
-    package mutating func receive(_ message: TopicMessage, _ node: inout Context) {
-        withRouter(of: message.topic, &node) { $0.receive(message, &$1) }
+    /// Returns the manifest for a message of this node; nil if the message isn't published in pieces.
+    package func manifest(
+        for bytes: [UInt8], on topic: Topic, owner: Int, key: PrivateKey, timestamp: UInt64
+    ) -> PieceManifest? {
+        guard bytes.count >= Self.minPiecesBytes,
+            subscription(to: topic, owner: owner)?.publishers.contains(key.publicKey.nodeID) == true
+        else { return nil }
+        let id: TopicMessageID = Self.messageID(bytes, topic)
+        guard !context.seen.contains(id) else { return nil }
+        return PieceManifest(
+            payload: bytes, on: PieceChannel(topic: topic), subject: id, timestamp: timestamp, key: key)
     }
 
     package mutating func handle(_ event: PieceEvent, on topic: Topic, _ node: inout Context) {
         withRouter(of: topic, &node) { $0.handle(event, &$1) }
-    }
-
-    package mutating func setLegacyPeers(_ peers: [Peer], of topic: Topic, _ node: inout Context) {
-        withRouter(of: topic, &node) { $0.setLegacyPeers(peers, &$1) }
     }
 
     private mutating func withRouter(
@@ -285,12 +290,9 @@ package struct Topics2Capability: Capability {
         while let connection = creditReturns.popDue(node.now) {
             if let amount = context.credits[connection]?.takeOwed() { context.send(.credit(amount), to: connection) }
         }
-        while let message = bridge.popDue(now: node.now) {
-            node.emit(.bridged(message.id, message.bytes, message.topic))
-        }
-        node.deadline = .earliest(creditReturns.next, bridge.deadline)
+        node.deadline = creditReturns.next
         for index in routers.indices {
-            routers[index].finishInput(isBridgeBusy: !bridge.isEmpty, random: &node.random, &context)
+            routers[index].finishInput(random: &node.random, &context)
             node.deadline = .earliest(node.deadline, routers[index].deadline)
         }
         performOutput(&node)

@@ -37,7 +37,7 @@ package struct FaultyValidator: Behaviour {
         {
             return votes.flatMap { node.message("istanbul", id: $0.step.rawValue, $0.payload, on: outgoing.connection) }
         }
-        guard case .publish(let topic, let bytes) = outgoing.topics, let id = bytes.dropFirst().first,
+        guard case .topic(let number, .publish(let bytes, _)) = outgoing.topics, let id = bytes.dropFirst().first,
             let votes = forge(id, Array(bytes.dropFirst(2)), for: outgoing.connection, by: node)
         else { return [outgoing.message] }
         return votes.flatMap { step, payload -> [OutboundMessage] in
@@ -45,7 +45,8 @@ package struct FaultyValidator: Behaviour {
             guard payload.count < 128 << 10 else {
                 return node.message("istanbul", id: step.rawValue, payload, on: outgoing.connection)
             }
-            return [outgoing.replaced(by: TopicsMessage.publish(topic: topic, ([0, step.rawValue] + payload)[...]))]
+            let body = Topics2Message.Body.publish([0, step.rawValue] + payload, isValidated: true)
+            return [outgoing.replaced(by: Topics2Message.topic(number, body))]
         }
     }
 

@@ -40,15 +40,9 @@ public struct HearsayLiar: Behaviour {
     }
 
     public mutating func outgoing(_ outgoing: OutgoingMessage, by node: SimulatedNode) -> [OutboundMessage] {
-        switch (outgoing.blocks, outgoing.topics) {
-        case (.prune(var prune), _):
-            prune.contacts = falsehoods(node)
-            return [outgoing.replaced(by: BlocksMessage.prune(prune))]
-        case (_, .prune(let topic, var prune)):
-            prune.contacts = falsehoods(node)
-            return [outgoing.replaced(by: TopicsMessage.prune(topic: topic, prune))]
-        default: return [outgoing.message]
-        }
+        guard case .prune(var prune) = outgoing.blocks else { return [outgoing.message] }
+        prune.contacts = falsehoods(node)
+        return [outgoing.replaced(by: BlocksMessage.prune(prune))]
     }
 
     public mutating func outgoing(datagram: [UInt8], by node: SimulatedNode) -> [UInt8] {

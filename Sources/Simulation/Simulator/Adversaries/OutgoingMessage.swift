@@ -3,7 +3,7 @@ public import DevP2P
 public import EthWire
 public import Gossip
 public import SansIO
-public import Topics
+import Topics
 
 /// A message that a misbehaving node is about to send.
 public struct OutgoingMessage: Sendable {
@@ -24,18 +24,8 @@ public struct OutgoingMessage: Sendable {
         capability == BlockGossip.name ? BlocksMessageID(rawValue: message.id) : nil
     }
 
-    /// The id, if it is a message of `topics/1`, or its counterpart in `topics/2`; else nil.
-    public var topicsID: TopicsMessageID? {
-        if capability == TopicsCapability.name { return TopicsMessageID(rawValue: message.id) }
-        guard capability == Topics2Capability.name else { return nil }
-        return switch Topics2Message.Kind(rawValue: message.id) {
-        case .subscribe: .subscribe
-        case .unsubscribe: .unsubscribe
-        case .publish, .part: .publish
-        case .have: .have
-        case .want: .want
-        case .credit, .push, .gone, .lost, .ack, nil: nil
-        }
+    private var topicsKind: Topics2Message.Kind? {
+        capability == Topics2Capability.name ? Topics2Message.Kind(rawValue: message.id) : nil
     }
 
     private var piecesKind: PiecesMessage.Kind? {
@@ -46,14 +36,14 @@ public struct OutgoingMessage: Sendable {
     /// one.
     var isContent: Bool {
         if let piecesKind { return piecesKind == .piece }
-        return ethID?.isContent ?? blocksID?.isContent ?? topicsID.map { $0 == .publish } ?? false
+        return ethID?.isContent ?? blocksID?.isContent ?? (topicsKind == .publish || topicsKind == .part)
     }
 
     /// Whether it only announces something.
     var isAnnouncement: Bool {
         if capability == TxIDsCapability.name { return message.id == TxIDsMessage.newIDsID }
         if let piecesKind { return piecesKind == .manifest || piecesKind == .have }
-        return ethID?.isAnnouncement ?? blocksID.map { $0 == .newBlockHashes } ?? topicsID.map { $0 == .have } ?? false
+        return ethID?.isAnnouncement ?? blocksID.map { $0 == .newBlockHashes } ?? (topicsKind == .have)
     }
 
     /// The decoded message, if it is one of `eth`; else nil.
@@ -68,15 +58,10 @@ public struct OutgoingMessage: Sendable {
         return try? BlocksMessage(id: message.id, payload: rlp[...])
     }
 
-    /// The decoded message, if it is one of `topics/1`, or a Publish of `topics/2`; else nil.
-    public var topics: TopicsMessage? {
-        guard topicsID != nil, let rlp = message.rlp else { return nil }
-        if capability == TopicsCapability.name { return try? TopicsMessage(id: message.id, payload: rlp[...]) }
-        guard case .topic(let number, .publish(let bytes, _)) = try? Topics2Message(id: message.id, payload: rlp[...])
-        else {
-            return nil
-        }
-        return .publish(topic: number, bytes[...])
+    /// The decoded message, if it is one of `topics/2`; else nil.
+    var topics: Topics2Message? {
+        guard capability == Topics2Capability.name, let rlp = message.rlp else { return nil }
+        return try? Topics2Message(id: message.id, payload: rlp[...])
     }
 
     /// The decoded message, if it is one of `st.piece/1`; else nil.
@@ -88,14 +73,6 @@ public struct OutgoingMessage: Sendable {
     /// Another message of `eth` to send instead.
     public func replaced(by eth: EthMessage) -> OutboundMessage {
         OutboundMessage(eth, version: capability.version, capability: message.capability)
-    }
-
-    /// Another message of `topics` to send instead. A Publish is converted for a peer with `topics/2`.
-    public func replaced(by topics: TopicsMessage) -> OutboundMessage {
-        guard capability == Topics2Capability.name, case .publish(let number, let bytes) = topics else {
-            return OutboundMessage(topics, capability: message.capability)
-        }
-        return replaced(by: Topics2Message.topic(number, .publish(Array(bytes), isValidated: true)))
     }
 
     /// Another message of the same capability to send instead, for capabilities with one version.

@@ -64,7 +64,7 @@ struct PieceRelay<Fallback: PieceFallback>: Relay {
     private let seat: RelaySeat
     private let channel: PieceChannel = PieceChannel(hash: Hash32())
     private let isEnabled: Bool
-    /// False for topic messages that are too large for `topics/1`.
+    /// False for topic messages that are too large for `topics/2`.
     private let fitsFallback: Bool
     private var fallback: Fallback
     private var exchange: PieceExchange = PieceExchange()
@@ -76,7 +76,7 @@ struct PieceRelay<Fallback: PieceFallback>: Relay {
         self.seat = seat
         fallback = Fallback(seat, random: &random)
         isEnabled = seat.scenario.hasPieces(seat.index)
-        fitsFallback = seat.form == .compact || seat.load.blockBytes <= seat.scenario.topicLimits.maxMessageBytes
+        fitsFallback = seat.form == .compact || seat.load.blockBytes <= FlowLimits.maxMessageBytes
     }
 
     mutating func publish(_ block: Int, _ context: inout RelayContext<Message>) {
@@ -141,7 +141,7 @@ struct PieceRelay<Fallback: PieceFallback>: Relay {
         let peers: [ConnectionID] = exchange.begin(
             id, layout: payload.layout, on: channel, from: source, mayPush: true, now: now, random: &context.random)
         performActions(&context)
-        let patience: Duration = seat.form == .compact ? BlockPayload.patience : TopicsCapability.piecesPatience
+        let patience: Duration = seat.form == .compact ? BlockPayload.patience : Topics2Capability.piecesPatience
         call(&context) { $0.updateMesh(&$1) { $0.expect(id, peers: peers, patience: patience, now: now) } }
     }
 

@@ -45,7 +45,7 @@ package final class Replica {
     /// The virtual duration of a job or a chain request.
     static let workTime = Duration.milliseconds(1)
     private static let reconnectionTime = Duration.milliseconds(20)
-    /// The limit of topics/1.
+    /// The limit of topics/2.
     private static let maxTopicBytes = 1 << 20
 
     init(_ index: Int, of validator: Int, isHonest: Bool, seed: UInt64, in network: TrialNetwork) {
@@ -119,7 +119,7 @@ package final class Replica {
         var peer = Peer(
             connection: peers.connection(to: other), id: key.nodeID, publicKey: key, isInbound: other.index > index,
             clientID: "starling/trial", endpoint: Endpoint(ip: .loopback, port: UInt16(other.index + 1)))
-        peer.shared = [CapabilityName("topics", version: 1)]
+        peer.shared = [CapabilityName("topics", version: 2)]
         return peer
     }
 

@@ -15,7 +15,7 @@ import Testing
 /// A peer that speaks as Besu does, on chains of the genesis files that Besu's users have.
 ///
 /// In each version of `eth`, Besu sends new blocks whole by NewBlock and expects them so (its BlockBroadcaster and
-/// BlockPropagationManager). It has neither `blocks/1` nor `topics/1`.
+/// BlockPropagationManager). It has neither `blocks/1` nor `topics/2`.
 @Suite("A peer as Besu is")
 struct BesuPeerTests {
     private static let clientID = "besu/v26.1.0/linux-x86_64/openjdk-java-21"

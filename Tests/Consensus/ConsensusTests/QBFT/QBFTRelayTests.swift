@@ -55,7 +55,7 @@ struct QBFTRelayTests {
     @Test("a valid message is forwarded once, and not to its author or its sender")
     func forwarding() throws {
         var harness = try Harness()
-        let topics = CapabilityName("topics", version: 1)
+        let topics = CapabilityName("topics", version: 2)
         for index in 1...3 { harness.join(index, sharing: [QBFT.name]) }
         harness.join(4, sharing: [QBFT.name, topics])
         harness.sent = []

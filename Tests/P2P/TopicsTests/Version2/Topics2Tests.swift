@@ -13,7 +13,6 @@ private struct Node {
     var offences: [Offence] = []
     var delivered: [[UInt8]] = []
     var events: [TopicEvent] = []
-    var bridged = 0
     var verdict = TopicVerdict.accept
     private var host: CapabilityHost<Topics2Capability>
     private var context = HostContext<Topics2Capability.Event>(now: .start, random: NodeRandom(seed: 1))
@@ -75,7 +74,6 @@ private struct Node {
                 }
             case .offence(_, let offence): offences.append(offence)
             case .event(.change(let event, _)): events.append(event)
-            case .event(.bridged): bridged += 1
             case .event(.message(let message, _)):
                 delivered.append(message.bytes)
                 call { [verdict] in $0.judge(message.id, verdict, owner: 0, &$1) }
@@ -89,7 +87,7 @@ private struct Node {
 struct Topics2Tests {
     typealias Item = Topics2Message.Item
 
-    private let id = TopicsCapability.messageID([1], Node.topic)
+    private let id = Topics2Capability.messageID([1], Node.topic)
     private let content = Topics2Message.Body.publish([1], isValidated: true)
 
     private func items(_ range: Range<UInt64>, amount: Int = 1) -> [Item] {
@@ -304,7 +302,7 @@ struct Topics2Tests {
         var node = Node(neighbours: 1)
         node.receive(.lost([Item(id, 1)]), from: 1)
         node.wait(seconds)
-        node.receive(.lost([Item(TopicsCapability.messageID([2], Node.topic), 1)]), from: 1)
+        node.receive(.lost([Item(Topics2Capability.messageID([2], Node.topic), 1)]), from: 1)
         node.join(2, age: 5_000_000)
         #expect(node.reports(to: 2).contains(Item(id, 1)))
         node.receive(.lost([Item(id, 1)]), from: 2)
@@ -328,13 +326,19 @@ struct Topics2Tests {
         #expect(node.events.count { $0.kind == .refused } == 3 && node.sent.isEmpty)
     }
 
-    @Test func messagesForVersion1PeersStayBelowTheirRateLimit() {
+    @Test func onlyTheOwnerJudgesAndEqualBytesAreOneMessage() {
+        var node = Node(neighbours: 2)
+        node.verdict = .later
+        for _ in 0..<2 { node.receive(content, from: 1) }
+        node.call { $0.judge(id, .reject, owner: 1, &$1) }
+        #expect(node.delivered == [[1]] && node.offences.isEmpty)
+        node.call { $0.judge(id, .reject, owner: 0, &$1) }
+        #expect(node.offences == [.invalidMessage])
+    }
+
+    @Test func subscriptionsAreBounded() {
         var node = Node(neighbours: 1)
-        node.call { $0.setLegacyPeers([makePeer(9)], of: Node.topic, &$1) }
-        for number in 0..<1_500 { node.receive(.publish(Array("\(number)".utf8), isValidated: true), from: 1) }
-        node.wait(1)
-        #expect(node.bridged <= TopicLimits().maxDontWantIDs)
-        node.wait(1)
-        #expect(node.bridged == 1_500)
+        for number in 1..<100 { node.call { $0.subscribe(to: Topic("t\(number)"), owner: 0, &$1) } }
+        #expect(node.events.count { $0.kind == .refused } == 100 - Topic.maxCount)
     }
 }
