@@ -69,15 +69,6 @@ struct MeshCache: Sendable {
         return id
     }
 
-    /// Removes the messages of a topic that this node has left, because its number may be reused.
-    mutating func removeAll(of topic: Int) {
-        for (id, message) in messages where message.topic == topic {
-            messages[id] = nil
-            bytes -= message.bytes
-        }
-        ids.removeAll { messages[$0] == nil }
-    }
-
     /// Removes a peer that has disconnected, because its slot will be reused.
     mutating func removePeer(_ slot: Int) {
         for id in ids {

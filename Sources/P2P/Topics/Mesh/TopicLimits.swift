@@ -51,8 +51,6 @@ public struct TopicLimits: Hashable, Sendable {
     /// The backoff after a prune, during which neither side grafts the other (v1.1). Without it a full mesh would get
     /// the same graft every second.
     public var pruneBackoff = Duration.seconds(60)
-    /// The backoff after a node has left a topic (v1.1).
-    public var leaveBackoff = Duration.seconds(10)
     /// The maximum backoff that a peer may impose.
     public var maxBackoff = Duration.seconds(600)
     /// The tolerance at both ends of a backoff. A graft that arrives this soon after the prune may have crossed it in

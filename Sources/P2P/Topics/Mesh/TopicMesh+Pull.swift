@@ -24,9 +24,6 @@ extension TopicMesh {
         for slot in message.announcers { noteAnnouncer(slot, of: id, now: now) }
     }
 
-    /// Whether another copy of a message is wanted after `lost`.
-    func isLost(_ id: TopicMessageID) -> Bool { cache[id]?.isLost == true }
-
     /// Returns the pulling peers to notify with `dontWant` that a message has arrived, and counts it against
     /// `maxNotices`. They estimate from these notices how far the message has spread.
     mutating func takeNoticed(_ topic: Int) -> PeerSet {

@@ -84,14 +84,6 @@ public struct TopicMesh: Sendable {
         isAtRest = false
     }
 
-    /// Leaves a topic: prunes the mesh neighbours, and drops the topic's messages.
-    public mutating func leave(_ topic: Int, now: Instant) {
-        guard topics.indices.contains(topic), let gone = topics[topic] else { return }
-        for slot in gone.mesh { prune(slot, from: topic, backoff: limits.leaveBackoff, now: now) }
-        topics[topic] = nil
-        cache.removeAll(of: topic)
-    }
-
     /// Whether this node is in the topic with this number.
     public func isJoined(_ topic: Int) -> Bool { topics.indices.contains(topic) && topics[topic] != nil }
 
@@ -178,13 +170,6 @@ public struct TopicMesh: Sendable {
         topics[topic]?.subscribers.insert(slot)
         guard let mesh = topics[topic]?.mesh, mesh.count < limits.degree else { return }
         if mayGraft(slot, in: topic, now: now) { graft(slot, in: topic, now: now) }
-    }
-
-    /// Records that a peer has unsubscribed from a topic.
-    public mutating func peerUnsubscribed(_ peer: ConnectionID, from topic: Int) {
-        guard let slot = slots[peer], isJoined(topic) else { return }
-        topics[topic]?.subscribers.remove(slot)
-        topics[topic]?.mesh.remove(slot)
     }
 
     /// Adds a penalty, and an offence for the owner to report.

@@ -12,8 +12,8 @@ struct TopicMeshTests {
         for number in 2...12 { rounds.join(number) }
         #expect(rounds.words() == (2...9).map { "graft \($0)" })
         #expect(rounds.neighbours == Array(2...9))
-        rounds.mesh.peerUnsubscribed(MeshRounds.peer(2), from: 0)
-        rounds.mesh.peerUnsubscribed(MeshRounds.peer(3), from: 0)
+        rounds.leave(2)
+        rounds.leave(3)
         rounds.wait(.seconds(1))
         #expect(rounds.words().isEmpty, "six are enough")
         rounds.leave(4)
@@ -142,17 +142,6 @@ struct TopicMeshTests {
         rounds.earn(6, by: 2)
         let (stranger, friend) = (rounds.prune(from: 1), rounds.prune(from: 2))
         #expect(!stranger && friend)
-    }
-
-    @Test func leavingATopicPrunesItsMesh() {
-        var rounds = MeshRounds()
-        for number in 1...3 { rounds.join(number) }
-        _ = rounds.words()
-        rounds.mesh.leave(0, now: rounds.now)
-        #expect(rounds.words() == ["prune 1 for 10", "prune 2 for 10", "prune 3 for 10"])
-        rounds.graft(from: 1)
-        #expect(rounds.words().isEmpty)
-        #expect(rounds.message(1, from: 2) == .ignored)
     }
 
     @Test func aMeshThatBringsLittleGetsBetterPeers() {
