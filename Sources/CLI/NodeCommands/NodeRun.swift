@@ -188,7 +188,8 @@ struct NodeRun {
         if let warning = NodeFiles(directory: setup.folder).checkDatabase(wasPresent: wasPresent) {
             folder.warn(warning)
         }
-        store?.readFailures.observe { [log] in log.logger.error("\(counted($1, "read")) failed: \($0.withRepairHint)") }
+        store?.readFailures?.observe { [log] in log.logger.error("\(counted($1, "read")) failed: \($0.withRepairHint)")
+        }
         store?.writeStalls.observe { [log] lost in
             log.logger.warning(
                 "database writes have stalled for \(lost.components.seconds) s, because compactions are behind; if this persists, check the load on the disk and the CPU, or raise --cache"
