@@ -89,7 +89,8 @@ struct RuleTests {
         try machine.start(at: 200, override: .atPeersHead)
         for number in [1, 3] {
             try machine.importBlock(.init(id: number, timestamp: 50, signers: [0]), at: 210)
-            try machine.observe(peers: [number + 1], at: 210)
+            for time in [UInt64(210), 220] { try machine.observe(peers: [], at: time) }
+            try machine.observe(peers: [number + 1], at: 220)
             #expect(!isOpen)
             for time in [UInt64(220), 230] { try machine.observe(peers: [number], at: time) }
             #expect(isOpen)

@@ -143,8 +143,10 @@ struct Laboratory {
             for (place, guest) in guests.enumerated() { guest.board.set(sheet(of: roster.ownCount + place)) }
             try tell(members)
         }
+        let hasPeers = layout.nodes.count { !$0.isRemoved } + guests.count > 1
         for (index, node) in layout.nodes.enumerated() where !node.isRemoved {
-            try await members[index].suffer(sheets[index]?.node.life ?? .running, datadir: node.datadir)
+            let life = sheets[index]?.node.life ?? .running
+            try await members[index].suffer(life, datadir: node.datadir, hasPeers: hasPeers)
         }
         return news
     }

@@ -85,7 +85,9 @@ struct ClusterMember {
     }
 
     /// Kills, pauses, resumes or restarts the process, or wipes its data, as the faults require.
-    mutating func suffer(_ wanted: NodeFault.Life, datadir: String) async throws(ClusterError) {
+    ///
+    /// - Parameter hasPeers: whether other nodes may have its blocks. A wiped validator then keeps its signed height.
+    mutating func suffer(_ wanted: NodeFault.Life, datadir: String, hasPeers: Bool = false) async throws(ClusterError) {
         // A node that starts while it should be paused is paused as soon as it has a process.
         if wanted == .paused, state == .starting { process?.suspend() }
         guard wanted != life else { return }
@@ -102,7 +104,7 @@ struct ClusterMember {
         }
         let paths =
             ["/chain", "/transactions", DataDirectory.databaseMarker].map { datadir + $0 }
-            + DataDirectory.signedHeights(in: datadir)
+            + (hasPeers ? [] : DataDirectory.signedHeights(in: datadir))
         for path in paths where wanted == .wiped && access(path, F_OK) == 0 {
             do { try FileManager.default.removeItem(atPath: path) } catch {
                 throw .folder("\(path) can't be removed: \(error.localizedDescription)")

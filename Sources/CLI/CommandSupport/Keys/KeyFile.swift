@@ -70,7 +70,7 @@ package enum KeyFile {
         let type = (try? FileManager.default.attributesOfItem(atPath: real))?[.type] as? FileAttributeType
         let mounts = (try? String(contentsOfFile: "/proc/self/mounts", encoding: .utf8)) ?? ""
         let isStream = ["-", "/dev/stdin"].contains(path) || path.hasPrefix("/dev/fd/") || type != .typeRegular
-        return isStream || mounts.contains(" \(real) ") ? nil : UserPath(path).directory
+        return isStream || mounts.contains(" \(real.replacing(" ", with: #"\040"#)) ") ? nil : UserPath(path).directory
     }
 
     /// Reads the node's key from a file, and generates it if the file doesn't exist.

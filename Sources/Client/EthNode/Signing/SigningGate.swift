@@ -108,8 +108,10 @@ package struct SigningGate: Sendable {
             let hasCaughtUp = view.head.number >= record.height && (record.awaited != .newBlock || hasNewBlock)
             // A running chain has passed the operator's block by now. Its new blocks show that this node is current.
             let isPassed = record.resumeAfter.map { $0 < view.head.number && hasNewBlock } ?? false
-            let mayLower = record.mayResume(at: view.head.number) && !view.peers.contains(where: \.isAhead)
-            if hasCaughtUp || startup.isOver && (isPassed || mayLower) { reopen(at: view) }
+            let mayLower = record.mayResume(at: view.head.number, hasPeer: !view.peers.isEmpty)
+            if hasCaughtUp || startup.isOver && (isPassed || mayLower && !view.peers.contains(where: \.isAhead)) {
+                reopen(at: view)
+            }
         }
         return wasSuspended && !isSuspended
     }
@@ -195,7 +197,7 @@ package struct SigningGate: Sendable {
             return "another node \(twin); stop one of the two, and if the remaining one doesn't sign, \(command) for it"
         }
         let start = "this validator's database may lack blocks that its key has signed, so it doesn't sign until "
-        if record.mayResume(at: head) { return start + "the start-up wait has ended, and no peer is ahead" }
+        if record.mayResume(at: head, hasPeer: true) { return start + "it has compared its head with its peers'" }
         let evidence =
             head < record.height
             ? "peers supply block \(record.height), which its key may have signed"

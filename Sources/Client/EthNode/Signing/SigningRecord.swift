@@ -44,11 +44,13 @@ package struct SigningRecord: Hashable, Sendable {
 
     var isWaiting: Bool { isLocked || awaited != .unneeded }
 
-    func mayResume(at head: UInt64) -> Bool { [head, SigningRule.Override.atPeersHead.block].contains(resumeAfter) }
+    private var resumesAtPeersHead: Bool { resumeAfter == SigningRule.Override.atPeersHead.block }
+
+    func mayResume(at head: UInt64, hasPeer: Bool) -> Bool { resumeAfter == head || resumesAtPeersHead && hasPeer }
 
     /// Ends the wait. An override for one block counts once.
     mutating func reopen(at height: UInt64, unixTime: UInt64) {
-        let lasting = resumeAfter == SigningRule.Override.atPeersHead.block ? resumeAfter : nil
+        let lasting = resumesAtPeersHead ? resumeAfter : nil
         self = SigningRecord(owner: owner, height: height, since: unixTime, resumeAfter: lasting, past: past)
     }
 

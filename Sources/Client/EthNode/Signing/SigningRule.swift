@@ -18,7 +18,7 @@ package struct SigningRule: Sendable {
 
     /// The operator's assurance that no node has a block after this one.
     package struct Override: Sendable {
-        /// For the owner of all nodes: the validator signs once no peer is ahead.
+        /// For the owner of all nodes: the validator signs once it has a peer, and none is ahead.
         package static let atPeersHead: Override = .init(block: .max)
 
         package let block: UInt64

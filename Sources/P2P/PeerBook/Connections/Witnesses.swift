@@ -14,7 +14,7 @@ struct Witnesses: Sendable {
 
     mutating func refused(by node: NodeID, at endpoint: Endpoint) {
         guard refusals[node] != nil || refusals.count < Self.capacity else { return }
-        refusals[node, default: (endpoint, 0)].count += 1
+        refusals[node] = (endpoint, (refusals[node]?.count ?? 0) + 1)
     }
 
     /// The witness may have been deployed twice too, so its ID alone doesn't identify it. An inbound connection lacks its port.
