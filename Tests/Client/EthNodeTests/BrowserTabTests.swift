@@ -12,6 +12,7 @@ import SansIO
 import StarlingTestKernel
 import Storage
 import Testing
+import Topics
 
 private struct Chat: Capability {
     typealias Message = NoMessages
@@ -75,7 +76,7 @@ struct BrowserTabTests {
         var wire = try HandWire(nodes, keys: keys, now: now)
         for tab in 1...20 { try wire.connect(0, tab, sharing: [topics], isTab: true) }
         try wire.run(for: .seconds(5))
-        wire.arrives = { from, _, _ in from != 0 }
+        wire.arrives = { from, _, message in from != 0 || message.id == Topics2Message.Kind.credit.rawValue }
         for number in 0..<600 { try wire.handle(.command(Chat.name, Array("\(number)".utf8)), at: 1 + number % 20) }
         try wire.run(for: .milliseconds(100))
         let dropped = wire.nodes[0].snapshot(now: wire.now).metrics.first {

@@ -19,7 +19,7 @@ import Topics
 @Suite("Large blocks over st.piece/1, between whole nodes")
 struct PieceRelayTests {
     private static let blocks: Int = EthVersion.offered(withCells: true).count
-    private static let pieces: Int = blocks + 5
+    private static let pieces: Int = blocks + 4
 
     /// A line of four nodes. The first is the signer, and the last lacks `st.piece/1`.
     private struct Line {

@@ -130,7 +130,7 @@ struct KernelTests {
         #expect(after.peers.map(\.peer.id) == [key(1).publicKey.nodeID] && after.status.peerCount == 1)
         #expect(after.metrics == [.counter("greet_joined_total", "Peers that have joined.", 1)])
         #expect(after.journal.count(of: .connected) == 1)
-        #expect(after.capabilities.map(\.peerCount) == [1, 0, 0, 0])
+        #expect(after.capabilities.map(\.peerCount) == [1, 0, 0])
         #expect(after.contact.id == key(0).publicKey.nodeID && after.contact.tcpPort == 30303)
         // No host has added a part.
         #expect(after[Int.self] == nil)
