@@ -121,6 +121,12 @@ struct ValidatorCensusTests {
         #expect((result != nil) == isAllowed)
     }
 
+    @Test func onlyACurrentNodeIsACopyOfAWipedChain() {
+        #expect(ChainCopies(heads: [nil, 3, 998]).areNear([7, 1_000]) && ChainCopies(heads: [nil]).areNear([0]))
+        #expect(!ChainCopies(heads: [nil, 0, 3, 10]).areNear([7, 1_000]) && !ChainCopies(heads: [0]).areNear([1]))
+        #expect(!ChainCopies(heads: [9]).areNear([nil]) && !ChainCopies(heads: []).areNear([0]))
+    }
+
     @Test func relativePathsAreTheCallers() {
         let path = UserPath("a").absolute
         let given = [

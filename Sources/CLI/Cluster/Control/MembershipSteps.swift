@@ -98,7 +98,10 @@ struct MembershipSteps {
     func awaitBlock(_ number: UInt64, without names: [String], toBe goal: String) async throws(ClusterError) {
         guard let name = names.first else { return }
         try await wait(on: name, toBe: goal, mayBeDead: true) { _, status in
-            ValidatorCensus(status: status).online.contains { !names.contains($0.name) && $0.height ?? 0 >= number }
+            let staying: [ControlReply.Node] = ValidatorCensus(status: status).online.filter {
+                !names.contains($0.name)
+            }
+            return ChainCopies(heads: staying.map(\.height)).include(block: number)
         }
     }
 

@@ -103,11 +103,11 @@ struct Laboratory {
         }
         let wiped: [Int] = intact.filter { after.fault(of: $0).life == .wiped }
         let spared: [Int] = intact.filter { after.fault(of: $0).life != .wiped }
-        // A node that was wiped earlier has no copy until it has synced. One with an unknown head may have one.
-        let hasBlocks: (Int) -> Bool = { members[$0].lastHeight != 0 }
-        guard !wiped.isEmpty, !spared.contains(where: hasBlocks), spared.isEmpty || wiped.contains(where: hasBlocks)
-        else { return nil }
-        return "this deletes every copy of the chain in \(layout.root)"
+        let copies = ChainCopies(heads: spared.map { members[$0].lastHeight })
+        guard !wiped.isEmpty, !copies.areNear(wiped.map { members[$0].lastHeight }) else { return nil }
+        return spared.isEmpty
+            ? "this deletes every copy of the chain in \(layout.root)"
+            : "this may delete blocks of the chain in \(layout.root) that no other node has"
     }
 
     func shown(at now: Date) -> [ControlReply.Fault] { faults.shown(roster, at: now) }
