@@ -5,7 +5,7 @@ import SansIO
 
 /// The messages that this node can't deliver to one neighbour, and has yet to report.
 ///
-/// Each item has an ID and a count, and is of one of three kinds:
+/// Each item has an ID and a count, and is a witness (`OutageReports`) or of one of these kinds:
 /// - A *report* names one lost message. A node that has received the message from another peer ignores it.
 /// - A *gap* replaces the reports that didn't fit into the queue. It has a random ID and their count.
 /// - A *cover* has a gap's ID and a count of 0. It goes to the neighbours for which no report was omitted.
@@ -31,7 +31,7 @@ struct LossReports: Sendable {
 
     mutating func append(_ report: Item, _ context: RouterContext) {
         let hasRoom = queue.count < Self.capacity
-        if report.amount == 0 {
+        if report.isCover {
             if let lastOmission, context.now - lastOmission <= context.memory { return }
             if hasRoom { queue.prepend(report) }
         } else if hasRoom {

@@ -13,7 +13,7 @@ struct MessageFetcher: Sendable {
 
     private struct Missing: Sendable {
         let since: Instant
-        /// The number of messages that the entry stands for: 1, or the count of a gap (`LossReports`).
+        /// The number of messages that the entry stands for: 1, 0 for a witness, or the count of a gap (`LossReports`).
         var count: Int = 1
         /// The smallest announced size, so that a false announcement can't lengthen the timeouts.
         var bytes: Int = FlowLimits.maxMessageBytes
@@ -106,7 +106,8 @@ struct MessageFetcher: Sendable {
     mutating func suspect(_ item: Item, from connection: ConnectionID?, _ context: inout RouterContext) {
         guard Self.isOpen(item, context) else { return }
         var entry =
-            missing.removeValue(forKey: item.id) ?? Missing(since: context.now, count: item.id.isGap ? item.amount : 1)
+            missing.removeValue(forKey: item.id)
+            ?? Missing(since: context.now, count: item.id.isGap ? item.amount : min(item.amount, 1))
         if let connection, !entry.informed.contains(connection) { entry.informed.append(connection) }
         missing[item.id] = entry
         if entry.announcers.isEmpty { awaitOffer(of: item.id, &context) }
@@ -200,7 +201,7 @@ struct MessageFetcher: Sendable {
     /// Whether a report names a loss that is still undecided: it isn't a cover, the message hasn't arrived, and the
     /// loss isn't settled.
     private static func isOpen(_ report: Item, _ context: RouterContext) -> Bool {
-        guard report.amount > 0, !context.seen.contains(report.id) else { return false }
+        guard !report.isCover, !context.seen.contains(report.id) else { return false }
         return !context.settled.contains(report.id)
     }
 

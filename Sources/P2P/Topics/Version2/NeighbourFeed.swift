@@ -14,6 +14,8 @@ struct NeighbourFeed: Sendable {
     private static let urgentReports: Int = 64
 
     let neighbour: Neighbour
+    /// Whether the neighbour's subscription is at least as old as this node's.
+    let isAsOld: Bool
     /// The size up to which the neighbour wants relayed messages pushed.
     var maxPushedBytes: Int = 0
     var reports: LossReports
@@ -39,7 +41,8 @@ struct NeighbourFeed: Sendable {
     private var acknowledged: Int = 0
 
     /// - Parameter missed: the reports of the messages before `cursor`.
-    init(_ neighbour: Neighbour, cursor: Int, missed: [Topics2Message.Item], _ context: RouterContext) {
+    init(_ neighbour: Neighbour, cursor: Int, missed: [Topics2Message.Item], isAsOld: Bool, _ context: RouterContext) {
+        self.isAsOld = isAsOld
         self.neighbour = neighbour
         self.cursor = cursor
         reports = LossReports(lastOmission: cursor > 0 ? context.now : nil)

@@ -77,8 +77,9 @@ struct TopicRouter: Sendable {
         if feeds.isEmpty { emit(.joined, &context) }
         emit(.neighbourUp(neighbour.peer), &context)
         let start = log.replayStart(age: age, delay: delay, now: context.now)
-        let missed = outages.reports(before: start, of: log, age: age + delay, now: context.now)
-        feeds.append(NeighbourFeed(neighbour, cursor: start, missed: missed, context))
+        let isAsOld: Bool = age + delay + OutageReports.ageTolerance >= context.now - since
+        let missed = outages.reports(before: start, of: log, age: age + delay, isAsOld: isAsOld, now: context.now)
+        feeds.append(NeighbourFeed(neighbour, cursor: start, missed: missed, isAsOld: isAsOld, context))
         fetcher.add(neighbour)
         pushers.add(neighbour, &context)
         flushFeed(feeds.count - 1, &context)
@@ -91,6 +92,7 @@ struct TopicRouter: Sendable {
         forwardedLosses.remove(connection)
         fetcher.remove(connection, &context)
         for item in lost {
+            outages.settleIfKnown(item.id, &context)
             fetcher.suspect(item, from: nil, &context)
             receiveCover(item, from: connection, &context)
         }
@@ -200,7 +202,7 @@ struct TopicRouter: Sendable {
     }
 
     private mutating func receiveCover(_ item: Item, from connection: ConnectionID, _ context: inout RouterContext) {
-        guard item.amount == 0, item.id.isGap, !context.settled.contains(item.id), covers.take(now: context.now) else {
+        guard item.isCover, !context.settled.contains(item.id), covers.take(now: context.now) else {
             return
         }
         context.settled.insert(item.id, now: context.now)
@@ -325,7 +327,8 @@ extension TopicRouter {
 
     private mutating func report(_ item: Item, except informed: [ConnectionID], _ context: RouterContext) {
         for index in feeds.indices where !informed.contains(feeds[index].neighbour.connection) {
-            feeds[index].reports.append(item, context)
+            // A later subscriber may have joined after the witness was published.
+            if !item.isWitness || feeds[index].isAsOld { feeds[index].reports.append(item, context) }
         }
         scheduleBatch(now: context.now)
     }
@@ -359,7 +362,7 @@ extension TopicRouter {
         fetcher.flush(&context)
         let losses = fetcher.takeLosses()
         forward(losses: losses, context)
-        if !losses.isEmpty { emit(.lagged(losses.reduce(0) { $0 + $1.report.amount }), &context) }
+        if !losses.isEmpty { emit(.lagged(losses.reduce(0) { $0 + max(1, $1.report.amount) }), &context) }
         if exchange(&needsGap, with: false) { insertGap(random: &random, &context) }
 
         guard hasNewRequest || flow != .idle else { return }

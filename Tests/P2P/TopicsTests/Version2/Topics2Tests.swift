@@ -284,7 +284,20 @@ struct Topics2Tests {
         node.wait(seconds)
         node.join(2, age: UInt32(seconds + 10) * 1_000)
         node.join(3, age: UInt32(seconds - 100) * 1_000)
-        #expect(node.reports(to: 2) == [Item(id, 1)] && node.reports(to: 3).isEmpty)
+        #expect(node.reports(to: 2) == [Item(id, 0)] && node.reports(to: 3).isEmpty)
+    }
+
+    @Test func aMissedWitnessIsNotPassedToLaterSubscribers() {
+        var node = Node(neighbours: 2)
+        node.wait(10_000)
+        node.join(3)
+        node.receive(.lost([Item(id, 0)]), from: 1)
+        node.wait(20)
+        node.join(4, age: 1_000_000)
+        node.join(5, age: 20_000_000)
+        #expect(node.lag == 1 && node.offences.isEmpty)
+        #expect(node.reports(to: 2) == [Item(id, 0)] && node.reports(to: 5) == [Item(id, 0)])
+        #expect(node.reports(to: 3).isEmpty && node.reports(to: 4).isEmpty)
     }
 
     @Test(arguments: [TopicVerdict.accept, .ignore]) func anOldMessageThatHasArrivedIsNoLoss(verdict: TopicVerdict) {
@@ -293,7 +306,7 @@ struct Topics2Tests {
         node.receive(.publish([1], isValidated: true), from: 1)
         node.wait(100_000)
         node.join(2, age: 200_000_000)
-        node.receive(.lost([Item(id, 1)]), from: 2)
+        node.receive(.lost([Item(id, 0), Item(id, 1)]), from: 2)
         node.wait(20)
         #expect(node.lag == 0 && node.offences.isEmpty)
     }
@@ -304,7 +317,7 @@ struct Topics2Tests {
         node.wait(seconds)
         node.receive(.lost([Item(Topics2Capability.messageID([2], Node.topic), 1)]), from: 1)
         node.join(2, age: 5_000_000)
-        #expect(node.reports(to: 2).contains(Item(id, 1)))
+        #expect(node.reports(to: 2).contains(Item(id, seconds < 60 ? 1 : 0)))
         node.receive(.lost([Item(id, 1)]), from: 2)
         node.wait(20)
         #expect(node.lag == 2)
