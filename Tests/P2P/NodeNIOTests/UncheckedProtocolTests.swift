@@ -55,6 +55,15 @@ struct UncheckedProtocolTests {
         await node.stop()
     }
 
+    @Test func aNewPolicyIsCheckedAgainstASocketProtocol() async throws {
+        let node = try TestNode.service(0) { $0.node.admission = AdmissionOptions(policy: AdmissionRules()) }
+        try await node.register(SocketHostConfiguration(IdleProtocol(), files: MemoryFiles()))
+        try await node.start()
+        await #expect(throws: NodeServiceError.self) { try await node.setAdmissionPolicy(Self.allowlist()) }
+        try await node.setAdmissionPolicy(Self.allowlist("10.0.0.0/8"))
+        await node.stop()
+    }
+
     @Test func aNewPolicyNeedsAddressRangesToo() async throws {
         let node = try Self.service(AdmissionRules())
         try await node.start()

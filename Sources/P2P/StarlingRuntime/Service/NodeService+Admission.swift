@@ -7,9 +7,9 @@ extension NodeService {
     /// Replaces the admission policy, and disconnects the peers that the new one refuses.
     ///
     /// - Throws: `notRunning`; `noSuchCapability` if the node has no `NodeConfiguration.admission`; `node` if it uses
-    ///   local discovery, and the policy refuses strangers but doesn't restrict addresses.
+    ///   local discovery or BitTorrent, and the policy refuses strangers but doesn't restrict addresses.
     public func setAdmissionPolicy(_ policy: any AdmissionPolicy) throws(NodeServiceError) {
-        try running(AdmissionGate.name).handle(.setAdmissionPolicy(configuration.checked(policy)))
+        try running(AdmissionGate.name).handle(.setAdmissionPolicy(checked(policy)))
         acceptor.policy.withLock { $0 = policy }
     }
 
@@ -22,13 +22,13 @@ extension NodeService {
             driver.handle(.revoke(revocation, ReplyTo { continuation.resume(returning: $0) }))
         }
     }
-}
 
-extension NodeServiceConfiguration {
     /// Returns a new policy, unless the node couldn't have started with it.
-    fileprivate func checked(_ policy: any AdmissionPolicy) throws(NodeServiceError) -> any AdmissionPolicy {
-        guard node.peerSources.localNetwork, let refusal = UncheckedProtocol.localDiscovery.refusal(under: policy)
-        else { return policy }
-        throw .node(.record(refusal))
+    private func checked(_ policy: any AdmissionPolicy) throws(NodeServiceError) -> any AdmissionPolicy {
+        let used: [UncheckedProtocol] =
+            (configuration.node.peerSources.localNetwork ? [.localDiscovery] : [])
+            + (names.contains(.sockets) ? [.bitTorrent] : [])
+        if let refusal = used.compactMap({ $0.refusal(under: policy) }).first { throw .node(.record(refusal)) }
+        return policy
     }
 }
