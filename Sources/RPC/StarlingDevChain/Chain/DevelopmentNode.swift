@@ -21,11 +21,7 @@ struct DevelopmentNode: Sendable {
 
     /// - Parameter sender: the impersonated sender; nil to recover the sender from the signature.
     func submit(_ pooled: PooledTransaction, from sender: Address?) async throws(RPCError) -> AcceptedTransaction {
-        let rival: PoolEntry? = try await readPool { pool in
-            guard pool.count > 0, let sender = sender ?? (try? pooled.transaction.sender()) else { return nil }
-            let own = pool.transactions(of: sender)
-            return (own.ready + own.queued).first { $0.transaction.nonce == pooled.transaction.nonce }
-        }
+        let rival: PoolEntry? = try await rival(of: pooled.transaction, from: sender)
         var result: Result<Hash32, SubmissionError> = .success(pooled.hash)
         do throws(SubmissionError) {
             if let sender {
@@ -38,6 +34,18 @@ struct DevelopmentNode: Sendable {
             guard result.isAcceptance else { throw .failed("\(error)") }
         }
         return AcceptedTransaction(transaction: pooled, result: result, replaced: rival)
+    }
+
+    /// Returns the pool's transaction with the same sender and nonce.
+    private func rival(of transaction: Transaction, from sender: Address?) async throws(RPCError) -> PoolEntry? {
+        // Recovering the sender is slow, so it must not block the node, and is skipped if the pool is empty.
+        guard try await readPool({ $0.count > 0 }), let sender = sender ?? (try? transaction.sender()) else {
+            return nil
+        }
+        return try await readPool { pool in
+            let own = pool.transactions(of: sender)
+            return (own.ready + own.queued).first { $0.transaction.nonce == transaction.nonce }
+        }
     }
 
     /// Undoes a submission, which is safe because the chain has no peers.
@@ -137,9 +145,9 @@ struct DevelopmentNode: Sendable {
     /// Journals a transaction that the pool has accepted. If that fails, a new one is withdrawn.
     func record(_ accepted: AcceptedTransaction) async throws(RPCError) -> AcceptedTransaction {
         var recorded: AcceptedTransaction = accepted
-        let transactions: [PooledTransaction] = await service.toJournal(
-            [accepted.transaction], after: [accepted.result])
-        do throws(JournalError) { recorded.sync = try await write(transactions) } catch {
+        do throws(JournalError) {
+            recorded.sync = try await write(service.toJournal([accepted.transaction], after: [accepted.result]))
+        } catch {
             guard accepted.isNew else { throw error.response(for: accepted.hash) }
             try await withdraw(accepted)
             throw error.refusal

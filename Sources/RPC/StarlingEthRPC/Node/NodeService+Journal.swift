@@ -10,15 +10,19 @@ extension NodeService {
     /// Returns the transactions that must be journaled before their submitter gets these results.
     package nonisolated func toJournal(
         _ transactions: [PooledTransaction], after results: [Result<Hash32, SubmissionError>]
-    ) async -> [PooledTransaction] {
+    ) async throws(JournalError) -> [PooledTransaction] {
         var new: [PooledTransaction] = []
         var known: [Hash32] = []
         for (transaction, result) in zip(transactions, results) where result.isAcceptance {
             if case .success = result { new.append(transaction) } else { known.append(transaction.hash) }
         }
         guard !known.isEmpty else { return new }
-        // Use the node's copy, whose blobs are verified.
-        return new + ((try? await chain { [known] in known.compactMap(PoolView(of: $0).pooled) }) ?? [])
+        do throws(NodeServiceError) {
+            // Use the node's copy, whose blobs are verified.
+            return new + (try await chain { [known] in known.compactMap(PoolView(of: $0).pooled) })
+        } catch {
+            throw JournalError(reason: "\(error)")
+        }
     }
 
     /// Returns a journal's query of this node.

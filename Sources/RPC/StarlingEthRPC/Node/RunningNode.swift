@@ -100,9 +100,10 @@ extension RunningNode: NodeAccess {
         // The pool's error messages are go-ethereum's.
         var responses: [Result<Hash32, RPCError>] = results.map { $0.mapError(Self.error) }
         guard let journal else { return responses }
-        let stored: [PooledTransaction] = await service.toJournal(transactions, after: results)
         // The pool is relaying them already. Only the response waits for the disk.
-        do throws(JournalError) { try await journal.append(stored, pooled: pooled) } catch {
+        do throws(JournalError) {
+            try await journal.append(service.toJournal(transactions, after: results), pooled: pooled)
+        } catch {
             for index in results.indices where results[index].isAcceptance {
                 responses[index] = .failure(error.response(for: transactions[index].hash))
             }
