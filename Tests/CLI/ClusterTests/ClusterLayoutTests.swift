@@ -55,6 +55,22 @@ struct ClusterLayoutTests {
         }
     }
 
+    @Test(arguments: [false, true]) func aResumedClusterClosesOnlyItsOwnFiles(hasMetrics: Bool) throws {
+        try Self.inFolder { folder in
+            _ = try Self.options(folder).layout()
+            try Folder.make(folder + "/geth")
+            for name in ["/node1.log", "/notes"] { try AtomicFile.write([], to: folder + name) }
+            let names: [String] = ["", "/geth", "/node1.log", "/notes"]
+            for (name, mode) in zip(names, [0o750, 0o755, 0o644, 0o640] as [mode_t]) { chmod(folder + name, mode) }
+            var cluster = try LocalCluster(Self.options(folder) { $0.metrics = hasMetrics })
+            try cluster.writeFiles()
+            let modes: [Int?] = try names.map {
+                try FileManager.default.attributesOfItem(atPath: folder + $0)[.posixPermissions] as? Int
+            }
+            #expect(modes == [hasMetrics ? 0o751 : 0o750, 0o700, 0o600, 0o640])
+        }
+    }
+
     /// Each refusal names the option, what the cluster has, and what was asked for.
     @Test func whatAKeptClusterIsNotIsRefused() throws {
         let refused: [(option: String, has: String, wanted: String, change: (inout ClusterOptions) -> Void)] = [

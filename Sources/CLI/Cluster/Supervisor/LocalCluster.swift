@@ -209,8 +209,9 @@ public struct LocalCluster {
         if options.isDetached { try Background.leaveTerminal(folder: layout.root, command: options.command) }
     }
 
-    /// Writes the Prometheus files, and marks the manifest for rewriting.
+    /// Protects the logs and data, writes the Prometheus files, and marks the manifest for rewriting.
     mutating func writeFiles() throws(ClusterError) {
+        do throws(FileError) { try layout.makeContentPrivate() } catch { throw .folder("\(error)") }
         written = ([], [])
         if options.metrics { try introduction.prometheus.write() }
     }

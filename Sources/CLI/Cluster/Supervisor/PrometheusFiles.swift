@@ -72,12 +72,10 @@ struct PrometheusFiles {
         guard let names = try? FileManager.default.contentsOfDirectory(atPath: root) else {
             throw FileError(EACCES, root)
         }
+        // A group that the user has let into the directory keeps its access.
+        let exposed: mode_t = directory.st_mode & S_IXGRP == 0 ? 0o077 : 0o007
         for path in names.map({ "\(root)/\($0)" }) where !shared.contains(path) {
-            var entry = stat()
-            guard lstat(path, &entry) == 0, entry.st_mode & S_IFMT != S_IFLNK, entry.st_mode & 0o077 != 0 else {
-                continue
-            }
-            guard chmod(path, entry.st_mode & 0o7700) == 0 else { throw FileError(errno, path) }
+            try ClusterLayout.revoke(exposed, at: path)
         }
         guard chmod(root, directory.st_mode & 0o7777 | 0o011) == 0 else { throw FileError(errno, root) }
     }
