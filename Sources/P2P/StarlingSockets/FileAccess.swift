@@ -21,8 +21,15 @@ package protocol FileAccess: Sendable {
 
     func sync(_ path: String) throws(StorageError)
 
+    /// Syncs files, if possible without a disk flush for each.
+    func sync(all paths: [String]) throws(StorageError)
+
     /// Removes a file or an empty directory, if it exists.
     func remove(_ path: String, below root: String) throws(StorageError)
+}
+
+extension FileAccess {
+    package func sync(all paths: [String]) throws(StorageError) { for path in paths { try sync(path) } }
 }
 
 /// The metadata of a file, which may be missing.

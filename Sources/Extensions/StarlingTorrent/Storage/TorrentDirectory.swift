@@ -54,6 +54,10 @@ struct TorrentDirectory: Sendable {
         do { try access.sync(root + path) } catch { throw failure("write", path, error) }
     }
 
+    func sync(all paths: [String]) throws(DiskFailure) {
+        do { try access.sync(all: paths.map { root + $0 }) } catch { throw failure("write to", ".", error) }
+    }
+
     func remove(_ path: String) throws(DiskFailure) {
         do { try access.remove(path, below: root) } catch { throw failure("remove", path, error) }
     }

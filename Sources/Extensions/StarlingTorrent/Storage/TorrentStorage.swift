@@ -108,9 +108,7 @@ struct TorrentStorage: Sendable {
             if try directory.status(of: file.path).revision == nil { try directory.write([], to: file.path, at: 0) }
         }
         guard selectsAll else { return try sync(unsynced) }
-        if try resume.exists() {
-            for index in selected.members { try directory.sync(metainfo.files[index].path) }
-        }
+        if try resume.exists() { try directory.sync(all: selected.members.map { metainfo.files[$0].path }) }
         try resume.removeAll()
     }
 

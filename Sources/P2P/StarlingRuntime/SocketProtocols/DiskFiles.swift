@@ -68,6 +68,25 @@ package struct DiskFiles: FileAccess {
         guard fsync(file) == 0 || errno == EINVAL || errno == EROFS else { throw Self.lastError }
     }
 
+    package func sync(all paths: [String]) throws(StorageError) {
+        // Only Linux has syncfs. It also waits for other programs' writes, so a few files are faster without it.
+        guard paths.count > 64, let symbol = dlsym(nil, "syncfs") else {
+            for path in paths { try sync(path) }
+            return
+        }
+        let syncFileSystem = unsafeBitCast(symbol, to: (@convention(c) (Int32) -> Int32).self)
+        var devices: Set<dev_t> = []
+        for path in paths {
+            var info = stat()
+            guard stat(path, &info) == 0 else { throw Self.lastError }
+            guard devices.insert(info.st_dev).inserted else { continue }
+            let file: Int32 = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+            guard file >= 0 else { throw Self.lastError }
+            defer { close(file) }
+            guard syncFileSystem(file) == 0 else { throw Self.lastError }
+        }
+    }
+
     package func remove(_ path: String, below root: String) throws(StorageError) {
         var info = stat()
         guard lstat(root + path, &info) == 0 else { return }
