@@ -56,6 +56,8 @@ struct SettingsTests {
     @Test(arguments: [
         ("ALLOW_LIST", "did you mean STARLING_ALLOWLIST?"), ("FOUNDER", "did you mean STARLING_FOUNDERS?"),
         ("RPC_JWT_SECRET", "did you mean STARLING_RPC_JWTSECRET?"), ("GENESIS", "/none doesn't exist"),
+        ("ALLOWLIST_FILE", "did you mean STARLING_ALLOWLIST?"), ("JWTSECRET", "did you mean STARLING_RPC_JWTSECRET?"),
+        ("SOCKS_PROXY", "did you mean STARLING_PROXY?"), ("ALLOWLSIT", "did you mean STARLING_ALLOWLIST?"),
     ])
     func aMisspelledRestrictionOrMissingGenesisIsRefused(_ name: String, _ expected: String) {
         let error = #expect(throws: SettingErrors.self) {
@@ -136,6 +138,7 @@ struct SettingsTests {
         (["STARLING_MAXPERS": "1"], [], "did you mean STARLING_MAXPEERS?"),
         (["STARLING_TOPOLOGY": "ring"], [], "it belongs to 'cluster'"), (["TEST_STARLING_LONG": "1"], [], nil),
         (["STARLING_VERSION": "1"], [], "not an option"),
+        (["STARLING_HTTP_URI": "1"], [], "not an option"), (["STARLING_HTTP_RPC": "1"], [], "not an option"),
         (["STARLING_GENESIS": "/tmp"], [], nil), (["STARLING_GENESIS": "/dev/null"], ["--genesis=/dev/null"], nil),
         (["STARLING_OPTIONS": "--port 5", "PORT": "1"], [], nil),
         // What Kubernetes sets for a service with the name `starling`.

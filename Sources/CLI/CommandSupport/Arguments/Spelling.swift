@@ -13,6 +13,12 @@ package enum Spelling {
         }
     }
 
+    /// Whether two words differ by at most one edit, or by one swap of two letters.
+    package static func isTypo(_ word: String, of name: String) -> Bool {
+        let edits: Int = distance(Array(word), Array(name))
+        return edits <= 1 || edits == 2 && word.sorted() == name.sorted()
+    }
+
     /// Returns the Levenshtein distance.
     private static func distance(_ first: [Character], _ second: [Character]) -> Int {
         var row = Array(0...second.count)

@@ -45,6 +45,26 @@ package struct OptionTable {
     /// Returns the key that is closest to a misspelled one, or nil if none is close.
     package func nearestKey(to key: String) -> String? { Spelling.nearest(to: key, among: entries.keys.map(\.self)) }
 
+    /// Returns the variable of a matching option that an unknown variable clearly means: apart from separators, it is one typo
+    /// away, or contains the option's name.
+    package func variable(meantBy name: String, where matches: (OptionDefinition) -> Bool) -> String? {
+        func words(_ name: String) -> [String] {
+            name.dropFirst(OptionDefinition.variablePrefix.count).uppercased().split { "._-".contains($0) }.map(
+                String.init)
+        }
+        let given: [String] = words(name)
+        let runs = Set<String>(
+            given.indices.flatMap { start in given.indices[start...].map { given[start...$0].joined() } })
+        // The longest names come first, because ACCOUNTS_ALLOWLIST contains ALLOWLIST.
+        let candidates: [String] = variables.filter { matches($0.value.option) }.keys.sorted {
+            ($1.count, $0) < ($0.count, $1)
+        }
+        return candidates.first { Spelling.isTypo(given.joined(), of: words($0).joined()) }
+            ?? candidates.first { runs.contains(words($0).joined()) }
+            // The last word of a name suffices if it is distinctive, like JWTSECRET and unlike API.
+            ?? candidates.first { given.count == 1 && given[0].count >= 8 && words($0).last == given[0] }
+    }
+
     package func nearestVariable(to name: String) -> String? {
         // The common prefix would make all names look similar.
         func own(_ name: String) -> String { String(name.dropFirst(OptionDefinition.variablePrefix.count)) }

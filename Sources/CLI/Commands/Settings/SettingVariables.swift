@@ -25,10 +25,10 @@ struct SettingVariables {
                 continue
             }
             guard let entry = table.entry(variable: name) else {
-                let nearest = table.nearestVariable(to: name)
-                let problem: String = table.unknown(name, nearest: nearest)
+                let restriction: String? = table.variable(meantBy: name, where: \.isProtective)
+                let problem: String = table.unknown(name, nearest: restriction ?? table.nearestVariable(to: name))
                 // Ignoring a misspelled restriction would run the node without it.
-                if nearest.flatMap(table.entry(variable:))?.option.isProtective == true {
+                if restriction != nil, OptionTable.owner(of: name) == nil {
                     errors.append(SettingError(source: nil, problem: problem))
                 } else {
                     warnings.append("\(problem) It has no effect.")
