@@ -127,7 +127,7 @@ struct ClusterGenesisTests {
             #expect { try parse(line) } throws: { "\($0)".contains("doesn't apply to 'cluster") }
         }
         #expect(try (parse("status --json --cluster a") as? ClusterCommand.Status)?.output.path == "-")
-        #expect(try (parse("--json f info") as? ClusterCommand.Info)?.output.path == "f")
+        #expect(try (parse("--json-file f info") as? ClusterCommand.Info)?.output.path == "f")
         #expect(try parse("--datadir status --nodes 2") is ClusterCommand)
         #expect(try (parse("up --nodes 2 -- --metrics") as? ClusterCommand.Up)?.parent.nodeOptions == ["--metrics"])
     }

@@ -321,7 +321,7 @@ class Comparison:
             def turn(title: str, _: int) -> Turn:
                 nodes = clusters[title]
                 # Just below half of a block's gas, so the base fee stays.
-                command = [self.contenders[OURS].program, "load", "--tps", "700", "--for", f"{self.count(4)}s", "--json"]
+                command = [self.contenders[OURS].program, "load", "--tps", "700", "--duration", f"{self.count(4)}s", "--json"]
                 command += ["--rpc", ",".join(node["rpc"] for node in nodes)]
                 before = sum(cpu_seconds(node["pid"]) for node in nodes)
                 done = subprocess.run(command, capture_output=True, text=True, check=False)

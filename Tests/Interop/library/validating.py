@@ -46,7 +46,7 @@ def cluster(contender: Contender, *options: str, folder: Path | None = None) -> 
     folder = folder or Path(contender.folder)
     manifest, log = folder / "cluster.json", folder / "cluster.log"
     command = [contender.program, "cluster", "--nodes", "4", "--block-time", "1", "--topology", "full", "--http.port", "0"]
-    command += ["--datadir", str(folder / "cluster"), "--json", str(manifest), *options]
+    command += ["--datadir", str(folder / "cluster"), "--json-file", str(manifest), *options]
     # Ctrl-C doesn't reach it: after a second signal it wouldn't wait for its nodes.
     with open(log, "wb") as file, subprocess.Popen(command, stdout=file, stderr=file, start_new_session=True) as process:
         try:

@@ -26,8 +26,6 @@ package struct OptionDefinition: Hashable {
     package var section: String?
     /// Whether other options begin with this name and a dot. TOML doesn't allow a key to be both a value and a table.
     var hasTable: Bool = false
-    /// The names in earlier releases.
-    var formerNames: [String] = []
 
     package var name: String { names[0] }
     package var inverseName: String? { if case .flag(_, let name) = kind { name } else { nil } }
@@ -47,7 +45,7 @@ package struct OptionDefinition: Hashable {
 
     /// All config file keys, and whether each is the flag's inverse.
     var keys: [(key: String, isInverse: Bool)] {
-        (Set(names + formerNames + [key]).sorted().map { ($0, false) }) + (inverseName.map { [($0, true)] } ?? [])
+        (Set(names + [key]).sorted().map { ($0, false) }) + (inverseName.map { [($0, true)] } ?? [])
     }
 
     /// Returns the environment variable for a key: `STARLING_HTTP_PORT`.

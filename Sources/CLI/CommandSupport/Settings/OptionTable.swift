@@ -19,11 +19,6 @@ package struct OptionTable {
         let tables: Set<Substring> = Set(
             options.flatMap(\.names).compactMap { $0.split(separator: ".").dropLast().first })
         for index in options.indices { options[index].hasTable = tables.contains(options[index].name[...]) }
-        for (former, current) in FormerNames.options[name] ?? [:] {
-            if let index = options.firstIndex(where: { $0.name == current }) {
-                options[index].formerNames.append(former)
-            }
-        }
         for option in options {
             for (key, isInverse) in option.keys {
                 entries[key] = (option, isInverse)

@@ -47,9 +47,9 @@ extension RootCommand {
         return command
     }
 
-    /// Tokenizes a command line, and replaces former names and go-ethereum's flags with the current names.
+    /// Tokenizes a command line, and replaces go-ethereum's flags with the current names.
     static func resolvingAliases(in arguments: [String]) throws(ValidationError) -> [ArgumentToken] {
-        try GethFlags.replace(in: FormerNames.replace(in: ArgumentToken.tokenize(arguments)))
+        try GethFlags.replace(in: ArgumentToken.tokenize(arguments))
     }
 
     /// Whether a command line has `-h` for `cluster` itself or for `cluster up`.
