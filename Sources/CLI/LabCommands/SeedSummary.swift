@@ -17,7 +17,7 @@ struct SeedSummary {
         let failed = report.verdicts.filter { $0.outcome == .fails }
         if report.exitCode == 0 { holding += 1 }
         if report.exitCode == 5 { inconclusive += 1 }
-        for verdict in failed { failures[verdict.label, default: 0] += 1 }
+        for verdict in failed { failures[verdict.name, default: 0] += 1 }
         if let share = report.delivery?.share, share < worstDelivery?.share ?? 2 {
             worstDelivery = (share, report.seed)
         }

@@ -14,30 +14,15 @@ public struct ConsensusVerdict: Sendable {
     public struct Failure: Hashable, Sendable {
         /// The kinds of failure.
         public enum Kind: String, Hashable, Sendable, CaseIterable {
-            case conflict = "two final blocks of one height"
-            case blame = "an honest validator is blamed"
-            case standstill = "the chain stands still"
-            case trap = "a node traps"
-            case disagreement = "nodes judge the same differently"
-            case unsignedBlock = "anybody can make a block"
-            case unchecked = "signatures count unchecked"
-            case cost = "the work has no bound"
+            case conflict = "conflicting finalized blocks"
+            case blame = "an honest validator is penalized"
+            case standstill = "the chain stalls"
+            case trap = "a node crashes"
+            case disagreement = "nodes disagree on validity"
+            case unsignedBlock = "anyone can produce a block"
+            case unchecked = "unverified signatures are accepted"
+            case cost = "the work is unbounded"
             case endless = "a call never returns"
-
-            /// The wording in reports. The raw values are public API, so they stay as released.
-            var text: String {
-                switch self {
-                case .conflict: "conflicting finalized blocks"
-                case .blame: "an honest validator is penalized"
-                case .standstill: "the chain stalls"
-                case .trap: "a node crashes"
-                case .disagreement: "nodes disagree on validity"
-                case .unsignedBlock: "anyone can produce a block"
-                case .unchecked: "unverified signatures are accepted"
-                case .cost: "the work is unbounded"
-                case .endless: "a call never returns"
-                }
-            }
         }
 
         /// The kind of failure.

@@ -68,7 +68,7 @@ def playbook(network):
         done = subprocess.run([network.starling, *command, path, "--junit", report], capture_output=True, text=True, check=False)
         assert done.returncode == 1 and "assertion failed: never.json5:7;" in done.stdout, done.stdout + done.stderr
         failed = [case.get("name") for case in ElementTree.parse(report).findall(".//testcase[failure]")]
-        assert {"nothing acknowledged is lost", "never.json5:7: lag <= 1 within 2s"} <= set(failed), failed
+        assert {"no acknowledged transaction is lost", "never.json5:7: lag <= 1 within 2s"} <= set(failed), failed
     network.ok("simulator and processes name the same broken line")
 
 

@@ -80,9 +80,9 @@ struct CheckerTests {
         let failed = report.verdicts.filter { $0.outcome == .fails }
         #expect(
             failed.map(\.name) == [
-                "no honest node is charged with a fact by an honest one",
+                "no honest node penalizes another for a protocol violation",
                 "no honest node records an offence against another",
-                "no honest node ends a session with an honest one for an offence",
+                "no honest node disconnects another for an offence",
             ])
         #expect(failed.allSatisfy { $0.found.contains("node4 penalizes node8 for protocolBreach") })
         #expect(report.exitCode == 3 && report.offencesAmongHonest["protocolBreach"] == 1)
@@ -184,7 +184,7 @@ struct CheckerTests {
         #expect(open.count == 5 && report.verdicts.allSatisfy { $0.outcome != .fails }, "\(report.verdicts)")
         #expect(report.exitCode == 5 && report.text(command: "").contains("inconclusive"))
         #expect(open.allSatisfy { $0.found.hasPrefix("too short: needs at least ") })
-        #expect(open.first { $0.name == "blocks spread fast" }?.found == "too short: needs at least 26 s")
+        #expect(open.first { $0.name == "blocks propagate in time" }?.found == "too short: needs at least 26 s")
         let long = try Self.report(
             "{ nodes: 4, seconds: 40, start_within: 2, blocks: { signers: 1, period: 2 }, transactions: { from: 3 }, \(limits) }"
         )

@@ -100,7 +100,7 @@ struct ScenarioRunTests {
             ("limits: { transaction_duplicates: 0 }", "nodes get few duplicate transactions", 3),
             ("limits: { bytes_per_second: 100 }", "no node exceeds the upload limit", 3),
             ("limits: { peak_bytes_per_second: 100 }", "no node exceeds the peak upload limit", 3),
-            ("limits: { block_seconds_p95: 0.0001 }", "blocks spread fast", 4),
+            ("limits: { block_seconds_p95: 0.0001 }", "blocks propagate in time", 4),
             ("limits: { reach_seconds: 0.001 }", "transactions reach 99 % of the nodes in 0.001 s", 4),
             // Nobody hears anybody any more.
             (
@@ -108,7 +108,7 @@ struct ScenarioRunTests {
             ),
             (
                 "newcomers: { at: 35 }, network: { loss: 0.001 }, faults: [{ kind: \"loss\", at: 30, share: 1 }]",
-                "newcomers have the state of the head", 4
+                "late joiners sync the head state", 4
             ),
             // The side of one signer stands still.
             ("faults: [{ kind: \"partition\", at: 25, share: 0.3 }]", "every node keeps up", 4),

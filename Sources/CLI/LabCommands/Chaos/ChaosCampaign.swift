@@ -175,6 +175,6 @@ final class ChaosCampaign: Sendable {
 extension Report.Verdict {
     /// The check without the numbers of nodes and times, which shrinking changes.
     fileprivate var subject: String {
-        place == nil ? label : label.split { !$0.isLetter && $0 != "_" }.joined(separator: " ")
+        place == nil ? name : name.split { !$0.isLetter && $0 != "_" }.joined(separator: " ")
     }
 }

@@ -211,7 +211,7 @@ package struct ChaosCommand: AsyncParsableCommand {
             playbook, outcome, least in
             guard let least else { return [] }
             return ["seed \(playbook.seed) fails with \(least.parts.count) of its \(playbook.parts.count) faults"]
-                + least.parts.prefix(10) + outcome.broken.prefix(5).map { "\($0.label): \($0.found)" } + outcome.notes
+                + least.parts.prefix(10) + outcome.broken.prefix(5).map { "\($0.name): \($0.found)" } + outcome.notes
         }
     }
 
@@ -233,7 +233,7 @@ package struct ChaosCommand: AsyncParsableCommand {
             // What hasn't run only follows from a failure.
             let failed = outcome.broken.filter { $0.outcome == outcome.broken.first?.outcome }
             return ["seed \(combination.seed) \(least == nil ? "passes" : "fails"): \(combination)"]
-                + failed.prefix(5).map { "\($0.label): \($0.found)" } + outcome.notes
+                + failed.prefix(5).map { "\($0.name): \($0.found)" } + outcome.notes
                 + (shrink ? least.map { ["minimized to the features: \($0)"] } ?? [] : [])
         }
         campaign.say(coverage.summary)

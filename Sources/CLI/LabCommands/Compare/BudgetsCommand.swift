@@ -136,7 +136,7 @@ struct BudgetRow: Codable {
         for (name, found) in first.sorted(by: { ($0.value.attackers, $0.key) < ($1.value.attackers, $1.key) }) {
             print(
                 "\(scenario): with \(found.attackers) hostile nodes, \(found.seeds) of \(seeds) seeds fail the check "
-                    + "'\(Report.Verdict.label(for: name))'"
+                    + "'\(name)'"
             )
         }
     }

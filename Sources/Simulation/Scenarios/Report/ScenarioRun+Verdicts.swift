@@ -64,9 +64,9 @@ extension ScenarioRun {
         let failed = failures.first.map { "\(failures.count) failed, the first: \(Roster.name($0.key)), \($0.value)" }
         let damaged = running.first { (try? ChainStore($0.store).verifyState()) == nil }
         return [
-            .safe("nodes start again from their disks", failures.isEmpty, failed ?? "all", "all"),
+            .safe("nodes restart from their databases", failures.isEmpty, failed ?? "all", "all"),
             .safe(
-                "the state of every node is whole", damaged == nil,
+                "every node's state is intact", damaged == nil,
                 damaged.map { "corrupt at \(Roster.name($0.index))" } ?? "all", "all"),
         ]
     }
@@ -78,7 +78,7 @@ extension ScenarioRun {
             let p95 = report.blocks.p95
             verdicts.append(
                 play.watch.live(
-                    "blocks spread fast", least: scenario.leastForBlocks,
+                    "blocks propagate in time", least: scenario.leastForBlocks,
                     found: report.blocks.count > 0 ? "p95 \(Text.short(p95)) s" : nil,
                     limit: "\(Text.short(limit)) s"
                 ) { p95 <= limit }.enforcing("block_seconds_p95"))
@@ -116,8 +116,7 @@ extension ScenarioRun {
         let least = max(newcomers.at, scenario.livesFrom) + Scenario.settled
         let found =
             "\(complete) of \(newcomers.nodes), \(fetched) from peers" + (obstacles.map { " (\($0.summary))" } ?? "")
-        let verdict = play.watch.live("newcomers have the state of the head", least: least, found: found, limit: "all")
-        {
+        let verdict = play.watch.live("late joiners sync the head state", least: least, found: found, limit: "all") {
             complete == newcomers.nodes
         }
         return [verdict]
@@ -136,7 +135,7 @@ extension ScenarioRun {
         if let flood = report.flood, let limit = limits.includedShare {
             verdicts.append(
                 play.watch.live(
-                    "users' transactions get into blocks", least: scenario.leastForDelivery,
+                    "honest transactions are mined", least: scenario.leastForDelivery,
                     found: flood.users > 0 ? Text.finePercent(flood.includedShare) : nil, limit: Text.percent(limit)
                 ) { flood.includedShare >= limit }.enforcing("included_share"))
         }
@@ -155,7 +154,7 @@ extension ScenarioRun {
     private func hearsay() -> Verdict {
         let hearsay = tally.hearsay
         return .safe(
-            "no hearsay replaces an address where a node was reached", hearsay.count == 0,
+            "no unverified peer address replaces a verified one", hearsay.count == 0,
             hearsay.first.map { "\(hearsay.count) dials, the first: \($0)" } ?? "none", "0")
     }
 

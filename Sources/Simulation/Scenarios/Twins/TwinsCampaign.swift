@@ -16,16 +16,8 @@ public struct TwinsCampaign: Sendable {
     public struct Failure: Hashable, Sendable, CustomStringConvertible {
         /// The violated invariant.
         public enum Kind: String, Hashable, Sendable {
-            case safety = "two final blocks of one height"
-            case liveness = "no new block although no more messages are lost"
-
-            /// The wording in reports. The raw values are public API, so they stay as released.
-            var text: String {
-                switch self {
-                case .safety: "conflicting finalized blocks"
-                case .liveness: "the chain stalls after message loss ends"
-                }
-            }
+            case safety = "conflicting finalized blocks"
+            case liveness = "the chain stalls after message loss ends"
         }
 
         /// The number of the case, counted from 1.
@@ -36,7 +28,7 @@ public struct TwinsCampaign: Sendable {
         public let twins: TwinsCase
 
         /// A one-sentence description.
-        public var description: String { "case \(number): \(kind.text); \(twins)" }
+        public var description: String { "case \(number): \(kind.rawValue); \(twins)" }
     }
 
     /// The number of validators.

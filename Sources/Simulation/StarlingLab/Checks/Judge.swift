@@ -32,13 +32,13 @@ package struct Judge: Sendable {
         }
         return [
             .safe(
-                "no honest node is charged with a fact by an honest one", blame.facts == 0,
+                "no honest node penalizes another for a protocol violation", blame.facts == 0,
                 found(blame.facts, blame.firstFact, "penalties"), "0"),
             .safe(
                 "no honest node records an offence against another", blame.facts + blame.judgements == 0,
                 found(blame.facts + blame.judgements, blame.firstJudgement ?? blame.firstFact, "offences"), "0"),
             .safe(
-                "no honest node ends a session with an honest one for an offence", blame.ended == 0,
+                "no honest node disconnects another for an offence", blame.ended == 0,
                 found(blame.ended, blame.firstEnded, "sessions"), "0"),
         ]
     }

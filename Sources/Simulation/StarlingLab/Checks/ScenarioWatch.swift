@@ -7,7 +7,7 @@ import Networks
 package struct ScenarioWatch: Sendable {
     package typealias Verdict = Report.Verdict
 
-    static let inclusionName: String = "nothing acknowledged is lost"
+    static let inclusionName: String = "no acknowledged transaction is lost"
 
     private var scenario: Scenario
     package var judge: Judge

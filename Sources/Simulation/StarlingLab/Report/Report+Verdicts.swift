@@ -29,30 +29,10 @@ extension Report.Verdict {
 }
 
 extension Report.Verdict {
-    /// Display texts by check name. Programs match the names in JSON and JUnit reports, so those never change.
-    private static let labels: [String: String] = [
-        "blocks spread fast": "blocks propagate in time",
-        "newcomers have the state of the head": "late joiners sync the head state",
-        "no hearsay replaces an address where a node was reached": "no unverified peer address replaces a verified one",
-        "no honest node ends a session with an honest one for an offence":
-            "no honest node disconnects another for an offence",
-        "no honest node is charged with a fact by an honest one":
-            "no honest node penalizes another for a protocol violation",
-        "nodes start again from their disks": "nodes restart from their databases",
-        "nothing acknowledged is lost": "no acknowledged transaction is lost",
-        "the state of every node is whole": "every node's state is intact",
-        "users' transactions get into blocks": "honest transactions are mined",
-    ]
-
-    /// The display text of the check.
-    package var label: String { Self.label(for: name) }
-
-    package static func label(for name: String) -> String { labels[name] ?? name }
-
     /// The file and line followed by a colon; empty if the check isn't from a file.
     var placePrefix: String { place.map { $0 + ": " } ?? "" }
 
-    package var title: String { placePrefix + label }
+    package var title: String { placePrefix + name }
 
     /// The check, its measured value and its limit.
     package var text: String { "\(title): \(found)" + (limit.isEmpty ? "" : " (limit \(limit))") }

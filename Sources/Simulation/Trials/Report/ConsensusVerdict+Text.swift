@@ -42,7 +42,7 @@ extension ConsensusVerdict: CustomStringConvertible {
             ("rules", [.trap, .disagreement, .unsignedBlock, .unchecked, .cost, .endless], rules),
         ]
         return rows.compactMap { name, kinds, text in
-            let failed = failures.map(\.kind).filter(kinds.contains).map(\.text)
+            let failed = failures.map(\.kind).filter(kinds.contains).map(\.rawValue)
             guard !failed.isEmpty || tally.schedules > 0 else { return nil }
             let result =
                 !failed.isEmpty
@@ -81,7 +81,7 @@ extension ConsensusVerdict.Failure {
             kind == .trap && options.contains("--repeat")
             ? "\nWith --backtrace the crash terminates the process, and Swift prints its source line." : ""
         return [
-            "\(kind.text.prefix(1).uppercased())\(kind.text.dropFirst()): \(finding).",
+            "\(kind.rawValue.prefix(1).uppercased())\(kind.rawValue.dropFirst()): \(finding).",
             numbered.joined(separator: "\n"),
             chart, again + hint,
         ].filter { !$0.isEmpty }.joined(separator: "\n\n")
