@@ -47,9 +47,9 @@ struct QBFTRecoveryTests {
             ("A", 500), ("B", 500), ("A,B", 500), ("A", 1015), ("A,B", 1015), ("B", 1030),
         ])
     func crashLoop(nodes: String, outage: Int) throws {
-        let cuts: [String] = (0..<30).map { "cut \(nodes) \(2000 + 700 * $0)-\(2100 + 700 * $0)" }
+        let cuts: [String] = (0..<30).map { "power \(nodes) \(2000 + 700 * $0)-\(2100 + 700 * $0)" }
         let result = try run(
-            "4 faulty=D heal=300000; lose commit all>all 0-1500; stop C,D \(outage)-; " + cuts.joined(separator: "; "))
+            "4 faulty=D heal=300000; lose commit all>all 0-1500; crash C,D \(outage)-; " + cuts.joined(separator: "; "))
         #expect(result.round == 1 && result.recovery < .seconds(2), "\(result)")
     }
 
@@ -58,7 +58,7 @@ struct QBFTRecoveryTests {
         "validators whose stored rounds are far apart converge in seconds",
         arguments: [([0, 9, 0], 3), ([30, 10, 0], 6), ([100, 100, 0], 3), ([0, 0, 100], 16)] as [([UInt64], Int)])
     func distantRounds(rounds: [UInt64], seconds: Int) throws {
-        let result = try run("4 faulty=D heal=1000; stop D 0-") { network in
+        let result = try run("4 faulty=D heal=1000; crash D 0-") { network in
             for (replica, round) in zip(network.replicas, rounds) {
                 try Records(replica.disk, owner: QBFT.name.name)
                     .put(VotingRecord.name, VotingRecord(height: 1, round: round).rlp)
@@ -74,7 +74,7 @@ struct QBFTRecoveryTests {
         // Round 0 ends without a block, and with locks if only its commits are lost. Round 1 begins at 3 s.
         for time in [3000, 3001, 3011, 3012, 3013, 3014, 3024, 3025, 3026, 3036, 3037, 3038] {
             let result = try run(
-                "4 faulty=D heal=3200; stop D 0-; lose \(lost) all>all 0-2000; cut \(nodes) \(time)-\(time + 50)")
+                "4 faulty=D heal=3200; crash D 0-; lose \(lost) all>all 0-2000; power \(nodes) \(time)-\(time + 50)")
             #expect(result.recovery < .seconds(5), "cut at \(time): \(result)")
         }
     }

@@ -32,13 +32,13 @@ struct ScheduleTests {
 
     @Test func nodeFaultsHaveTheNamesOfScenarioFiles() throws {
         let schedule = try #require(Schedule("4 heal=9; crash A 1-2; power B 3-4; skew:-500 C 5-6"))
-        #expect("\(schedule)" == "4 heal=9; stop A 1-2; cut B 3-4; clock:-500 C 5-6")
+        #expect("\(schedule)" == "4 heal=9; crash A 1-2; power B 3-4; skew:-500 C 5-6")
         #expect(Schedule("\(schedule)") == schedule)
     }
 
     @Test func stepsAreSentences() throws {
         let schedule = try #require(
-            Schedule("4 faulty=A twins heal=3000; cut B 1030-1100; lose all A,C| 0-; hold vote A2>B,D 1010-1018"))
+            Schedule("4 faulty=A twins heal=3000; power B 1030-1100; lose all A,C| 0-; hold vote A2>B,D 1010-1018"))
         #expect(
             schedule.steps == [
                 "The validators are A, B, C and D. A is faulty, and runs as twins: also as A2.",
@@ -51,7 +51,7 @@ struct ScheduleTests {
 
     @Test(arguments: [
         "", "four", "4 faulty=Z", "4 heal=-1", "4 quickly", "4; lose", "4; lose all all>all 5-5", "4; lose all > 0-",
-        "4; cut B 0-99999999999999999999", "4; clock:99999999999 B 0-", "4; forge:me:1:1 all all>all 0-",
+        "4; power B 0-99999999999999999999", "4; skew:99999999999 B 0-", "4; forge:me:1:1 all all>all 0-",
     ])
     func malformedTextIsRejected(text: String) { #expect(Schedule(text) == nil) }
 

@@ -161,7 +161,7 @@ struct VerdictTests {
     }
 
     @Test func aHangIsAFailure() throws {
-        let schedule = try #require(Schedule("4 heal=3000; stop B 2500-2600"))
+        let schedule = try #require(Schedule("4 heal=3000; crash B 2500-2600"))
         let trial = Trial(schedule, Committee(Chief.with(.stuckAtRestart), validators: 4), Trial.Options())
         trial.limits.seconds = 1
         defer { isReleased.store(true, ordering: .relaxed) }
@@ -169,7 +169,7 @@ struct VerdictTests {
     }
 
     @Test func restartsDoNotExtendTheLivenessBound() throws {
-        let schedule = "4 heal=3000; stop A 1500-1600; cut A 2500-2600"
+        let schedule = "4 heal=3000; crash A 1500-1600; power A 2500-2600"
         let failure = try ConsensusVerdict.repeat(schedule, with: Chief.with(.slowAfterRestart)).failure
         #expect(failure?.kind == .standstill)
         #expect(try ConsensusVerdict.repeat(schedule, with: Chief.with(.none)).failure == nil)

@@ -108,20 +108,16 @@ struct Fault: Hashable, Sendable {
     }
 }
 
-// The syntax of `--repeat`: `lose prepare all>B,C 1010-1020`, `hold all A,C| 1000-`, `cut B 1030-1100`.
+// The syntax of `--repeat`: `lose prepare all>B,C 1010-1020`, `hold all A,C| 1000-`, `power B 1030-1100`.
 extension Fault: LosslessStringConvertible {
     private static let plain: [Action] = [.lose, .hold, .replay, .crash, .power, .wipe, .slowJobs, .slowChain]
-    /// The names that schedules print for these actions, so that earlier releases can read them. Both names are accepted.
-    private static let printedNames: [String: String] = ["crash": "stop", "power": "cut", "skew": "clock"]
-
-    private static func printed(_ name: String) -> String { printedNames[name] ?? name }
 
     var description: String {
         let verb =
             switch action {
             case .forge(let options): "forge:\(options.signer.rawValue):\(options.mutations):\(options.seed)"
-            case .skew(let offset): Self.printed("skew") + ":\(offset)"
-            case .lose, .hold, .replay, .crash, .power, .wipe, .slowJobs, .slowChain: Self.printed("\(action)")
+            case .skew(let offset): "skew:\(offset)"
+            case .lose, .hold, .replay, .crash, .power, .wipe, .slowJobs, .slowChain: "\(action)"
             }
         let what = if case .kind(let kind) = subject { kind } else { "\(subject)" }
         let whom = action.affectsMessages ? what + " " + (from.map { "\($0)>\(to)" } ?? "\(to)|") : "\(to)"
@@ -146,7 +142,7 @@ extension Fault: LosslessStringConvertible {
 
     private static func action(_ word: String) -> Action? {
         let parts = word.split(separator: ":").map(String.init)
-        if parts.count == 2, printed(parts[0]) == printed("skew"), let offset = Int32(parts[1]) {
+        if parts.count == 2, parts[0] == "skew", let offset = Int32(parts[1]) {
             return .skew(Int(offset))
         }
         if parts.count == 4, parts[0] == "forge", let signer = Signer(rawValue: parts[1]), let count = UInt8(parts[2]),
@@ -154,6 +150,6 @@ extension Fault: LosslessStringConvertible {
         {
             return .forge(ForgeryOptions(signer: signer, mutations: Int(count), seed: seed))
         }
-        return plain.first { printed("\($0)") == printed(word) }
+        return plain.first { "\($0)" == word }
     }
 }
