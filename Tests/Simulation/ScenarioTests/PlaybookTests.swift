@@ -75,7 +75,7 @@ struct PlaybookTests {
 
     @Test func aFaultThatWouldHitNobodyIsRefused() {
         #expect(throws: ScenarioError.self) {
-            try ScenarioFileTests.parse("{ nodes: 5, faults: [{ kind: 'crash', at: 1 }], expect: [] }")
+            try ScenarioFileTests.parse("{ nodes: 5, faults: [{ kind: 'crash', at: 1 }] }")
         }
     }
 

@@ -41,8 +41,7 @@ public enum ScenarioFile {
         for (field, place) in try entries("faults") {
             var fault = try fault(field, of: scenario)
             let isDrawn = fault.groups.isEmpty && ![.partition, .loss, .link, .heal, .restart].contains(fault.kind)
-            // Files of earlier releases, which have no expectations, keep running.
-            guard !isDrawn || scenario.signers < scenario.nodes || members["expect"] == nil else {
+            guard !isDrawn || scenario.signers < scenario.nodes else {
                 throw field.error("needs 'nodes': 'share' selects only non-validators, and every node is a validator")
             }
             fault.place = place
