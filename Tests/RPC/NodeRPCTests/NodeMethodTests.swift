@@ -139,7 +139,7 @@ struct NodeMethodTests {
                     == .object(["p50": .number("0.0015"), "p95": .number("0.02"), "p99": .number("0.4")]))
             let reputation = try #require(peers[0]["reputation"])
             #expect(reputation["ignored"] == .bool(false) && reputation["protected"] == .bool(true))
-            #expect(reputation["rangeScore"]?.int == 8)
+            #expect(reputation["subnetScore"]?.int == 8)
             let part = try #require(reputation["offences"]?.array?.first)
             #expect(part["offence"]?.string == "requestTimeout" && part["count"]?.int == 2)
             #expect(part["lastMs"] == .number("1700000000000.000000"))

@@ -15,7 +15,7 @@ struct PeerTableTests {
             #"""
             [{"id":"0123456789abcdef","name":"Geth/v1.16","network":{"remoteAddress":"34.1.2.3:30303","inbound":true,
             "trusted":false,"static":false},"score":33,"latency":{"p50":0.0254,"p95":1,"p99":2},"reputation":{"ignored":true,"protected":false,
-            "rangeScore":12,"offences":[{"offence":"requestTimeout","count":3,"lastMs":1700000000000.5,"points":24,
+            "subnetScore":12,"offences":[{"offence":"requestTimeout","count":3,"lastMs":1700000000000.5,"points":24,
             "left":8},{"offence":"unsolicitedResponse","count":1,"lastMs":1700000079000,"points":25,"left":25}],
             "usefulness":{"blocks":16,"transactions":2,"bytes":0,"latency":0.3}}},
             {"id":"ff","network":{"static":true,"trusted":true},"score":0,"reputation":{"usefulness":{"latency":0.3}}}]
@@ -62,7 +62,7 @@ struct PeerTableTests {
         #expect(error?.description == "the method starling_peerBans does not exist")
         // Numbers that are none of ours do no harm.
         let odd =
-            #"{"result":[{"score":1e999},{"score":-1e300,"latency":{"p50":1e300},"reputation":{"rangeScore":1e18}}]}"#
+            #"{"result":[{"score":1e999},{"score":-1e300,"latency":{"p50":1e300},"reputation":{"subnetScore":1e18}}]}"#
         #expect(throws: Never.self) { try PeerTable.peers(Array(odd.utf8), now: now) }
     }
 }

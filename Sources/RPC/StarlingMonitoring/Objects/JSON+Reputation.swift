@@ -11,7 +11,7 @@ extension JSON {
         var members = [
             Member("ignored", .bool(reputation.isIgnored)), Member("protected", .bool(reputation.isProtected)),
         ]
-        if let score = reputation.subnetScore { members.append("rangeScore", .number("\(score)")) }
+        if let score = reputation.subnetScore { members.append("subnetScore", .number("\(score)")) }
         let parts = reputation.parts.map { part -> JSON in
             [
                 "offence": .string(part.offence.rawValue), "count": .number("\(part.count)"),

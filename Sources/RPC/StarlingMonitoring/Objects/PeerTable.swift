@@ -166,7 +166,7 @@ package enum PeerTable {
         if peer["network"]?["static"] == .bool(true) { words.append("static") }
         if peer["reputation"]?["ignored"] == .bool(true) { words.append("ignored") }
         if words.isEmpty, peer["reputation"]?["protected"] == .bool(true) { words.append("protected") }
-        if let subnet = value(peer["reputation"]?["rangeScore"]), subnet > 0 { words.append("subnet \(Int(subnet))") }
+        if let subnet = value(peer["reputation"]?["subnetScore"]), subnet > 0 { words.append("subnet \(Int(subnet))") }
         return words.isEmpty ? "-" : words.joined(separator: ", ")
     }
 
