@@ -70,7 +70,7 @@ extension ClusterCommand {
                 throw CleanExit.failure(
                     "cluster: there is no cluster in \(cluster); pass the directory that contains its cluster.json")
             }
-            var options = try parent.clusterOptions()
+            var options = try parent.clusterOptions(isForExport: true)
             options.datadir = cluster ?? options.datadir
             options.executable = parent.executable ?? "/usr/bin/\(Program.name)"
             var export = ExportOptions(engine: to, name: name)

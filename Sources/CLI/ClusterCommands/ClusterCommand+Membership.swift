@@ -129,10 +129,10 @@ extension NodeBinary {
         return absolute
     }
 
-    /// Returns whether a binary supports fault injection. Throws the exit status after Ctrl-C.
-    static func probe(_ path: String) throws(ExitCode) -> Bool {
+    /// Returns whether a binary can run a node. Throws the exit status after Ctrl-C.
+    private static func probe(_ path: String) throws(ExitCode) -> Bool {
         let signals = ClusterCommand.signals
-        let result = supportsFaultInjection(path) { signals.wasCaught }
+        let result = isSupported(path) { signals.wasCaught }
         guard signals.wasCaught else { return result }
         throw CleanExit.failure(
             "cluster: interrupted while waiting for '\(path) --version'. Nothing was changed.", isInterrupted: true)

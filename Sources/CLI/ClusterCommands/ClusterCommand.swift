@@ -238,7 +238,8 @@ package struct ClusterCommand: AsyncParsableCommand {
     /// One signal trap shared by all steps, so that no signal is missed. Initialize it before spawning children.
     static let signals: SignalTrap = SignalTrap(alsoAtHangUp: true)
 
-    package func clusterOptions() throws -> ClusterOptions {
+    /// - Parameter isForExport: whether `--executable` is for other machines, and so may not run on this one.
+    package func clusterOptions(isForExport: Bool = false) throws -> ClusterOptions {
         var options = ClusterOptions(executable: try executablePath)
         options.nodes = nodes
         options.blockTime = try period
@@ -269,7 +270,7 @@ package struct ClusterCommand: AsyncParsableCommand {
         options.baseHTTPPort = httpPort
         options.verbosity = verbosity.level
         options.command = ProgramPath.typed
-        options.supportsFaultInjection = try executable.map(NodeBinary.probe) ?? true
+        if let executable, !isForExport { _ = try NodeBinary.checked(executable, option: "--executable") }
         try laboratory.apply(to: &options)
         options.isDetached = background.detached
         options.describeRun(executable: executable, regions: laboratory.regions)

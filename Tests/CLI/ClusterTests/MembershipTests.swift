@@ -24,8 +24,8 @@ extension ClusterControlTests {
         #expect(try roster.select("all") == [1] && roster.select("signers") == [1])
         #expect(throws: ClusterError.self) { try cluster.client.ask(ControlRequest(.start, nodes: ["1"])) }
 
-        #expect(NodeBinary.supportsFaultInjection(LocalClusterTests.executable) { false })
-        #expect(!NodeBinary.supportsFaultInjection("/bin/true") { false })
+        #expect(NodeBinary.isSupported(LocalClusterTests.executable) { false })
+        #expect(!NodeBinary.isSupported("/bin/true") { false })
         var upgrade = NodeSettings()
         upgrade.executable = "/bin/false"
         let error = await #expect(throws: ClusterError.self) { try await change.restart(["node2"], with: upgrade) }
@@ -83,7 +83,7 @@ extension ClusterControlTests {
 
     /// The dashboard sends the same requests.
     @Test func theLastCopyOfAKeptChainIsWipedOnlyByForce() async throws {
-        let cluster = try await Running(2) { $0.supportsFaultInjection = true }
+        let cluster = try await Running(2)
         try await cluster.goesOn([0, 1])
         func wipe(_ nodes: String, isForced: Bool? = nil) throws {
             var request = ControlRequest(.add(FaultOrder(.wipe, nodes: [nodes])))
@@ -103,7 +103,6 @@ extension ClusterControlTests {
         let cluster = try await Running(3) {
             $0.plugins = [ProofOfStake.self]
             $0.consensus = ProofOfStake.title
-            $0.supportsFaultInjection = true
         }
         func wait(until isDone: ([ControlReply.Node]) -> Bool) async throws {
             while !isDone(try cluster.nodes) { try await Task.sleep(for: .milliseconds(100)) }

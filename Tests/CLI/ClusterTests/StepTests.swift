@@ -23,7 +23,6 @@ struct StepTests {
         defer { folder.remove() }
         var options = ClusterOptions(executable: executable)
         options.plugins = [Clique.self, QBFT.self]
-        options.supportsFaultInjection = true
         options.datadir = folder.path + "/cluster"
         return try #require(try await PlaybookRun(scenario(text), options).run { Task.isCancelled }).verdicts
     }

@@ -103,8 +103,6 @@ public struct ClusterOptions: Sendable {
     public var executable: String
     /// How another terminal starts `starling`, for the commands that the cluster prints.
     package var command = "starling"
-    /// Whether `executable` supports fault injection; see `FaultReceiver`.
-    package var supportsFaultInjection = false
     /// The delays, jitter and loss between the nodes; nil for none.
     package var links: LinkModel?
     package var transport: ClusterTransport = .tcp

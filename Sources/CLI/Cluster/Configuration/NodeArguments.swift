@@ -24,7 +24,7 @@ extension ClusterLayout {
         if options.httpAddress != .loopback { arguments += ["--http.addr", "\(options.httpAddress)"] }
         // Containers reach the host under names such as host.docker.internal.
         if !options.httpAddress.isLoopback { own.append(("--http.vhosts", "*")) }
-        if options.supportsFaultInjection, let path = node.socket, !path.hasPrefix(node.datadir) {
+        if let path = node.socket, !path.hasPrefix(node.datadir) {
             own.append(("--ipcpath", path))
         }
         if let limit = record.gasLimit { own.append(("--miner.gaslimit", "\(limit)")) }

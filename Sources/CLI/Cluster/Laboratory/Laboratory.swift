@@ -18,7 +18,6 @@ struct Laboratory {
     private(set) var beacon: ClusterBeacon?
     private var faults = FaultList()
     private var layout: ClusterLayout
-    private let supportsFaultInjection: Bool
     /// The latency model of the links; nil if the cluster has none.
     private var geography: VirtualNetwork?
     /// The faults that were last sent to the nodes and proxies; nil at the start, and after a node was added.
@@ -30,16 +29,10 @@ struct Laboratory {
     private static let maxGuests = 16
     /// The number of nodes, from the first, for which a guest gets a proxy. go-ethereum dials no more than this.
     private static let maxProxies = 16
-    private static let otherProgram =
-        "faults and regions need an --executable of Starling 0.2.0 or later"
-
-    static func check(_ options: ClusterOptions) throws(ClusterError) {
-        guard options.supportsFaultInjection || options.links == nil else { throw .options(Self.otherProgram) }
-    }
 
     init(_ layout: ClusterLayout, _ options: ClusterOptions) {
         let count = layout.nodes.count
-        (self.layout, supportsFaultInjection) = (layout, options.supportsFaultInjection)
+        self.layout = layout
         roster = Roster(
             nodes: count, signers: layout.record.signerCount, regions: options.links?.regions(ofNodes: count) ?? [])
         sheets = Array(repeating: nil, count: count)
@@ -75,11 +68,10 @@ struct Laboratory {
     /// A node's command-line options for the beacon chain and for fault injection.
     func arguments(of index: Int) -> [String] {
         (beacon?.arguments(of: layout.nodes[index].name) ?? [])
-            + (supportsFaultInjection ? ["--\(FaultReceiver.option)", "\(index)/\(layout.nodes.count)"] : [])
+            + ["--\(FaultReceiver.option)", "\(index)/\(layout.nodes.count)"]
     }
 
     mutating func apply(_ change: FaultChange, at now: Date) throws(Misstatement) {
-        guard supportsFaultInjection else { throw Misstatement(Self.otherProgram) }
         try faults.apply(change, roster, at: now)
     }
 
@@ -158,9 +150,6 @@ struct Laboratory {
 
     /// Sets the clocks of the nodes and of the beacon chain forward, and returns the layout with the new offset.
     mutating func advanceClocks(by seconds: UInt64) throws -> ClusterLayout {
-        guard supportsFaultInjection else {
-            throw Misstatement("this needs an --executable of Starling 0.2.0 or later")
-        }
         if let guest = roster.names.dropFirst(roster.ownCount).first {
             throw Misstatement("the clock of \(guest) can't be advanced; use a cluster without other clients")
         }

@@ -31,7 +31,6 @@ public struct LocalCluster {
         var options = options
         options.keepRestrictions(of: try ClusterRecord.stored(options))
         self.options = options
-        try Laboratory.check(options)
         layout = try ClusterLayout(options)
         let count = layout.nodes.count
         if let lack = Machine.lack(nodes: count) {

@@ -8,7 +8,7 @@ package enum NodeBinary {
     /// Runs `--version`, for at most 60 s.
     ///
     /// - Parameter isInterrupted: whether to kill the process and give up.
-    package static func supportsFaultInjection(_ path: String, isInterrupted: () -> Bool) -> Bool {
+    package static func isSupported(_ path: String, isInterrupted: () -> Bool) -> Bool {
         guard let file = tmpfile() else { return false }
         defer { fclose(file) }
         let output = fileno(file)
