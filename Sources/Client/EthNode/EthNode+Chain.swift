@@ -58,7 +58,7 @@ extension EthNode {
         switch work {
         case .download(_, let blocks): relayDownloaded(blocks, head: result.outcome.newHead)
         case .pushed(let checked):
-            if let head = intake.imported(checked, result, &chain, &sync.downloads.blocks, &node) {
+            if let head = intake.imported(checked, result, &chain, &sync.downloads, &node) {
                 publish(checked.block, head, from: checked.source.peer)
             }
         case .request(let request, let requester):
@@ -102,7 +102,7 @@ extension EthNode {
         relay.headMoved(&node)
         // `importCompleted` notifies the downloader of its own imports.
         if case .download = work { return }
-        sync.downloads.blocks.localHeadChanged(head, now: node.now)
+        sync.downloads.localHeadChanged(head, now: node.now)
     }
 
     // MARK: Blocks of peers

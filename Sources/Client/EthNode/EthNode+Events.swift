@@ -22,7 +22,7 @@ extension EthNode {
         case .txids(let event):
             transactions.gossip.received(event.message, from: event.peer, pool: transactions.pool, now: node.now)
         case .validators(let event): node.handle(event, transactions.pool)
-        case .branches(let event): event.perform(&sync.downloads.blocks, transactions.pool, &node)
+        case .branches(let event): event.perform(&sync.downloads, transactions.pool, &node)
         // Engine events go to the application.
         case .consensus(let event): node.emit(ChainEvent(payload: event))
         }
@@ -89,7 +89,7 @@ extension EthNode {
     }
 
     private mutating func headChanged(of peer: Peer, to head: PeerHead, isOnlyHash: Bool = false) {
-        sync.downloads.blocks.headChanged(of: peer, to: head, isOnlyHash: isOnlyHash, now: node.now)
+        sync.downloads.headChanged(of: peer, to: head, isOnlyHash: isOnlyHash, now: node.now)
         transactions.gossip.headChanged(of: peer, to: ChainPosition(head), now: node.now)
     }
 

@@ -117,7 +117,7 @@ public struct EthNode: CapabilityHosting {
         }
         if case .nodeFound(let contact) = call { return nodeFound(contact) }
         let isClockSet = sync.downloads.blocks.wall != node.wall
-        if isClockSet { sync.downloads.blocks.clockSet(node.wall, now: node.now) }
+        if isClockSet { sync.downloads.clockSet(node.wall, now: node.now) }
         if let transfers = node.kernel.transfers { sync.downloads.transfersProgressed(transfers) }
         node.polling.record(call, now: node.now, isClockSet: isClockSet)
         // Gossip only announces data that exceeds the upload capacity.
@@ -207,7 +207,7 @@ public struct EthNode: CapabilityHosting {
         case .lateSenders(let senders): senders.apply(to: &transactions, &node)
         case .cells(let response, let peer): node.send(response, to: [peer])
         case .blockCheck(let result): blockChecked(result)
-        case .headerCheck(let result): intake.headerChecked(result, &sync.downloads.blocks, &node)
+        case .headerCheck(let result): intake.headerChecked(result, &sync.downloads, &node)
         case .download(let result): sync.jobCompleted(result, &chain, now: node.now)
         case .pivot(let pivot): sync.pivotChosen(pivot, now: node.now)
         case .history(let result): sync.historyPruned(result, chain, &node)

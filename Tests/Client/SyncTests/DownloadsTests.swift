@@ -41,7 +41,7 @@ struct DownloadsTests {
     @Test("routes each response to its downloader when several use the same peer")
     func responses() {
         var (downloads, peer) = (downloads, peer)
-        downloads.headers.trust(peer.chain.tip.hash, now: now)
+        downloads.trust(peer.chain.tip.hash, now: now)
         join(&downloads)
         var numbers: [UInt64] = []
         var (imported, trusted, offences): (Int, BlockID?, [Offence]) = (0, nil, [])
@@ -58,7 +58,7 @@ struct DownloadsTests {
                     imported += blocks.count
                     var outcome = ImportOutcome()
                     outcome.newHead = blocks.last.map { peer.chain.head(Int($0.number)) }
-                    downloads.blocks.importCompleted(id, outcome, now: now)
+                    downloads.importCompleted(id, outcome, now: now)
                 case .trusted(let block, _): trusted = block
                 case .report(let offence, _): offences.append(offence)
                 default: break
@@ -100,7 +100,7 @@ struct DownloadsTests {
         }
         exchange()
         #expect(downloads.blocks.prunedBlock == 4 && downloads.oldestOffered(reaching: 4) == 20)
-        _ = downloads.blocks.skipPrunedBodies(now: now)
+        _ = downloads.skipPrunedBodies(now: now)
         exchange()
         #expect(skipped == Array(4..<20))
     }
@@ -108,7 +108,7 @@ struct DownloadsTests {
     @Test("penalizes unsolicited responses and those of the wrong kind, which leave the request pending")
     func unsolicited() throws {
         var (downloads, peer) = (downloads, peer)
-        downloads.headers.trust(peer.chain.tip.hash, now: now)
+        downloads.trust(peer.chain.tip.hash, now: now)
         var request: EthMessage?
         for round in 0..<3 where request == nil {
             if round == 0 { join(&downloads) }

@@ -60,7 +60,8 @@ struct RecordDownloaderTests {
     }
 
     private func runUntilIdle(
-        _ downloader: inout RecordDownloader, _ records: Records, version: EthVersion = .eth71, gone: Peer? = nil,
+        _ downloader: inout Standalone<RecordDownloader>, _ records: Records, version: EthVersion = .eth71,
+        gone: Peer? = nil,
         _ change: (Peer, EthMessage) -> EthMessage = { $1 }
     ) -> [Offence] {
         var offences: [Offence] = []
@@ -107,7 +108,7 @@ struct RecordDownloaderTests {
 
     @Test func aResponseAfterItsTimeoutIsUsed() throws {
         let records = try Records([[receipt(1)]])
-        var downloader = RecordDownloader(.receipts)
+        var downloader = Standalone(records: .receipts)
         downloader.peerJoined(peer(1), now: now)
         downloader.wantedChanged(to: WantedBlocks(last: 1), now: now)
         #expect(runUntilIdle(&downloader, records, gone: peer(1)).isEmpty)
@@ -122,7 +123,7 @@ struct RecordDownloaderTests {
     @Test(arguments: [EthVersion.eth69, .eth71])
     func downloadsAllReceipts(version: EthVersion) throws {
         let records = try Records((1...150).map { number in (0..<number % 4).map { receipt(UInt64($0 + 1)) } })
-        var downloader = RecordDownloader(.receipts)
+        var downloader = Standalone(records: .receipts)
         for number in 1...2 { downloader.peerJoined(peer(UInt64(number), version), now: now) }
         downloader.wantedChanged(to: WantedBlocks(last: 150), now: now)
         #expect(runUntilIdle(&downloader, records, version: version).isEmpty)
@@ -131,7 +132,7 @@ struct RecordDownloaderTests {
             #expect(try records.bare.receipts(hash) == records.receipts[number - 1])
         }
         // A new downloader has nothing to do.
-        var next = RecordDownloader(.receipts)
+        var next = Standalone(records: .receipts)
         next.peerJoined(peer(1), now: now)
         next.wantedChanged(to: WantedBlocks(last: 150), now: now)
         #expect(
@@ -144,7 +145,7 @@ struct RecordDownloaderTests {
     @Test("downloads a block's receipts in parts if they exceed a message")
     func parts() throws {
         let records = try Records([[receipt(1)], (1...5).map { receipt($0, bytes: 3 << 20) }, [receipt(1)]])
-        var downloader = RecordDownloader(.receipts)
+        var downloader = Standalone(records: .receipts)
         downloader.peerJoined(peer(1), now: now)
         downloader.wantedChanged(to: WantedBlocks(last: 3), now: now)
         #expect(runUntilIdle(&downloader, records).isEmpty)
@@ -158,7 +159,7 @@ struct RecordDownloaderTests {
     func liars() throws {
         for isCut in [false, true] {
             let records = try Records((1...5).map { [receipt($0)] })
-            var downloader = RecordDownloader(.receipts)
+            var downloader = Standalone(records: .receipts)
             let (liar, honest) = (peer(1), peer(2))
             downloader.peerJoined(liar, now: now)
             downloader.wantedChanged(to: WantedBlocks(last: 5), now: now)
@@ -191,7 +192,7 @@ struct RecordDownloaderTests {
             }
         var first: EncodedReceipts? = EncodedReceipts(lists, form: .withoutBloom)
         first?.isLastIncomplete = !["omitted", "placeholder"].contains(form)
-        var downloader = RecordDownloader(.receipts)
+        var downloader = Standalone(records: .receipts)
         downloader.wantedChanged(to: WantedBlocks(last: 5), now: now)
         for number: UInt64 in 1...2 {
             downloader.peerJoined(peer(number), now: now)
@@ -210,7 +211,7 @@ struct RecordDownloaderTests {
     func reorganization() throws {
         for isLookingUp in [true, false] {
             let records = try Records((1...200).map { [receipt($0)] })
-            var downloader = RecordDownloader(.receipts)
+            var downloader = Standalone(records: .receipts)
             downloader.wantedChanged(to: WantedBlocks(last: 150), now: now)
             if isLookingUp {
                 downloader.wantedChanged(to: WantedBlocks(last: 200), changed: 90, now: now)
@@ -235,7 +236,7 @@ struct RecordDownloaderTests {
     @Test("peers that answer and leave can't queue more checks than there may be requests")
     func departedPeers() throws {
         let records = try Records((1...1_000).map { [receipt($0)] })
-        var downloader = RecordDownloader(.receipts)
+        var downloader = Standalone(records: .receipts)
         downloader.peerJoined(peer(1), now: now)
         downloader.wantedChanged(to: WantedBlocks(last: 1_000), now: now)
         var checks = 0
@@ -261,7 +262,7 @@ struct RecordDownloaderTests {
     @Test("resumes after the disk was full", arguments: ["look-up", "receipts"])
     func fullDisk(task: String) throws {
         let records = try Records((1...60).map { [receipt($0)] })
-        var downloader = RecordDownloader(.receipts)
+        var downloader = Standalone(records: .receipts)
         downloader.peerJoined(peer(1), now: now)
         downloader.wantedChanged(to: WantedBlocks(last: 60), now: now)
         var runs = 0
@@ -293,7 +294,7 @@ struct RecordDownloaderTests {
     func accessListsBySnap() throws {
         let records = try Records((1...100).map { _ in [] })
         for version in [1, 2] as [UInt64] {
-            var downloader = RecordDownloader(.accessLists)
+            var downloader = Standalone(records: .accessLists)
             var snap = Peer.numbered(1)
             snap.version = version
             downloader.peerJoined(peer(1, .eth70), snap: snap, now: now)
@@ -304,7 +305,7 @@ struct RecordDownloaderTests {
                 #expect(try records.bare.encodedAccessList(hash) == (version == 2 ? Records.accessList(number) : nil))
             }
         }
-        var receipts = RecordDownloader(.receipts)
+        var receipts = Standalone(records: .receipts)
         receipts.peerJoined(peer(2, .eth70), snap: peer(2), now: now)
         receipts.wantedChanged(to: WantedBlocks(last: 100), now: now)
         #expect(runUntilIdle(&receipts, records, version: .eth70).isEmpty)
@@ -313,7 +314,7 @@ struct RecordDownloaderTests {
     @Test("requests the blocks passed to fetch first, and only once")
     func urgentBlocks() throws {
         let records = try Records((1...100).map { _ in [] })
-        var downloader = RecordDownloader(.accessLists)
+        var downloader = Standalone(records: .accessLists)
         downloader.peerJoined(peer(1), now: now)
         let known = BlockID(number: 70, hash: try #require(try records.bare.canonicalHash(70)))
         // Nobody has the other one.
@@ -390,7 +391,7 @@ struct RecordDownloaderTests {
 
     @Test func accessListsComeFromPeersThatHaveThem() throws {
         let records = try Records((1...100).map { _ in [] })
-        var downloader = RecordDownloader(.accessLists)
+        var downloader = Standalone(records: .accessLists)
         downloader.peerJoined(peer(1, .eth70), now: now)
         downloader.wantedChanged(to: WantedBlocks(last: 100), now: now)
         #expect(runUntilIdle(&downloader, records).isEmpty)
@@ -407,7 +408,7 @@ struct RecordDownloaderTests {
         let records = try Records([[receipt(1)]])
         var part = EncodedReceipts([[receipt(1, bytes: 1_000_000)]], form: .withoutBloom)
         part.isLastIncomplete = true
-        var downloader = RecordDownloader(.receipts)
+        var downloader = Standalone(records: .receipts)
         downloader.wantedChanged(to: WantedBlocks(last: 1), now: now)
         downloader.peerJoined(peer(1), now: now)
         var parts = 0

@@ -25,9 +25,9 @@ extension ChainQuery {
 }
 
 extension BranchExchange.Event {
-    func perform(_ downloader: inout BlockDownloader, _ pool: TransactionPool, _ node: inout ChainContext) {
+    func perform(_ downloads: inout Downloads, _ pool: TransactionPool, _ node: inout ChainContext) {
         switch self {
-        case .needsDownloader: node.withBranches { $0.download(with: &downloader, &$1) }
+        case .needsDownloader: node.withBranches { $0.download(with: &downloads, &$1) }
         case .fetched(let hash, let isStored): node.notifyConsensus(.fetched(hash, isStored: isStored), pool)
         }
     }

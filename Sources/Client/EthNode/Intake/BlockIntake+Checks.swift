@@ -42,7 +42,7 @@ extension BlockIntake {
 
     /// Handles the header check of a compact block that awaits assembly.
     mutating func headerChecked(
-        _ result: HeaderCheckResult, _ downloader: inout BlockDownloader, _ node: inout ChainContext
+        _ result: HeaderCheckResult, _ downloads: inout Downloads, _ node: inout ChainContext
     ) {
         let (hash, peer) = (result.header.hash, result.source.peer)
         let isRight =
@@ -56,7 +56,7 @@ extension BlockIntake {
         case .success(.stored): result.source.report(.ignored, of: hash, &node)
         // The signer is unknown, perhaps because the local chain is behind. Leave the block to the downloader.
         case .success(.stray):
-            downloader.headChanged(of: peer, to: PeerHead(hash: hash, number: result.header.number), now: node.now)
+            downloads.headChanged(of: peer, to: PeerHead(hash: hash, number: result.header.number), now: node.now)
         case .failure(let error): reject(result.source, result.header, error, &node)
         }
     }
@@ -103,7 +103,7 @@ extension BlockIntake {
     /// - Returns: the block with its total difficulty if it is new and can be announced; otherwise nil.
     mutating func imported(
         _ checked: CheckedBlock, _ result: ChainJobResult, _ chain: inout ChainQueue,
-        _ downloader: inout BlockDownloader, _ node: inout ChainContext
+        _ downloads: inout Downloads, _ node: inout ChainContext
     ) -> ChainHead? {
         let (block, peer) = (checked.block, checked.source.peer)
         guard let failure = result.outcome.failure else {
@@ -122,7 +122,7 @@ extension BlockIntake {
         case (.unknownParent, _):
             orphans.insert(checked)
             let head = PeerHead(hash: block.hash, number: block.number)
-            downloader.headChanged(of: peer, to: head, isWanted: true, now: node.now)
+            downloads.headChanged(of: peer, to: head, isWanted: true, now: node.now)
         case (.tooSlowToImport, _): checked.report(.dropped, &node)
         case (_, .clock(let moment)): delay(checked, until: moment, &chain, &node)
         default:

@@ -17,7 +17,7 @@ extension SyncCoordinator {
         recordsChanged(chain, &node)
         guard let trust = node.configuration.trust else { return }
         // A trusted chain is downloaded by its headers instead.
-        downloads.blocks.setLastBlock(0, now: node.now)
+        downloads.setLastBlock(0, now: node.now)
         if trust != .nobody { trustedImport.start() }
         if case .block(let hash) = trust { downloads.trust(hash, now: node.now) }
     }
@@ -89,8 +89,8 @@ extension SyncCoordinator {
         switch work {
         case .download(let id, _):
             if isUnexecuted { postponedUntil = node.now + Self.downloadPause }
-            downloads.blocks.importCompleted(id, result.outcome, now: node.now)
-        case .headers(let id, _): downloads.blocks.importCompleted(id, result.outcome, now: node.now)
+            downloads.importCompleted(id, result.outcome, now: node.now)
+        case .headers(let id, _): downloads.importCompleted(id, result.outcome, now: node.now)
         case .closeGap: indexed(result, chain, &node)
         case .trusted(let stretch, _):
             if isUnexecuted { postponedUntil = node.now + Self.downloadPause }

@@ -85,7 +85,7 @@ struct SyncCoordinator: Sendable {
         {
             hasChanged = true
         }
-        if plan.skipsPrunedBodies, downloads.blocks.skipPrunedBodies(now: node.now) { hasChanged = true }
+        if plan.skipsPrunedBodies, downloads.skipPrunedBodies(now: node.now) { hasChanged = true }
         guard plan.bodiesFrom > bodiesFrom else { return hasChanged }
         bodiesFrom = plan.bodiesFrom
         recordsChanged(chain, &node)

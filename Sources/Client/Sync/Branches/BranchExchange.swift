@@ -47,9 +47,9 @@ package struct BranchExchange: Capability {
         var replies: Int = 0
 
         /// Returns the named peer, or else the most responsive one, of those that haven't been asked in this round.
-        mutating func nextSource(of downloader: BlockDownloader) -> ConnectionID? {
-            let peers = downloader.branchSources.map { entry in
-                let record = downloader.responses(of: entry.peer)
+        mutating func nextSource(of downloads: Downloads) -> ConnectionID? {
+            let peers = downloads.blocks.branchSources.map { entry in
+                let record = downloads.responses(of: entry.peer)
                 // A peer must not get the top rank by reconnecting.
                 return (peer: entry.peer, cost: (1 - (record?.successRate ?? 1), record?.p95 ?? Duration.seconds(1)))
             }
@@ -149,12 +149,12 @@ package struct BranchExchange: Capability {
     }
 
     /// Starts one download. The engine gets every other turn, and asks each peer in turn. The announcers share the other turns.
-    package mutating func download(with downloader: inout BlockDownloader, _ node: inout Context) {
-        let peers = downloader.branchSources
-        guard !peers.isEmpty, let index = nextIndex(peers, head: downloader.local, now: node.now) else { return }
+    package mutating func download(with downloads: inout Downloads, _ node: inout Context) {
+        let peers = downloads.blocks.branchSources
+        guard !peers.isEmpty, let index = nextIndex(peers, head: downloads.blocks.local, now: node.now) else { return }
         let entry = wanted[index]
-        guard let source = entry.source ?? wanted[index].nextSource(of: downloader) else { return }
-        downloader.fetchBranch(to: entry.hash, from: source, now: node.now)
+        guard let source = entry.source ?? wanted[index].nextSource(of: downloads) else { return }
+        downloads.blocks.fetchBranch(to: entry.hash, from: source, now: node.now, &downloads.scheduler)
         isEnginesTurn = entry.source != nil
         if let share = entry.share { shares = shares.filter { $0 != share } + [share] }
         if entry.source != nil, let attempts = turns[source]?.attempts {

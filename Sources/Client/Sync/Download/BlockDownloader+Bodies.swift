@@ -9,13 +9,16 @@ import Storage
 // Downloads bodies from all peers, and imports complete blocks.
 extension BlockDownloader {
     /// Handles a response. Its request may belong to an earlier session, so blocks are identified by their hashes.
-    mutating func handleBodies(_ bodies: EncodedList<BlockBody>, _ request: DownloadRequest, _ now: Instant) {
+    mutating func handleBodies(
+        _ bodies: EncodedList<BlockBody>, _ request: DownloadRequest, _ now: Instant,
+        _ scheduler: inout DownloadScheduler
+    ) {
         guard case .bodies(let headers) = request.content else { return }
-        guard bodies.count <= headers.count else { return reject(request, as: .protocolBreach, now) }
+        guard bodies.count <= headers.count else { return reject(request, as: .protocolBreach, now, &scheduler) }
         let requested = request.blocks
-        guard bodies.count > 0 else { return bodiesChecked([], requested, request, outcome: .surplus) }
+        guard bodies.count > 0 else { return bodiesChecked([], requested, request, outcome: .surplus, &scheduler) }
         scheduler.resize(after: request, count: bodies.count)
-        release(request, now)
+        release(request, now, &scheduler)
         // Another peer may have been faster.
         let answered = requested.prefix(bodies.count).filter {
             queue.contains($0) ? queue.lacksBody($0.number) : $0.number > max(local.number, importing?.lastNumber ?? 0)
@@ -29,7 +32,8 @@ extension BlockDownloader {
 
     /// - Parameter outcome: nil if a body matches no requested header.
     mutating func bodiesChecked(
-        _ blocks: [(Block, bytes: Int)], _ answered: [BlockID], _ request: DownloadRequest, outcome: DownloadOutcome?
+        _ blocks: [(Block, bytes: Int)], _ answered: [BlockID], _ request: DownloadRequest, outcome: DownloadOutcome?,
+        _ scheduler: inout DownloadScheduler
     ) {
         for (block, size) in blocks {
             queue.fill(block, bytes: size)
@@ -80,28 +84,30 @@ extension BlockDownloader {
         if let progress { outbox.append(.progress(current: progress.current, target: progress.target)) }
     }
 
-    mutating func importFailed(_ failure: ImportFailure, isCurrent: Bool, _ now: Instant) {
+    mutating func importFailed(
+        _ failure: ImportFailure, isCurrent: Bool, _ now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
         guard isCurrent, let syncPeer = session?.syncPeer else { return }
         switch failure.error.cause {
         case .sender:
             outbox.append(.report(.invalidBlock.detailed("\(failure.error)", in: "BlockHeaders"), by: syncPeer))
-            end(now, backOff: true)
+            end(now, backOff: true, &scheduler)
         case .clock(let until):
             peers[syncPeer.connection]?.notBefore = wall.moment(of: until)
             peers[syncPeer.connection]?.hasFutureBlock = true
-            end(now, backOff: false)
+            end(now, backOff: false, &scheduler)
         case .local:
-            guard failure.error.isTransient else { return end(now, backOff: session?.isBranch == false) }
+            guard failure.error.isTransient else { return end(now, backOff: session?.isBranch == false, &scheduler) }
             // A full disk or a slow block isn't the peer's fault, so the back-off doesn't grow.
             peers[syncPeer.connection]?.notBefore = now + limits.backOff
-            end(now, backOff: false)
+            end(now, backOff: false, &scheduler)
         }
     }
 }
 
 extension BlockDownloader: Downloader {
     /// Requests the lowest missing bodies, within the memory limit.
-    mutating func request(_ offer: DownloadOffer, _ now: Instant) -> Bool {
+    mutating func request(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler) -> Bool {
         guard let claim = peers[offer.peer.connection] else { return false }
         let room = limits.maxQueuedBytes - held.bytes - queue.inFlightCount * queue.bodyEstimate
         // The first block's body is requested even at the memory limit, because all other blocks wait for it.
@@ -117,11 +123,11 @@ extension BlockDownloader: Downloader {
         return true
     }
 
-    mutating func release(_ request: DownloadRequest, _ now: Instant) {
+    mutating func release(_ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler) {
         guard case .headers(_, let owner) = request.content else {
             return queue.markMissing(queue.lacking(request.blocks), of: request.id)
         }
-        if owner == session?.id { stopHeaders(now) }
+        if owner == session?.id { stopHeaders(now, &scheduler) }
     }
 
     mutating func report(_ offence: Offence, by peer: Peer) {

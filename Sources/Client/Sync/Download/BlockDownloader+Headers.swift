@@ -7,10 +7,12 @@ import Storage
 
 // Downloads headers from the sync peer: first the search for the common ancestor, then batches in order.
 extension BlockDownloader {
-    mutating func sendHeadersRequest(_ request: HeadersRequest, _ now: Instant) {
+    mutating func sendHeadersRequest(_ request: HeadersRequest, _ now: Instant, _ scheduler: inout DownloadScheduler) {
         guard let current = session else { return }
         // The peer may still have pending requests of earlier sessions.
-        guard let offer = scheduler.offer(.headers, of: current.syncPeer.connection) else { return stopHeaders(now) }
+        guard let offer = scheduler.offer(.headers, of: current.syncPeer.connection) else {
+            return stopHeaders(now, &scheduler)
+        }
         let id = scheduler.ask(offer, for: .headers(request, session: current.id), now: now)
         session?.awaitHeaders(limits, now: now)
         outbox.append(.send(.getBlockHeaders(requestID: id, request), to: current.syncPeer))
@@ -23,7 +25,9 @@ extension BlockDownloader {
     }
 
     /// Downloads a block and its missing ancestors, if one response has all of their headers.
-    mutating func fetchBranch(to hash: Hash32, from connection: ConnectionID, now: Instant) {
+    mutating func fetchBranch(
+        to hash: Hash32, from connection: ConnectionID, now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
         guard let peer = peers[connection]?.peer else { return }
         session = DownloadSession(
             id: nextID(), syncPeer: peer, head: PeerHead(hash: hash, number: local.number), local: local, isProbe: true,
@@ -31,11 +35,12 @@ extension BlockDownloader {
         session?.phase = .tracing(hash)
         session?.isBranch = true
         sendHeadersRequest(
-            HeadersRequest(from: .hash(hash), limit: UInt64(limits.headersPerRequest), isReverse: true), now)
+            HeadersRequest(from: .hash(hash), limit: UInt64(limits.headersPerRequest), isReverse: true), now, &scheduler
+        )
     }
 
     /// Requests the next batch of headers if the queue has capacity.
-    mutating func requestHeaders(_ now: Instant) {
+    mutating func requestHeaders(_ now: Instant, _ scheduler: inout DownloadScheduler) {
         guard let current = session, case .fetching = current.phase, !current.isExhausted, !current.isAwaitingHeaders
         else { return }
         let (blocks, bytes) = held
@@ -43,11 +48,13 @@ extension BlockDownloader {
             current.frontier.number < .max
         else { return }
         sendHeadersRequest(
-            HeadersRequest(from: .number(current.frontier.number + 1), limit: UInt64(limits.headersPerRequest)), now)
+            HeadersRequest(from: .number(current.frontier.number + 1), limit: UInt64(limits.headersPerRequest)), now,
+            &scheduler)
     }
 
     mutating func headersDecoded(
-        _ headers: [Header], _ hashes: [Hash32], known: Int?, request: HeadersRequest, _ now: Instant
+        _ headers: [Header], _ hashes: [Hash32], known: Int?, request: HeadersRequest, _ now: Instant,
+        _ scheduler: inout DownloadScheduler
     ) {
         guard let current = session, current.isAwaitingHeaders else { return }
         session?.isAwaitingHeaders = false
@@ -57,23 +64,23 @@ extension BlockDownloader {
         case .tracing(let hash):
             guard hashes.last ?? hash == hash,
                 isContinuation(headers.dropFirst(), hashes.dropFirst(), of: reference(headers, hashes))
-            else { return penalizeSyncPeer(.invalidResponse, now) }
+            else { return penalizeSyncPeer(.invalidResponse, now, &scheduler) }
             session?.phase = .fetching
             session?.isExhausted = true
-            if let known { enqueue(Array(headers.dropFirst(known + 1)), hashes.dropFirst(known + 1)) }
+            if let known { enqueue(Array(headers.dropFirst(known + 1)), hashes.dropFirst(known + 1), &scheduler) }
         case .searching(var search):
             guard search.accepts(headers, hashes: hashes) else {
-                penalizeSyncPeer(.invalidResponse, now)
+                penalizeSyncPeer(.invalidResponse, now, &scheduler)
                 return
             }
             switch search.narrow(headers, hashes: hashes, known: known) {
             case .ask(let probe):
                 session?.phase = .searching(search)
-                sendHeadersRequest(probe.request, now)
+                sendHeadersRequest(probe.request, now, &scheduler)
             case .found(let ancestor, let followers):
                 session?.phase = .fetching
                 session?.frontier = ancestor
-                enqueue(followers, hashes.suffix(followers.count))
+                enqueue(followers, hashes.suffix(followers.count), &scheduler)
                 let isLast = session?.isLast(headers, of: request, head: head(of: current.syncPeer), limits) ?? true
                 session?.isExhausted = isLast
             }
@@ -84,23 +91,25 @@ extension BlockDownloader {
                 if hasMoved, isContinuation(headers.dropFirst(), hashes.dropFirst(), of: reference(headers, hashes)) {
                     session?.isExhausted = true
                 } else {
-                    penalizeSyncPeer(.invalidResponse, now)
+                    penalizeSyncPeer(.invalidResponse, now, &scheduler)
                 }
                 return
             }
             let isStarved = held.blocks <= limits.maxQueuedBlocks / 4
-            enqueue(headers, hashes[...])
+            enqueue(headers, hashes[...], &scheduler)
             session?.count(headers, known: known, limits, now: now)
             let isLast = session?.isLast(headers, of: request, head: head(of: current.syncPeer), limits) ?? true
             // The headers don't get ahead of the import, and the peer has had its turn.
             if isStarved, !isLast, now - current.startedAt >= limits.headersTimeout * 2 {
-                successor = fasterPeer(than: current.syncPeer, now)
+                successor = fasterPeer(than: current.syncPeer, now, &scheduler)
             }
             session?.isExhausted = isLast || successor != nil
         }
     }
 
-    private mutating func enqueue(_ received: [Header], _ receivedHashes: ArraySlice<Hash32>) {
+    private mutating func enqueue(
+        _ received: [Header], _ receivedHashes: ArraySlice<Hash32>, _ scheduler: inout DownloadScheduler
+    ) {
         let headers = received.prefix { $0.number <= limits.lastBlock }
         let hashes = receivedHashes.prefix(headers.count)
         guard let last = headers.last, let lastHash = hashes.last else { return }

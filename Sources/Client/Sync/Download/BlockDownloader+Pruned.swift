@@ -20,12 +20,12 @@ extension BlockDownloader {
     package var prunedBlock: UInt64? { pruning.block(among: peers.values) }
 
     /// Imports only the headers of pruned blocks, until the download is complete. Returns false if it does so already.
-    package mutating func skipPrunedBodies(now: Instant) -> Bool {
+    package mutating func skipPrunedBodies(now: Instant, _ scheduler: inout DownloadScheduler) -> Bool {
         guard !pruning.isSkipping else { return false }
         pruning.isSkipping = true
         // The peers were backed off for bodies that they never offered.
         for id in order { peers[id]?.notBefore = now }
-        proceed(now)
+        proceed(now, &scheduler)
         return true
     }
 

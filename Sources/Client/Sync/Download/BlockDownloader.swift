@@ -50,7 +50,6 @@ public struct BlockDownloader: Sendable {
     var random: NodeRandom
     /// The offset from the node's clock to Unix time, for checking block timestamps.
     package internal(set) var wall = WallClock()
-    var scheduler: DownloadScheduler
     /// The chains that peers claim to have.
     var peers: [ConnectionID: PeerClaim] = [:]
     /// The keys of `peers`, ascending.
@@ -80,7 +79,6 @@ public struct BlockDownloader: Sendable {
         self.random = random
         known.insert(head.hash, now: Instant(unixSeconds: 0))
         queue = BlockQueue(limits)
-        scheduler = DownloadScheduler(limits)
     }
 
     /// The progress of the download; nil if there is none, or too little to report.
@@ -115,9 +113,9 @@ public struct BlockDownloader: Sendable {
         (queue.count + (importing?.count ?? 0), queue.bytes + queue.retained.bytes + (importing?.bytes ?? 0))
     }
 
-    /// When to call `deadlineReached` next; nil for never.
+    /// When to call `deadlineReached` next, besides the scheduler's deadline; nil for never.
     public var deadline: Instant? {
-        var earliest = scheduler.deadline
+        var earliest: Instant?
         func note(_ deadline: Instant?) {
             if let deadline { earliest = min(earliest ?? deadline, deadline) }
         }
@@ -135,7 +133,7 @@ public struct BlockDownloader: Sendable {
     // MARK: Events
 
     /// Adds a peer that has sent its Status.
-    public mutating func peerJoined(_ peer: Peer, head: PeerHead, now: Instant) {
+    public mutating func peerJoined(_ peer: Peer, head: PeerHead, now: Instant, _ scheduler: inout DownloadScheduler) {
         guard peers[peer.connection] == nil else { return }
         nextProbe = nextProbe ?? now + limits.probeInterval
         scheduler.add(eth: peer)
@@ -144,17 +142,17 @@ public struct BlockDownloader: Sendable {
         peers[peer.connection] = entry
         let place = order.firstIndex { $0 > peer.connection } ?? order.endIndex
         order.insert(peer.connection, at: place)
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Removes a peer that has disconnected. Its pending requests are reassigned.
-    public mutating func peerLeft(_ peer: Peer, now: Instant) {
+    public mutating func peerLeft(_ peer: Peer, now: Instant, _ scheduler: inout DownloadScheduler) {
         guard peers.removeValue(forKey: peer.connection) != nil else { return }
         order.removeAll { $0 == peer.connection }
         polled.removeAll { $0 == peer.connection }
         scheduler.remove(peer)
-        if session?.syncPeer == peer { stopHeaders(now) }
-        proceed(now)
+        if session?.syncPeer == peer { stopHeaders(now, &scheduler) }
+        proceed(now, &scheduler)
     }
 
     /// Records a new head of a peer, announced by any message.
@@ -165,7 +163,8 @@ public struct BlockDownloader: Sendable {
     ///   - isOnlyHash: whether the peer has sent only the hash, and nothing else will request the block. Then gossip
     ///     gets less time.
     public mutating func headChanged(
-        of peer: Peer, to head: PeerHead, isWanted: Bool = false, isOnlyHash: Bool = false, now: Instant
+        of peer: Peer, to head: PeerHead, isWanted: Bool = false, isOnlyHash: Bool = false, now: Instant,
+        _ scheduler: inout DownloadScheduler
     ) {
         guard var entry = peers[peer.connection] else { return }
         let hadNothing = entry.isHeadKnown
@@ -181,111 +180,115 @@ public struct BlockDownloader: Sendable {
         if let number = head.number, let current = session, current.syncPeer == peer {
             session?.target = max(current.target, number)
         }
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Records a new local head, from gossip or sealing.
-    public mutating func localHeadChanged(_ head: ChainHead, now: Instant) {
+    public mutating func localHeadChanged(_ head: ChainHead, now: Instant, _ scheduler: inout DownloadScheduler) {
         setLocal(head, now)
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Changes the number of the last block to download.
-    public mutating func setLastBlock(_ number: UInt64, now: Instant) {
+    public mutating func setLastBlock(_ number: UInt64, now: Instant, _ scheduler: inout DownloadScheduler) {
         limits.lastBlock = number
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Handles a change of the system clock. Peers that sent future blocks may be retried at once.
-    public mutating func clockSet(_ wall: WallClock, now: Instant) {
+    public mutating func clockSet(_ wall: WallClock, now: Instant, _ scheduler: inout DownloadScheduler) {
         self.wall = wall
         for id in order where peers[id]?.hasFutureBlock == true {
             peers[id]?.hasFutureBlock = false
             peers[id]?.notBefore = now
         }
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Returns the request that a response answers, if it is of this kind. Any response that isn't empty is credited to the
     /// peer. It is validated later, and the penalty for an invalid one exceeds the credit.
     private mutating func accept(
-        _ id: UInt64, of kind: DownloadKind, from peer: Peer, bytes: Int, _ now: Instant
+        _ id: UInt64, of kind: DownloadKind, from peer: Peer, bytes: Int, _ now: Instant,
+        _ scheduler: inout DownloadScheduler
     ) -> DownloadRequest? {
-        guard let request = accept(id, from: peer, bytes: bytes, now) else { return nil }
+        guard let request = accept(id, from: peer, bytes: bytes, now, &scheduler) else { return nil }
         guard request.kind == kind else {
-            reject(request, as: .protocolBreach, now)
+            reject(request, as: .protocolBreach, now, &scheduler)
             return nil
         }
         if bytes > 0 { outbox.append(.credit(.usefulResponse, to: peer, bytes: bytes, latency: request.latency)) }
         return request
     }
 
-    /// How well a peer has responded to requests for headers and bodies; nil before its first request.
-    public func responses(of peer: Peer) -> ResponseRecord? { scheduler.peers[peer.connection]?.responses }
-
     /// Handles a BlockHeaders message.
     public mutating func headersReceived(
-        _ headers: EncodedList<Header>, requestID: UInt64, from peer: Peer, now: Instant
+        _ headers: EncodedList<Header>, requestID: UInt64, from peer: Peer, now: Instant,
+        _ scheduler: inout DownloadScheduler
     ) {
-        defer { proceed(now) }
+        defer { proceed(now, &scheduler) }
         let bytes = headers.payload.count
-        guard let request = accept(requestID, of: .headers, from: peer, bytes: bytes, now),
+        guard let request = accept(requestID, of: .headers, from: peer, bytes: bytes, now, &scheduler),
             case .headers(let content, let owner) = request.content
         else { return }
         scheduler.finish(request, .delivered(bytes: bytes, share: 1))
         // Headers are only one peer's claim, so they are of no use in a session with another.
         guard owner == session?.id, session?.isAwaitingHeaders == true else { return }
-        guard UInt64(headers.count) <= content.limit else { return penalizeSyncPeer(.protocolBreach, now) }
+        guard UInt64(headers.count) <= content.limit else { return penalizeSyncPeer(.protocolBreach, now, &scheduler) }
         run(.headers(headers, isReverse: content.isReverse), context: .headers(content))
     }
 
     /// Handles a BlockBodies message.
     public mutating func bodiesReceived(
-        _ bodies: EncodedList<BlockBody>, requestID: UInt64, from peer: Peer, now: Instant
+        _ bodies: EncodedList<BlockBody>, requestID: UInt64, from peer: Peer, now: Instant,
+        _ scheduler: inout DownloadScheduler
     ) {
-        if let request = accept(requestID, of: .blocks, from: peer, bytes: bodies.payload.count, now) {
-            handleBodies(bodies, request, now)
+        if let request = accept(requestID, of: .blocks, from: peer, bytes: bodies.payload.count, now, &scheduler) {
+            handleBodies(bodies, request, now, &scheduler)
         }
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Handles the result of a `run` action.
-    public mutating func taskCompleted(_ result: DownloadTaskResult, now: Instant) {
+    public mutating func taskCompleted(_ result: DownloadTaskResult, now: Instant, _ scheduler: inout DownloadScheduler)
+    {
         guard let context = tasks.removeValue(forKey: result.id) else { return }
         switch (context, result.outcome) {
-        case (.head, .found(let isKnown)): headChecked(isKnown, now)
+        case (.head, .found(let isKnown)): headChecked(isKnown, now, &scheduler)
         case (.headers(let request), .headers(let headers, let hashes, let known)):
-            headersDecoded(headers, hashes, known: known, request: request, now)
+            headersDecoded(headers, hashes, known: known, request: request, now, &scheduler)
         case (.bodies(let answered, let request, let count, let bytes), .blocks(let blocks, let areAllValid)):
             let share = Double(count) / Double(request.size)
             bodiesChecked(
-                blocks, answered, request, outcome: areAllValid ? .delivered(bytes: bytes, share: share) : nil)
-        case (.headers, .malformed): penalizeSyncPeer(.malformedMessage, now)
+                blocks, answered, request, outcome: areAllValid ? .delivered(bytes: bytes, share: share) : nil,
+                &scheduler)
+        case (.headers, .malformed): penalizeSyncPeer(.malformedMessage, now, &scheduler)
         case (.bodies(let answered, let request, _, _), .malformed):
             queue.markMissing(queue.lacking(answered), of: request.id)
-            reject(request, as: .malformedMessage, now)
-        case (.head, _), (.headers, _), (.bodies, _): end(now, backOff: true)
+            reject(request, as: .malformedMessage, now, &scheduler)
+        case (.head, _), (.headers, _), (.bodies, _): end(now, backOff: true, &scheduler)
         }
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Handles the result of an `importBlocks` action.
-    public mutating func importCompleted(_ id: UInt64, _ outcome: ImportOutcome, now: Instant) {
+    public mutating func importCompleted(
+        _ id: UInt64, _ outcome: ImportOutcome, now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
         guard let done = importing, done.id == id else { return }
         importing = nil
         if let head = outcome.newHead { setLocal(head, now) }
         if let failure = outcome.failure {
-            importFailed(failure, isCurrent: session?.id == done.session, now)
+            importFailed(failure, isCurrent: session?.id == done.session, now, &scheduler)
         } else if session?.id == done.session {
             recordValidBlocks(done.count - outcome.knownCount)
             announceProgress()
         }
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Handles timeouts. Call it when `deadline` is reached.
-    public mutating func deadlineReached(now: Instant) {
+    public mutating func deadlineReached(now: Instant, _ scheduler: inout DownloadScheduler) {
         scheduler.expire(now: now)
-        proceed(now)
+        proceed(now, &scheduler)
     }
 }

@@ -8,12 +8,12 @@ extension Downloads {
         actions += blocks.takeActions().compactMap(DownloadsAction.init)
         if let (list, id) = blocks.pruning.ready.take() { actions.append(.importHeaders(list, id: id)) }
         for action in state.takeActions() {
-            if case .fetchLists(let blocks) = action { self[.accessLists].fetch(blocks, now: now) }
+            if case .fetchLists(let blocks) = action { records[.accessLists].fetch(blocks, now: now, &scheduler) }
             if let action = DownloadsAction(action) { actions.append(action) }
         }
         actions += inquiry.takeActions().map(DownloadsAction.init)
-        for kind in Self.recordKinds where self[kind].hasActions {
-            actions += self[kind].takeActions().map { DownloadsAction($0, of: kind) }
+        for kind in Self.recordKinds where records[kind].hasActions {
+            actions += records[kind].takeActions().map { DownloadsAction($0, of: kind) }
         }
         if let peer = nextDowngrade(now: now) { actions.append(.reconnect(peer)) }
         return actions
@@ -22,12 +22,12 @@ extension Downloads {
     /// Handles the result of a `run` action.
     package mutating func jobCompleted(_ result: DownloadJob.Result, now: Instant) {
         switch result {
-        case .records(let kind, let result): self[kind].taskCompleted(result, now: now)
+        case .records(let kind, let result): records[kind].taskCompleted(result, now: now, &scheduler)
         case .accessListsBackfilled: break
-        case .headers(let result): headers.taskCompleted(result, now: now)
-        case .blocks(let result): blocks.taskCompleted(result, now: now)
-        case .state(let result): state.taskCompleted(result, now: now)
-        case .inquiry(let result): inquiry.checked(result, now: now)
+        case .headers(let result): headers.taskCompleted(result, now: now, &scheduler)
+        case .blocks(let result): blocks.taskCompleted(result, now: now, &scheduler)
+        case .state(let result): state.taskCompleted(result, now: now, &scheduler)
+        case .inquiry(let result): inquiry.checked(result, now: now, &scheduler)
         }
     }
 }

@@ -9,8 +9,9 @@ extension Downloads {
     package var progress: [(SyncPhase.Kind, (done: UInt64, total: UInt64)?)] {
         let phases = state.phases
         return [
-            (.headers, headers.progress), (.bodies, self[.bodies].progress), (.receipts, self[.receipts].progress),
-            (.accessLists, self[.accessLists].progress), (.blocks, blocks.progress.map { ($0.current, $0.target) }),
+            (.headers, headers.progress), (.bodies, records[.bodies].progress),
+            (.receipts, records[.receipts].progress),
+            (.accessLists, records[.accessLists].progress), (.blocks, blocks.progress.map { ($0.current, $0.target) }),
         ] + StateDownloader.kinds.map { ($0, phases[$0]) }
     }
 
@@ -50,7 +51,7 @@ extension Downloads {
 
     /// As `TrustedHeaders.trust`.
     package mutating func trust(_ hash: Hash32, headers given: [Header] = [], now: Instant) {
-        headers.trust(hash, headers: given, now: now)
+        headers.trust(hash, headers: given, now: now, &scheduler)
     }
 
     /// As `TrustedHeaders.stop`.
@@ -62,13 +63,16 @@ extension Downloads {
     // MARK: Records
 
     /// All wanted blocks below this one have their bodies; nil before the first look-up.
-    package var firstMissingBody: UInt64? { self[.bodies].firstMissing }
+    package var firstMissingBody: UInt64? { records[.bodies].firstMissing }
 
     /// As `RecordDownloader.wantedChanged`.
     package mutating func want(_ records: RecordKind, of wanted: WantedBlocks, changed: UInt64?, now: Instant) {
-        self[DownloadKind(records, order: .oldestFirst)].wantedChanged(to: wanted, changed: changed, now: now)
+        self.records[DownloadKind(records, order: .oldestFirst)].wantedChanged(
+            to: wanted, changed: changed, now: now, &scheduler)
     }
 
     /// Requests the bodies of these blocks before all others, once.
-    package mutating func fetchBodies(of blocks: [BlockID], now: Instant) { self[.bodies].fetch(blocks, now: now) }
+    package mutating func fetchBodies(of blocks: [BlockID], now: Instant) {
+        records[.bodies].fetch(blocks, now: now, &scheduler)
+    }
 }

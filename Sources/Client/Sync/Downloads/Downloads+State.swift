@@ -19,10 +19,12 @@ extension Downloads {
     package var pivot: StatePivot? { state.isActive ? state.pivot : inquiry.pivot }
 
     /// As `StateDownloader.begin`.
-    package mutating func beginState(keepsState: Bool, now: Instant) { state.begin(keepsState: keepsState, now: now) }
+    package mutating func beginState(keepsState: Bool, now: Instant) {
+        state.begin(keepsState: keepsState, now: now, &scheduler)
+    }
 
     /// Ends the state download, unless a task is running. Returns whether it has ended.
-    package mutating func stopState() -> Bool { state.stop() }
+    package mutating func stopState() -> Bool { state.stop(&scheduler) }
 
     /// Returns the number of the next pivot, for the download or the inquiry; nil for no change. Then call `pivotChosen`.
     ///
@@ -38,7 +40,11 @@ extension Downloads {
     package mutating func pivotChosen(_ pivot: StatePivot?, now: Instant) {
         pivots.chosen()
         guard let pivot else { return }
-        if state.isActive { state.follow(pivot, now: now) } else { inquiry.ask(for: pivot, now: now) }
+        if state.isActive {
+            state.follow(pivot, now: now, &scheduler)
+        } else {
+            inquiry.ask(for: pivot, now: now, &scheduler)
+        }
     }
 
     /// Records a reorg or rewind that has removed all canonical blocks above this number.

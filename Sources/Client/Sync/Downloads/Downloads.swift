@@ -5,9 +5,6 @@ package import SansIO
 /// All of a node's downloaders, for the chain and the state, and the one scheduler that they share.
 ///
 ///     peer events, responses, job results -> Downloads -> the responsible downloader -> DownloadsAction
-///
-/// Downloaders are values that also work alone, so each has a property for a scheduler. The accessors below lend it the
-/// shared one while it is changed.
 package struct Downloads: Sendable {
     /// The kinds of the `RecordDownloader`s. Receipts and access lists are idle on a chain that the node executes.
     static let recordKinds: [DownloadKind] = DownloadKind.allCases.filter { $0.records != nil }
@@ -18,80 +15,32 @@ package struct Downloads: Sendable {
     /// When the next peer may be disconnected for the sake of snap/1.
     var nextDowngradeAt: Instant = .init(nanoseconds: .min)
     var outbox = Outbox<DownloadsAction>()
-    private var blockDownloader: BlockDownloader
-    private var headerDownloader: TrustedHeaders
-    private var recordDownloaders: [RecordDownloader]
-    private var stateDownloader = StateDownloader()
-    private var stateInquiry = StateInquiry()
+    /// Whole blocks of the best chain that peers have, and the heads that they claim.
+    package var blocks: BlockDownloader
+    /// The headers that lead to a trusted block. Idle on a chain whose seals the node can check.
+    var headers: TrustedHeaders
+    /// One for each of `recordKinds`.
+    var records: [RecordDownloader]
+    /// The state of a recent block, where the node doesn't execute all blocks.
+    var state: StateDownloader = .init()
+    var inquiry: StateInquiry = .init()
 
-    /// - Parameter blocks: its limits for requests are replaced by the standard ones, which follow each peer's timeout scale.
+    /// - Parameter blocks: its limits for requests have no effect. The scheduler has the standard ones.
     package init(blocks: BlockDownloader, headers: TrustedHeaders, timeoutScale: Int = 1) {
         self.timeoutScale = timeoutScale
-        blockDownloader = blocks
-        headerDownloader = headers
-        recordDownloaders = Self.recordKinds.compactMap { kind in
+        self.blocks = blocks
+        self.headers = headers
+        records = Self.recordKinds.compactMap { kind in
             kind.records.map { RecordDownloader($0, order: kind.isBackfill ? .newestFirst : .oldestFirst) }
-        }
-    }
-
-    // MARK: Downloaders
-
-    /// Whole blocks of the best chain that peers have, and the heads that they claim.
-    package var blocks: BlockDownloader {
-        _read { yield blockDownloader }
-        _modify {
-            swap(&scheduler, &blockDownloader.scheduler)
-            defer { swap(&scheduler, &blockDownloader.scheduler) }
-            yield &blockDownloader
-        }
-    }
-
-    /// The headers that lead to a trusted block. Idle on a chain whose seals the node can check.
-    var headers: TrustedHeaders {
-        _read { yield headerDownloader }
-        _modify {
-            swap(&scheduler, &headerDownloader.scheduler)
-            defer { swap(&scheduler, &headerDownloader.scheduler) }
-            yield &headerDownloader
-        }
-    }
-
-    /// - Precondition: `kind` is one of `recordKinds`.
-    subscript(kind: DownloadKind) -> RecordDownloader {
-        _read { yield recordDownloaders[kind.rawValue - DownloadKind.bodies.rawValue] }
-        _modify {
-            let index = kind.rawValue - DownloadKind.bodies.rawValue
-            swap(&scheduler, &recordDownloaders[index].scheduler)
-            defer { swap(&scheduler, &recordDownloaders[index].scheduler) }
-            yield &recordDownloaders[index]
-        }
-    }
-
-    /// The state of a recent block, where the node doesn't execute all blocks.
-    var state: StateDownloader {
-        _read { yield stateDownloader }
-        _modify {
-            swap(&scheduler, &stateDownloader.scheduler)
-            defer { swap(&scheduler, &stateDownloader.scheduler) }
-            yield &stateDownloader
-        }
-    }
-
-    var inquiry: StateInquiry {
-        _read { yield stateInquiry }
-        _modify {
-            swap(&scheduler, &stateInquiry.scheduler)
-            defer { swap(&scheduler, &stateInquiry.scheduler) }
-            yield &stateInquiry
         }
     }
 
     /// Lets all downloaders but `blocks` act on a change of the peers or the time.
     private mutating func proceed(_ now: Instant) {
-        headers.proceed(now)
-        for kind in Self.recordKinds { self[kind].proceed(now) }
-        state.proceed(now)
-        inquiry.proceed(now)
+        headers.proceed(now, &scheduler)
+        for kind in Self.recordKinds { records[kind].proceed(now, &scheduler) }
+        state.proceed(now, &scheduler)
+        inquiry.proceed(now, &scheduler)
     }
 
     // MARK: Time
@@ -100,7 +49,7 @@ package struct Downloads: Sendable {
     package var deadline: Instant? {
         var earliest = Instant?.earliest(scheduler.deadline, blocks.deadline, headers.deadline)
         earliest = .earliest(earliest, state.deadline, downgradeDeadline)
-        for index in recordDownloaders.indices { earliest = .earliest(earliest, recordDownloaders[index].resumesAt) }
+        for index in records.indices { earliest = .earliest(earliest, records[index].resumesAt) }
         return earliest
     }
 
@@ -111,8 +60,8 @@ package struct Downloads: Sendable {
 
     /// Handles timeouts. Call it when `deadline` is reached.
     package mutating func deadlineReached(now: Instant) {
-        blocks.deadlineReached(now: now)
-        headers.deadlineReached(now: now)
+        blocks.deadlineReached(now: now, &scheduler)
+        headers.deadlineReached(now: now, &scheduler)
         proceed(now)
     }
 
@@ -120,7 +69,7 @@ package struct Downloads: Sendable {
 
     /// Adds a peer that has sent its Status.
     package mutating func peerJoined(_ peer: Peer, _ status: EthStatus, now: Instant) {
-        blocks.peerJoined(peer, head: PeerHead(status.head), now: now)
+        blocks.peerJoined(peer, head: PeerHead(status.head), now: now, &scheduler)
         if case .range(let range) = status.head { setRange(range, of: peer) }
         proceed(now)
     }
@@ -128,7 +77,7 @@ package struct Downloads: Sendable {
     /// Records a peer's new block range.
     package mutating func rangeChanged(of peer: Peer, to range: BlockRange, now: Instant) {
         setRange(range, of: peer)
-        blocks.headChanged(of: peer, to: PeerHead(hash: range.latestHash, number: range.latest), now: now)
+        blocks.headChanged(of: peer, to: PeerHead(hash: range.latestHash, number: range.latest), now: now, &scheduler)
         proceed(now)
     }
 
@@ -139,8 +88,8 @@ package struct Downloads: Sendable {
 
     /// Removes a peer that has disconnected.
     package mutating func peerLeft(_ peer: Peer, now: Instant) {
-        blocks.peerLeft(peer, now: now)
-        headers.peerLeft(peer, now: now)
+        blocks.peerLeft(peer, now: now, &scheduler)
+        headers.peerLeft(peer, now: now, &scheduler)
         proceed(now)
     }
 
@@ -169,16 +118,18 @@ package struct Downloads: Sendable {
         guard let id = response.requestID else { return }
         let kind = scheduler.kind(of: id, from: peer)
         switch (kind, response) {
-        case (.headers, .blockHeaders(_, let list)): blocks.headersReceived(list, requestID: id, from: peer, now: now)
-        case (.blocks, .blockBodies(_, let list)): blocks.bodiesReceived(list, requestID: id, from: peer, now: now)
+        case (.headers, .blockHeaders(_, let list)):
+            blocks.headersReceived(list, requestID: id, from: peer, now: now, &scheduler)
+        case (.blocks, .blockBodies(_, let list)):
+            blocks.bodiesReceived(list, requestID: id, from: peer, now: now, &scheduler)
         case (.trustedHeaders, .blockHeaders(_, let list)), (.headPoll, .blockHeaders(_, let list)):
-            headers.headersReceived(list, requestID: id, from: peer, now: now)
+            headers.headersReceived(list, requestID: id, from: peer, now: now, &scheduler)
         case (let kind?, .blockBodies(_, let list)) where kind.records == .bodies:
-            self[kind].received(.bodies(list), requestID: id, from: peer, now: now)
+            records[kind].received(.bodies(list), requestID: id, from: peer, now: now, &scheduler)
         case (let kind?, .receipts(_, let list)) where kind.records == .receipts:
-            self[kind].received(.receipts(list), requestID: id, from: peer, now: now)
+            records[kind].received(.receipts(list), requestID: id, from: peer, now: now, &scheduler)
         case (let kind?, .blockAccessLists(_, let list)) where kind.records == .accessLists:
-            self[kind].received(.accessLists(list), requestID: id, from: peer, now: now)
+            records[kind].received(.accessLists(list), requestID: id, from: peer, now: now, &scheduler)
         default: unexpected(id, from: peer, in: "message \(response.id)")
         }
     }
@@ -188,13 +139,13 @@ package struct Downloads: Sendable {
         _ message: SnapMessageID, requestID id: UInt64, _ items: [UInt8], from peer: Peer, now: Instant
     ) {
         switch (scheduler.kind(of: id, from: peer), message) {
-        case (.state, _): state.received(message, requestID: id, items, from: peer, now: now)
-        case (.stateProof, _): inquiry.received(message, requestID: id, items, from: peer, now: now)
+        case (.state, _): state.received(message, requestID: id, items, from: peer, now: now, &scheduler)
+        case (.stateProof, _): inquiry.received(message, requestID: id, items, from: peer, now: now, &scheduler)
         case (let kind?, .blockAccessLists) where kind.records == .accessLists:
             guard let lists = try? EncodedRecords(accessLists: items) else {
                 return outbox.append(.report(.protocolBreach, by: peer))
             }
-            self[kind].received(lists, requestID: id, from: peer, now: now)
+            records[kind].received(lists, requestID: id, from: peer, now: now, &scheduler)
         default: unexpected(id, from: peer, in: "\(message)", of: "snap")
         }
     }
@@ -202,6 +153,14 @@ package struct Downloads: Sendable {
     private mutating func unexpected(_ id: UInt64, from peer: Peer, in message: String, of name: String? = nil) {
         guard scheduler.isUnsolicited(id, from: peer) else { return }
         outbox.append(.report(.unsolicitedResponse.detailed(in: message, of: name), by: peer))
+    }
+}
+
+extension [RecordDownloader] {
+    /// - Precondition: `kind` is one of `Downloads.recordKinds`.
+    subscript(kind: DownloadKind) -> RecordDownloader {
+        _read { yield self[kind.rawValue - DownloadKind.bodies.rawValue] }
+        _modify { yield &self[kind.rawValue - DownloadKind.bodies.rawValue] }
     }
 }
 

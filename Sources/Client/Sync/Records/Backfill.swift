@@ -31,8 +31,8 @@ package struct Backfill: Sendable {
 
     /// The newest blocks of the range whose bodies and receipts are downloaded but not yet indexed.
     package func downloaded(by downloads: Downloads) -> Range<UInt64> {
-        guard !range.isEmpty, let body = downloads[.oldBodies].firstMissing,
-            let receipt = downloads[.oldReceipts].firstMissing
+        guard !range.isEmpty, let body = downloads.records[.oldBodies].firstMissing,
+            let receipt = downloads.records[.oldReceipts].firstMissing
         else { return 0..<0 }
         return (max(body, receipt) + 1 ..< .max).clamped(to: range)
     }
@@ -55,7 +55,8 @@ package struct Backfill: Sendable {
     private func update(needsRescan: Bool, _ downloads: inout Downloads, _ now: Instant) {
         let wanted = WantedBlocks(first: range.lowerBound, last: range.last ?? 0)
         for kind in [DownloadKind.oldBodies, .oldReceipts] {
-            downloads[kind].wantedChanged(to: wanted, changed: needsRescan ? Self.top : nil, now: now)
+            downloads.records[kind].wantedChanged(
+                to: wanted, changed: needsRescan ? Self.top : nil, now: now, &downloads.scheduler)
         }
     }
 
@@ -70,14 +71,16 @@ package struct Backfill: Sendable {
         guard !isDiskLow else { return false }
         var wanted = WantedBlocks(first: max(floor, head - min(head, Self.requiredBlocks) + 1), last: head)
         switch lists {
-        case .waiting where head > 0: downloads[.oldAccessLists].wantedChanged(to: wanted, changed: Self.top, now: now)
-        case .running(let earlier) where downloads[.oldAccessLists].firstMissing ?? .max < earlier.first:
+        case .waiting where head > 0:
+            downloads.records[.oldAccessLists].wantedChanged(
+                to: wanted, changed: Self.top, now: now, &downloads.scheduler)
+        case .running(let earlier) where downloads.records[.oldAccessLists].firstMissing ?? .max < earlier.first:
             lists = .complete
             downloads.outbox.append(.run(Self.recordingLists(of: earlier)))
             return true
         case .running(let earlier) where wanted.first > earlier.first:
             wanted.last = earlier.last
-            downloads[.oldAccessLists].wantedChanged(to: wanted, now: now)
+            downloads.records[.oldAccessLists].wantedChanged(to: wanted, now: now, &downloads.scheduler)
         case .waiting, .running, .complete: return false
         }
         lists = .running(wanted)
@@ -88,7 +91,8 @@ package struct Backfill: Sendable {
     package mutating func setDiskLow(_ isLow: Bool, _ downloads: inout Downloads, now: Instant) {
         isDiskLow = isLow
         guard isLow else { return }
-        downloads[.oldAccessLists].wantedChanged(to: WantedBlocks(first: 1, last: 0), changed: Self.top, now: now)
+        downloads.records[.oldAccessLists].wantedChanged(
+            to: WantedBlocks(first: 1, last: 0), changed: Self.top, now: now, &downloads.scheduler)
         if case .running = lists { lists = .waiting }
     }
 

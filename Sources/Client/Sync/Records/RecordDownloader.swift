@@ -48,7 +48,6 @@ public struct RecordDownloader: Sendable {
     private static let rangeLag: UInt64 = 2 * EthLimits.rangeUpdateBlocks
     private static let diskPause = Duration.seconds(30)
 
-    var scheduler = DownloadScheduler()
     private let kind: RecordKind
     private let lane: DownloadKind
     private let order: RecordOrder
@@ -68,9 +67,8 @@ public struct RecordDownloader: Sendable {
     private(set) var resumesAt: Instant?
     private var outbox = Outbox<Action>()
 
-    /// A downloader that waits for `wantedChanged`.
-    public init(_ kind: RecordKind) { self.init(kind, order: .oldestFirst) }
-
+    /// Creates a downloader that waits for `wantedChanged`.
+    ///
     /// With `newestFirst`, "first" and "lowest" in this type mean the highest block, and the cursor isn't stored.
     init(_ kind: RecordKind, order: RecordOrder) {
         self.kind = kind
@@ -83,9 +81,6 @@ public struct RecordDownloader: Sendable {
 
     var hasActions: Bool { !outbox.isEmpty }
 
-    /// When to call `deadlineReached` next; nil for never.
-    public var deadline: Instant? { .earliest(scheduler.deadline, resumesAt) }
-
     /// All wanted blocks before this one in download order have their records; nil before the first look-up.
     public var firstMissing: UInt64? { next.map { order.earlier($0, missing.first?.block.number ?? $0) } }
 
@@ -95,52 +90,29 @@ public struct RecordDownloader: Sendable {
         return (max(first, wanted.first) - wanted.first, wanted.count)
     }
 
-    /// Adds a peer that has sent its Status.
-    ///
-    /// - Parameters:
-    ///   - snap: the same peer with its version of `snap`; nil if it doesn't support `snap`.
-    ///   - range: the blocks whose bodies and receipts it has; nil if it hasn't announced them.
-    public mutating func peerJoined(
-        _ peer: Peer, snap: Peer? = nil, range: BlockRange? = nil, now: Instant
-    ) {
-        scheduler.add(eth: peer, snap: snap)
-        if let range { scheduler.setRange(range, of: peer) }
-        proceed(now)
-    }
-
-    /// Records a peer's new block range.
-    public mutating func rangeChanged(of peer: Peer, to range: BlockRange, now: Instant) {
-        scheduler.setRange(range, of: peer)
-        proceed(now)
-    }
-
-    /// Removes a peer that has disconnected. Its pending request is reassigned.
-    public mutating func peerLeft(_ peer: Peer, now: Instant) {
-        scheduler.remove(peer)
-        proceed(now)
-    }
-
     /// Sets the blocks whose records to download.
     ///
     /// - Parameter changed: the number of the first block that a reorg has replaced; nil if there was none. With
     ///   `newestFirst`, a number above all blocks, such as `.max - 1`, restarts the look-up from the top.
-    public mutating func wantedChanged(to wanted: WantedBlocks, changed: UInt64? = nil, now: Instant) {
+    public mutating func wantedChanged(
+        to wanted: WantedBlocks, changed: UInt64? = nil, now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
         if let changed, order == .newestFirst || changed <= self.wanted.last { rescan(from: changed) }
         if wanted.first > self.wanted.first || wanted.skipped != self.wanted.skipped {
             missing.removeAll { wanted.excludes($0.block) }
             if order == .oldestFirst { next = next.map { max($0, wanted.first) } }
         }
         self.wanted = wanted
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Requests the records of these blocks before all others, once. They may not be canonical, and no peer may have
     /// them: call it again until they are stored. Blocks of an earlier call that weren't requested yet are forgotten.
-    public mutating func fetch(_ blocks: [BlockID], now: Instant) {
+    public mutating func fetch(_ blocks: [BlockID], now: Instant, _ scheduler: inout DownloadScheduler) {
         urgent.removeAll { $0.request == nil }
         let requested = Set(urgent.map(\.block) + missing.filter { $0.request != nil }.map(\.block))
         urgent += blocks.filter { !requested.contains($0) }.map { Missing(block: $0) }
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     private mutating func rescan(from number: UInt64) {
@@ -150,15 +122,18 @@ public struct RecordDownloader: Sendable {
     }
 
     /// Handles a response.
-    public mutating func received(_ records: EncodedRecords, requestID: UInt64, from peer: Peer, now: Instant) {
-        defer { proceed(now) }
-        guard let request = accept(requestID, from: peer, bytes: records.byteCount, now),
+    public mutating func received(
+        _ records: EncodedRecords, requestID: UInt64, from peer: Peer, now: Instant,
+        _ scheduler: inout DownloadScheduler
+    ) {
+        defer { proceed(now, &scheduler) }
+        guard let request = accept(requestID, from: peer, bytes: records.byteCount, now, &scheduler),
             case .records(let content) = request.content
         else { return }
         let answered = Set(content.blocks)
         guard records.count > 0, records.count <= content.blocks.count else {
             urgent.removeAll { answered.contains($0.block) }
-            return reject(request, as: records.count > 0 ? .protocolBreach : nil, now)
+            return reject(request, as: records.count > 0 ? .protocolBreach : nil, now, &scheduler)
         }
         scheduler.resize(after: request, count: records.count)
         checking.append(peer.connection)
@@ -168,7 +143,8 @@ public struct RecordDownloader: Sendable {
     }
 
     /// Handles the result of a `run` action.
-    public mutating func taskCompleted(_ result: RecordTask.Result, now: Instant) {
+    public mutating func taskCompleted(_ result: RecordTask.Result, now: Instant, _ scheduler: inout DownloadScheduler)
+    {
         switch result.outcome {
         case .missing(let blocks, let next):
             isLookingUp = false
@@ -180,7 +156,7 @@ public struct RecordDownloader: Sendable {
             self.next = order == .oldestFirst ? max(next, wanted.first) : next
         case .checked(let checked, let content, let request):
             endCheck(of: request)
-            self.checked(checked, content, request, now)
+            self.checked(checked, content, request, now, &scheduler)
         case .failed(let error, let request):
             if let request { endCheck(of: request) } else { isLookingUp = false }
             // After a pause, everything is looked up again, as after a restart.
@@ -191,7 +167,7 @@ public struct RecordDownloader: Sendable {
             next = nil
             outbox.append(.failed("\(kind) can't be stored: \(error)"))
         }
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     private mutating func endCheck(of request: DownloadRequest) {
@@ -199,14 +175,15 @@ public struct RecordDownloader: Sendable {
     }
 
     private mutating func checked(
-        _ checked: RecordTask.Checked, _ content: Request, _ request: DownloadRequest, _ now: Instant
+        _ checked: RecordTask.Checked, _ content: Request, _ request: DownloadRequest, _ now: Instant,
+        _ scheduler: inout DownloadScheduler
     ) {
         let stored = Set(content.blocks).subtracting(checked.rest)
         missing.removeAll { stored.contains($0.block) }
         urgent.removeAll { stored.contains($0.block) || $0.request == request.id && $0.block != checked.partial?.block }
-        release(request, now)
+        release(request, now, &scheduler)
         guard checked.isValid, !stored.isEmpty || checked.partial != nil else {
-            return reject(request, as: checked.isValid ? nil : .invalidResponse, now)
+            return reject(request, as: checked.isValid ? nil : .invalidResponse, now, &scheduler)
         }
         let share = Double(max(1, stored.count)) / Double(content.blocks.count)
         scheduler.finish(request, .delivered(bytes: checked.byteCount, share: share))
@@ -216,18 +193,12 @@ public struct RecordDownloader: Sendable {
             let offer = scheduler.offer(lane, of: request.peer.connection),
             (urgent + missing).contains(where: { $0.block == partial.block })
         else { return }
-        let id = send(Request(blocks: [partial.block], partial: partial, sentAt: now), offer)
+        let id = send(Request(blocks: [partial.block], partial: partial, sentAt: now), offer, &scheduler)
         update { if $0.block == partial.block, $0.request == nil { $0.request = id } }
     }
 
-    /// Handles timeouts. Call it when `deadline` is reached.
-    public mutating func deadlineReached(now: Instant) {
-        scheduler.expire(now: now)
-        proceed(now)
-    }
-
-    mutating func proceed(_ now: Instant) {
-        releaseEnded(lane, now)
+    mutating func proceed(_ now: Instant, _ scheduler: inout DownloadScheduler) {
+        releaseEnded(lane, now, &scheduler)
         if let resumesAt {
             guard resumesAt <= now else { return }
             self.resumesAt = nil
@@ -238,7 +209,7 @@ public struct RecordDownloader: Sendable {
             isLookingUp = true
             outbox.append(.run(RecordTask(kind: kind, work: work)))
         }
-        if missing.isEmpty, urgent.isEmpty { scheduler.setIdle(lane) } else { assign(lane, now) }
+        if missing.isEmpty, urgent.isEmpty { scheduler.setIdle(lane) } else { assign(lane, now, &scheduler) }
     }
 
     private var nextLookUp: RecordTask.Work? {
@@ -254,7 +225,9 @@ public struct RecordDownloader: Sendable {
         for index in missing.indices { change(&missing[index]) }
     }
 
-    private mutating func send(_ content: Request, _ offer: DownloadOffer) -> UInt64 {
+    private mutating func send(_ content: Request, _ offer: DownloadOffer, _ scheduler: inout DownloadScheduler)
+        -> UInt64
+    {
         let id = scheduler.ask(
             offer, for: .records(content), size: content.blocks.count, since: content.partial?.since,
             now: content.sentAt)
@@ -271,7 +244,7 @@ public struct RecordDownloader: Sendable {
 }
 
 extension RecordDownloader: Downloader {
-    mutating func request(_ offer: DownloadOffer, _ now: Instant) -> Bool {
+    mutating func request(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler) -> Bool {
         // A response has about 2 MB, so those that are being checked count too.
         guard !checking.contains(offer.peer.connection), scheduler.hasRoom(for: lane, besides: checking.count) else {
             return false
@@ -289,14 +262,15 @@ extension RecordDownloader: Downloader {
             indices = choose(missing, upTo: offer.latest.map { $0 + min(Self.rangeLag, .max - $0) } ?? .max)
         }
         guard !indices.isEmpty else { return false }
-        let id = send(Request(blocks: indices.map { (isUrgent ? urgent : missing)[$0].block }, sentAt: now), offer)
+        let id = send(
+            Request(blocks: indices.map { (isUrgent ? urgent : missing)[$0].block }, sentAt: now), offer, &scheduler)
         for index in indices {
             if isUrgent { urgent[index].request = id } else { missing[index].request = id }
         }
         return true
     }
 
-    mutating func release(_ request: DownloadRequest, _ now: Instant) {
+    mutating func release(_ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler) {
         update { if $0.request == request.id { $0.request = nil } }
     }
 

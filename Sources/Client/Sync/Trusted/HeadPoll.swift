@@ -51,12 +51,12 @@ struct HeadPoll: Sendable {
 }
 
 extension TrustedHeaders {
-    mutating func pollIfDue(_ now: Instant) {
+    mutating func pollIfDue(_ now: Instant, _ scheduler: inout DownloadScheduler) {
         guard followsPeers, poll.next <= now, hasPeers else { return }
         var chosen = scheduler.peers.values.compactMap(\.eth).sorted { $0.connection < $1.connection }
         while chosen.count > HeadPoll.maxPeers { chosen.remove(at: Int(random.next() % UInt64(chosen.count))) }
         let winner = poll.unfinishedWinner
-        defer { if let winner { trust(winner, now: now) } }
+        defer { if let winner { trust(winner, now: now, &scheduler) } }
         poll.begin(asking: chosen.count, now: now)
         // The claims may be outdated, but by no more than half of the requested range.
         let claims = scheduler.peers.values.compactMap(\.latest).sorted()
@@ -65,7 +65,7 @@ extension TrustedHeaders {
         for peer in chosen {
             let request = HeadersRequest(from: .number(start), limit: HeadPoll.headersPerPeer)
             guard let offer = scheduler.offer(.headPoll, of: peer.connection) else {
-                pollFailed(round: poll.round, now)
+                pollFailed(round: poll.round, now, &scheduler)
                 continue
             }
             let id = scheduler.ask(offer, for: .poll(round: poll.round), size: Int(HeadPoll.headersPerPeer), now: now)
@@ -73,13 +73,15 @@ extension TrustedHeaders {
         }
     }
 
-    mutating func polled(_ hashes: [Hash32]?, from peer: Peer, round: UInt64, now: Instant) {
+    mutating func polled(
+        _ hashes: [Hash32]?, from peer: Peer, round: UInt64, now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
         if hashes == nil { outbox.append(.report(.malformedMessage, by: peer)) }
-        if let winner = poll.add(hashes ?? [], round: round), followsPeers { trust(winner, now: now) }
+        if let winner = poll.add(hashes ?? [], round: round), followsPeers { trust(winner, now: now, &scheduler) }
     }
 
     /// Records that a peer hasn't responded.
-    mutating func pollFailed(round: UInt64, _ now: Instant) {
-        if let winner = poll.add([], round: round), followsPeers { trust(winner, now: now) }
+    mutating func pollFailed(round: UInt64, _ now: Instant, _ scheduler: inout DownloadScheduler) {
+        if let winner = poll.add([], round: round), followsPeers { trust(winner, now: now, &scheduler) }
     }
 }

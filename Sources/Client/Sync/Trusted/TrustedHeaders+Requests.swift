@@ -6,10 +6,10 @@ import Storage
 
 // Assigns header requests to peers.
 extension TrustedHeaders {
-    /// When to call `deadlineReached` next; nil for never.
+    /// When to call `deadlineReached` next, besides the scheduler's deadline; nil for never.
     public var deadline: Instant? {
-        var earliest = scheduler.deadline
-        if case .paused(let end) = taskState { earliest = .earliest(earliest, end) }
+        var earliest: Instant?
+        if case .paused(let end) = taskState { earliest = end }
         return followsPeers && hasPeers ? .earliest(earliest, poll.next) : earliest
     }
 
@@ -37,11 +37,11 @@ extension TrustedHeaders {
     }
 
     /// Starts everything that can be done now.
-    mutating func proceed(_ now: Instant) {
+    mutating func proceed(_ now: Instant, _ scheduler: inout DownloadScheduler) {
         hasPeers = scheduler.peers.values.contains { $0.eth != nil }
-        releaseEnded(.trustedHeaders, now)
-        releaseEnded(.headPoll, now)
-        pollIfDue(now)
+        releaseEnded(.trustedHeaders, now, &scheduler)
+        releaseEnded(.headPoll, now, &scheduler)
+        pollIfDue(now, &scheduler)
         if case .paused(let end) = taskState, end <= now { taskState = .none }
         if !isWorking, let work = nextWork {
             taskState = .running
@@ -49,7 +49,7 @@ extension TrustedHeaders {
         }
         guard next != nil else { return scheduler.setIdle(.trustedHeaders) }
         openWindow()
-        assign(.trustedHeaders, now)
+        assign(.trustedHeaders, now, &scheduler)
     }
 
     var target: Hash32? {
@@ -82,7 +82,7 @@ extension TrustedHeaders {
 }
 
 extension TrustedHeaders: Downloader {
-    mutating func request(_ offer: DownloadOffer, _ now: Instant) -> Bool {
+    mutating func request(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler) -> Bool {
         let isFirstOnly = hashOnly.contains(offer.peer.connection)
         guard let next,
             let index = window.claim(offer.size, of: offer.peer, latest: offer.latest, isFirstOnly: isFirstOnly)
@@ -102,8 +102,8 @@ extension TrustedHeaders: Downloader {
         return true
     }
 
-    mutating func release(_ request: DownloadRequest, _ now: Instant) {
-        if case .poll(let round) = request.content { return pollFailed(round: round, now) }
+    mutating func release(_ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler) {
+        if case .poll(let round) = request.content { return pollFailed(round: round, now, &scheduler) }
         window.release(request.id)
         for index in parked.indices { parked[index].release(request.id) }
     }

@@ -73,7 +73,6 @@ public struct TrustedHeaders: Sendable {
     var goal = Goal.idle
     /// The number of the local head.
     var localHead: UInt64
-    var scheduler = DownloadScheduler()
     /// The peers that have sent headers of another branch, or large ones. They get only requests by hash, whose responses can be verified at once.
     var hashOnly: Set<ConnectionID> = []
     /// Whether an `eth` peer was connected at the last input.
@@ -112,7 +111,9 @@ public struct TrustedHeaders: Sendable {
     /// Searches for the headers that lead to this block, in place of a block that was trusted before.
     ///
     /// - Parameter headers: those of the block and its ancestors, as far as the caller has them. They aren't requested.
-    public mutating func trust(_ hash: Hash32, headers: [Header] = [], now: Instant) {
+    public mutating func trust(
+        _ hash: Hash32, headers: [Header] = [], now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
         switch goal {
         case .locating(hash, _), .wanted(hash): return
         case .linking where chain.segments.first?.top.hash == hash: return
@@ -120,7 +121,7 @@ public struct TrustedHeaders: Sendable {
         }
         goal = .locating(hash, headers)
         lastResponse = now
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Stops the download and the polls, because a consensus client chooses the trusted block from now on.
@@ -131,23 +132,11 @@ public struct TrustedHeaders: Sendable {
         lastResponse = nil
     }
 
-    /// Adds a peer that has sent its Status.
-    ///
-    /// - Parameter latest: the number of the latest block that the peer claims to have; nil if it claims none.
-    public mutating func peerJoined(_ peer: Peer, latest: UInt64?, now: Instant) {
-        scheduler.add(eth: peer)
-        scheduler.setLatest(latest, of: peer)
-        proceed(now)
-    }
-
-    /// Records the latest block that a peer claims to have.
-    public mutating func latestChanged(of peer: Peer, to number: UInt64) { scheduler.setLatest(number, of: peer) }
-
     /// Removes a peer that has disconnected. Its pending requests are reassigned.
-    public mutating func peerLeft(_ peer: Peer, now: Instant) {
+    public mutating func peerLeft(_ peer: Peer, now: Instant, _ scheduler: inout DownloadScheduler) {
         scheduler.remove(peer)
         hashOnly.remove(peer.connection)
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Records the number of the local head.
@@ -155,18 +144,19 @@ public struct TrustedHeaders: Sendable {
 
     /// Handles a BlockHeaders message.
     public mutating func headersReceived(
-        _ headers: EncodedList<Header>, requestID: UInt64, from peer: Peer, now: Instant
+        _ headers: EncodedList<Header>, requestID: UInt64, from peer: Peer, now: Instant,
+        _ scheduler: inout DownloadScheduler
     ) {
-        defer { proceed(now) }
-        guard let request = accept(requestID, from: peer, bytes: headers.payload.count, now) else { return }
-        guard headers.count <= request.size else { return reject(request, as: .protocolBreach, now) }
+        defer { proceed(now, &scheduler) }
+        guard let request = accept(requestID, from: peer, bytes: headers.payload.count, now, &scheduler) else { return }
+        guard headers.count <= request.size else { return reject(request, as: .protocolBreach, now, &scheduler) }
         if case .poll(let round) = request.content, !request.isReleased {
             // The headers are decoded and hashed on a worker thread.
             let work = TrustedHeadersTask.Work.poll(headers, from: peer, round: round)
             outbox.append(.run(TrustedHeadersTask(work: work, chain: TrustedChain(), target: nil)))
         }
         guard case .trustedHeaders(let content) = request.content else { return }
-        guard headers.count > 0 else { return reject(request, as: nil, now) }
+        guard headers.count > 0 else { return reject(request, as: nil, now, &scheduler) }
         if HeaderWindow.areLarge(headers) { hashOnly.insert(peer.connection) }
         scheduler.resize(after: request, count: headers.count)
         let bytes = headers.payload.count
@@ -179,13 +169,15 @@ public struct TrustedHeaders: Sendable {
                 parked[index].respond(headers, to: content, from: peer, isFirstOnly: isHashOnly)
             }
         }
-        release(request, now)
+        release(request, now, &scheduler)
     }
 
     /// Handles the result of a `run` action.
-    public mutating func taskCompleted(_ result: TrustedHeadersTask.Result, now: Instant) {
+    public mutating func taskCompleted(
+        _ result: TrustedHeadersTask.Result, now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
         switch result.outcome {
-        case .polled(let hashes, let peer, let round): polled(hashes, from: peer, round: round, now: now)
+        case .polled(let hashes, let peer, let round): polled(hashes, from: peer, round: round, now: now, &scheduler)
         case .storage(let error):
             taskState = .paused(until: now + Self.diskPause)
             outbox.append(.failed("the headers of the trusted chain can't be stored: \(error)"))
@@ -196,9 +188,9 @@ public struct TrustedHeaders: Sendable {
             if count > 0 { lastResponse = now }
             updateGoal(result)
             window.advance(by: count)
-            ended(end, peer, now)
+            ended(end, peer, now, &scheduler)
         }
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Applies a task's search for the trusted block, unless another block is trusted by now.
@@ -209,7 +201,9 @@ public struct TrustedHeaders: Sendable {
         window = result.hasTarget ? HeaderWindow() : .target
     }
 
-    private mutating func ended(_ end: TrustedHeadersTask.Result.End, _ peer: Peer?, _ now: Instant) {
+    private mutating func ended(
+        _ end: TrustedHeadersTask.Result.End, _ peer: Peer?, _ now: Instant, _ scheduler: inout DownloadScheduler
+    ) {
         switch end {
         case .more: break
         case .jumped:
@@ -240,13 +234,13 @@ public struct TrustedHeaders: Sendable {
     }
 
     /// Handles timeouts. Call it when `deadline` is reached.
-    public mutating func deadlineReached(now: Instant) {
+    public mutating func deadlineReached(now: Instant, _ scheduler: inout DownloadScheduler) {
         scheduler.expire(now: now)
         // The operator's block stays wanted: a peer that has it may still connect.
         if followsPeers, let lastResponse, goal != .idle, !isWorking, now - lastResponse >= Self.patience {
             abandon("no peer has the headers that lead to the trusted block", now)
         }
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     private mutating func abandon(_ why: String, _ now: Instant) {

@@ -125,19 +125,22 @@ struct StateRuleTests {
         var node = try Stage(forge.genesis, store: chain.store) { $0.chain.history = 5 }.node.ethNode
         node.sync.recordsChanged(node.chain, &node.node)
         #expect(node.node.hosts.eth.capability.chain.earliest == 16)
+        var scheduler = DownloadScheduler()
         var downloader = StateDownloader()
-        downloader.begin(now: Stage.start)
+        downloader.begin(now: Stage.start, &scheduler)
         for case .run(let task) in downloader.takeActions() {
-            downloader.taskCompleted(task.run(on: ChainStore(MemoryStore())), now: Stage.start)
+            downloader.taskCompleted(task.run(on: ChainStore(MemoryStore())), now: Stage.start, &scheduler)
         }
         downloader.follow(
-            StatePivot(block: BlockID(number: 10, hash: forge.heads[9].hash), root: .emptyTrieRoot), now: Stage.start)
+            StatePivot(block: BlockID(number: 10, hash: forge.heads[9].hash), root: .emptyTrieRoot), now: Stage.start,
+            &scheduler)
         let peer = Peer(
             connection: ConnectionID(rawValue: 1), id: NodeID(), publicKey: PublicKey(), isInbound: false, clientID: "",
             endpoint: Endpoint(ip: .loopback, port: 1))
-        downloader.peerJoined(peer, now: Stage.start)
+        scheduler.add(snap: peer)
+        downloader.proceed(Stage.start, &scheduler)
         for case .send(.request(let id, _), _) in downloader.takeActions() {
-            downloader.received(.accountRange, requestID: id, [0xc0, 0xc0], from: peer, now: Stage.start)
+            downloader.received(.accountRange, requestID: id, [0xc0, 0xc0], from: peer, now: Stage.start, &scheduler)
         }
         node.sync.downloads.state = downloader
         node.sync.recordsChanged(node.chain, &node.node)

@@ -41,8 +41,9 @@ struct BlockDownloaderTests {
         let falseHead = PeerHead(hash: Hash32(filledWith: 9), number: 1_000)
         var followed: [Peer: Int] = [:]
         for seed in UInt64(0)..<40 {
-            var downloader = BlockDownloader(
-                genesis: TestChain.genesis.hash, head: Self.chain.head(100), random: NodeRandom(seed: seed))
+            var downloader = Standalone(
+                BlockDownloader(
+                    genesis: TestChain.genesis.hash, head: Self.chain.head(100), random: NodeRandom(seed: seed)))
             // Both get the same grace period, so that they become candidates at the same time.
             for peer in [a, b] { downloader.peerJoined(peer, head: known, now: now) }
             downloader.headChanged(of: a, to: PeerHead(hash: Self.chain.blocks[101].hash, number: 101), now: now)

@@ -30,7 +30,7 @@ import Testing
         for number in 2...5 {
             _ = bench.announce(.numbered(2), number)
             _ = bench.localHead(number)
-            with { $0.download(with: &bench.downloader, &$1) }
+            with { bench.download(for: &$0, &$1) }
             _ = bench.wait(.seconds(1))
             let (id, message, peer) = try #require(bench.requests.last)
             if case .getBlockHeaders(_, let request) = message, case .hash(let start) = request.start {
@@ -51,7 +51,7 @@ import Testing
             var context = HostContext<BranchExchange.Event>(now: bench.now, random: NodeRandom(seed: 1))
             host.withContext(&context) {
                 $0.fetch(.zero, replies: false, &$1)
-                $0.download(with: &bench.downloader, &$1)
+                bench.download(for: &$0, &$1)
             }
             _ = bench.wait(.milliseconds(10))
             let (id, _, peer) = try #require(bench.requests.last)
@@ -93,7 +93,7 @@ import Testing
         #expect(results.removeValue(forKey: head.hash) == true)
         #expect(results == Dictionary(uniqueKeysWithValues: (1...45).map { (hash($0), false) }))
 
-        with { $0.download(with: &bench.downloader, &$1) }
+        with { bench.download(for: &$0, &$1) }
         _ = bench.wait(.milliseconds(10))
         let (_, message, peer) = try #require(bench.requests.last)
         guard case .getBlockHeaders(_, let request) = message else {

@@ -28,7 +28,7 @@ struct StateLinks {
 
     private(set) var servers: [Server]
     private(set) var receivedBytes = 0
-    private(set) var downloader = StateDownloader()
+    private(set) var downloader = Standalone(StateDownloader())
     private let source: StateSource
     private let chain = ChainStore(MemoryStore())
     private var now = Instant(nanoseconds: 0)

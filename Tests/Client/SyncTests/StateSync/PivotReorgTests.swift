@@ -183,7 +183,8 @@ struct PivotReorgTests {
         for _ in 0..<5_000 where !fixture.network.downloader.needsTrieNodes { try fixture.run(steps: 1) }
         let now = fixture.network.now
         var downloads = Downloads.idle
-        downloads.state = fixture.network.downloader
+        downloads.state = fixture.network.downloader.downloader
+        downloads.scheduler = fixture.network.downloader.scheduler
         #expect(downloads.withheldCapability(now: now) == nil)
         #expect(downloads.nextDowngrade(now: now) == fixture.network.peers[1])
         #expect(downloads.nextDowngrade(now: now + .seconds(1)) == nil)

@@ -20,7 +20,7 @@ struct StateNetwork {
     let server: ChainStore
     /// The node's store.
     let chain = ChainStore(MemoryStore())
-    var downloader = StateDownloader()
+    var downloader = Standalone(StateDownloader())
     var random: NodeRandom
     var now = Instant(unixSeconds: 1_000)
     var events: [Event] = []
@@ -66,7 +66,7 @@ struct StateNetwork {
 
     /// Simulates a crash: only the stored data survives.
     mutating func restart() {
-        (downloader, events) = (StateDownloader(), [])
+        (downloader, events) = (Standalone(StateDownloader()), [])
         for peer in peers { downloader.peerJoined(peer, now: now) }
     }
 

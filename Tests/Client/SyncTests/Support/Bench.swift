@@ -12,7 +12,7 @@ import Storage
 /// A downloader whose responses, tasks and imports are driven by the test. Each method returns descriptions of the
 /// resulting actions.
 final class Bench {
-    var downloader: BlockDownloader
+    var downloader: Standalone<BlockDownloader>
     let store = ChainStore(MemoryStore())
     var now = Instant(unixSeconds: 1_000_000)
     var requests: [(id: UInt64, message: EthMessage, peer: Peer)] = []
@@ -25,8 +25,14 @@ final class Bench {
     init(_ chain: TestChain, upTo number: Int, limits: DownloadLimits = .standard) throws {
         self.chain = chain
         try chain.store(upTo: number, in: store)
-        downloader = BlockDownloader(
-            genesis: TestChain.genesis.hash, head: chain.head(number), limits: limits, random: NodeRandom(seed: 5))
+        downloader = Standalone(
+            BlockDownloader(
+                genesis: TestChain.genesis.hash, head: chain.head(number), limits: limits, random: NodeRandom(seed: 5)),
+            limits: limits)
+    }
+
+    func download(for exchange: inout BranchExchange, _ node: inout BranchExchange.Context) {
+        downloader.withDownloads { exchange.download(with: &$0, &node) }
     }
 
     func head(_ number: Int) -> PeerHead { PeerHead(hash: chain.blocks[number].hash, number: UInt64(number)) }

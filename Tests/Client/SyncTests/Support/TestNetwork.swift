@@ -17,7 +17,7 @@ struct TestNetwork {
         case imported(UInt64, [Block])
     }
 
-    var downloader: BlockDownloader
+    var downloader: Standalone<BlockDownloader>
     let store: ChainStore
     var peers: [UInt64: TestPeer] = [:]
     private(set) var now = Instant(unixSeconds: 1_000_000)
@@ -45,8 +45,10 @@ struct TestNetwork {
     ) throws {
         self.store = store
         if try store.head() == nil { try local.store(upTo: number, in: store) }
-        downloader = BlockDownloader(
-            genesis: local.blocks[0].hash, head: local.head(number), limits: limits, random: NodeRandom(seed: seed))
+        downloader = Standalone(
+            BlockDownloader(
+                genesis: local.blocks[0].hash, head: local.head(number), limits: limits, random: NodeRandom(seed: seed)),
+            limits: limits)
     }
 
     var head: ChainHead? { try? store.head() }

@@ -36,8 +36,8 @@ struct TrustedNetwork {
         case bodies(RecordTask.Result)
     }
 
-    var headers: TrustedHeaders
-    var bodies = RecordDownloader(.bodies)
+    var headers: Standalone<TrustedHeaders>
+    var bodies = Standalone(records: .bodies)
     let store: ChainStore
     private(set) var now = Instant(unixSeconds: 1_000_000)
     private var servers: [ConnectionID: Server] = [:]
@@ -53,8 +53,9 @@ struct TrustedNetwork {
 
     init(_ store: ChainStore, localHead: UInt64 = 0) throws {
         self.store = store
-        headers = TrustedHeaders(
-            try store.trustedChain(), localHead: localHead, followsPeers: false, random: NodeRandom(seed: 3))
+        headers = Standalone(
+            TrustedHeaders(
+                try store.trustedChain(), localHead: localHead, followsPeers: false, random: NodeRandom(seed: 3)))
     }
 
     mutating func join(_ server: Server) {

@@ -47,14 +47,16 @@ struct HeaderDownloadTests {
         var network = try TrustedNetwork(store)
         network.trust(Self.chain.tip.hash)
         network.run(for: .seconds(60)) { _ in false }
-        #expect(network.headers.unknownBlock(now: network.now + .seconds(60)) == nil, "there is nobody to ask")
+        #expect(
+            network.headers.downloader.unknownBlock(now: network.now + .seconds(60)) == nil, "there is nobody to ask")
         network.join(try Self.server(1, store: Self.store(of: Self.chain, upTo: 100)))
         network.run(for: .seconds(40)) { _ in false }
-        #expect(network.headers.unknownBlock(now: network.now) == Self.chain.tip.hash)
+        #expect(network.headers.downloader.unknownBlock(now: network.now) == Self.chain.tip.hash)
         #expect(network.offences.isEmpty)
         network.join(try Self.server(2))
         network.run { !$0.found.isEmpty }
-        #expect(network.found == [UInt64(Self.length)] && network.headers.unknownBlock(now: network.now) == nil)
+        #expect(
+            network.found == [UInt64(Self.length)] && network.headers.downloader.unknownBlock(now: network.now) == nil)
     }
 
     @Test("a fast, a slow, a stalling and two lying peers: each header is fetched once from the honest ones")
@@ -147,7 +149,7 @@ struct HeaderDownloadTests {
         try expectComplete(store, from: 101, to: 300)
         #expect(network.allHeaders == 100)
         network.headers.trust(Self.chain.blocks[900].hash, now: network.now)
-        network.headers.stop()
+        network.headers.downloader.stop()
         network.run(for: .seconds(30)) { _ in false }
         #expect(network.found == [300])
     }

@@ -33,7 +33,7 @@ struct TrustedHeadersTests {
     ///
     /// - Parameter change: modifies the headers that a peer sends.
     private func runUntilIdle(
-        _ downloader: inout TrustedHeaders, _ store: ChainStore, serving served: ChainStore,
+        _ downloader: inout Standalone<TrustedHeaders>, _ store: ChainStore, serving served: ChainStore,
         _ change: (Peer, [Header]) -> [Header] = { $1 }
     ) throws -> [TrustedHeaders.Action] {
         var others: [TrustedHeaders.Action] = []
@@ -60,8 +60,9 @@ struct TrustedHeadersTests {
         return others
     }
 
-    private func downloader(followsPeers: Bool = false, peers count: Int = 1) -> TrustedHeaders {
-        var downloader = TrustedHeaders(TrustedChain(), followsPeers: followsPeers, random: NodeRandom(seed: 1))
+    private func downloader(followsPeers: Bool = false, peers count: Int = 1) -> Standalone<TrustedHeaders> {
+        var downloader = Standalone(
+            TrustedHeaders(TrustedChain(), followsPeers: followsPeers, random: NodeRandom(seed: 1)))
         for peer in peers.prefix(count) { downloader.peerJoined(peer, latest: 1_200, now: now) }
         return downloader
     }

@@ -8,7 +8,7 @@ extension StateDownloader: Downloader {
     /// Requests pause while this many responses are being checked, because peers may be faster than this node.
     private static let maxChecking: Int = 2
 
-    mutating func request(_ offer: DownloadOffer, _ now: Instant) -> Bool {
+    mutating func request(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler) -> Bool {
         guard let pivot, checking < Self.maxChecking else { return false }
         let isHealing = if case .comparing = phase { true } else { false }
         let bytes = offer.size << 10
@@ -29,16 +29,21 @@ extension StateDownloader: Downloader {
         return true
     }
 
-    mutating func release(_ request: DownloadRequest, _ now: Instant) {
+    mutating func release(_ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler) {
         jobs.release(request)
         jobs.dropObsolete(parts)
     }
 
     mutating func report(_ offence: Offence, by peer: Peer) { outbox.append(.report(offence, by: peer)) }
 
-    mutating func handle(_ id: SnapMessageID, _ items: [UInt8], _ request: DownloadRequest, _ now: Instant) {
+    mutating func handle(
+        _ id: SnapMessageID, _ items: [UInt8], _ request: DownloadRequest, _ now: Instant,
+        _ scheduler: inout DownloadScheduler
+    ) {
         guard case .state(let content, _) = request.content else { return }
-        if let offence = content.offence(in: id, bytes: items.count) { return reject(request, as: offence, now) }
+        if let offence = content.offence(in: id, bytes: items.count) {
+            return reject(request, as: offence, now, &scheduler)
+        }
         // A short response says nothing about a longer one.
         if items.count >= content.bytes / 2 { scheduler.resize(after: request, count: request.size) }
         let count = jobs.add((items, request))
@@ -55,7 +60,9 @@ extension StateDownloader: Downloader {
     }
 
     /// Records the result of a check, and returns whether it has ended its job. Otherwise the job stays open.
-    mutating func endJob(with result: StateCheck, _ request: DownloadRequest) -> Bool {
+    mutating func endJob(with result: StateCheck, _ request: DownloadRequest, _ scheduler: inout DownloadScheduler)
+        -> Bool
+    {
         switch result.verdict {
         case .valid:
             scheduler.finish(request, .delivered(bytes: result.payloadBytes, share: result.share))

@@ -60,7 +60,6 @@ public struct StateDownloader: Sendable {
     private(set) var phase = Phase.idle
     /// The recent pivots, the newest last. The download is complete once the stored state has the root of one of them.
     private var pivots: [StatePivot] = []
-    var scheduler = DownloadScheduler()
     /// The work that no peer was asked for yet.
     var parts = StateParts()
     var jobs = StateJobs()
@@ -134,10 +133,10 @@ public struct StateDownloader: Sendable {
     /// The kinds of `phases`.
     public static let kinds: [SyncPhase.Kind] = [.accounts, .slots, .codes, .tries, .nodes]
 
-    /// When to call `deadlineReached` next; nil for never.
+    /// When to call `proceed` next, besides the scheduler's deadline; nil for never.
     public var deadline: Instant? {
-        if case .failed(let moment) = phase { return .earliest(scheduler.deadline, isDrained ? moment : nil) }
-        return .earliest(scheduler.deadline, isActive ? healing.deadline(after: lastUpdate) : nil)
+        if case .failed(let moment) = phase { return isDrained ? moment : nil }
+        return isActive ? healing.deadline(after: lastUpdate) : nil
     }
 
     /// Starts a download, or resumes one that a restart interrupted. Then call `follow` to set the pivot.
@@ -145,16 +144,16 @@ public struct StateDownloader: Sendable {
     /// - Parameter keepsState: whether the local state is recent enough to fetch only the differences. Otherwise a
     ///   whole new state is downloaded. The old one then stays readable until the new one is complete, unless it is far
     ///   behind the head (`SyncPlan.isFar`), in which case it is deleted first.
-    public mutating func begin(keepsState: Bool = false, now: Instant) {
+    public mutating func begin(keepsState: Bool = false, now: Instant, _ scheduler: inout DownloadScheduler) {
         guard case .idle = phase else { return }
         self.keepsState = keepsState
         phase = .opening
         outbox.append(.run(StateTask(work: .open(keepsState: keepsState, isNew: false))))
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Moves the pivot. Data from earlier pivots is kept.
-    public mutating func follow(_ pivot: StatePivot, now: Instant) {
+    public mutating func follow(_ pivot: StatePivot, now: Instant, _ scheduler: inout DownloadScheduler) {
         guard pivot != self.pivot else { return }
         pivots = pivots.suffix(Self.maxPivots - 1) + [pivot]
         // A peer that lacked the old state may have this one.
@@ -163,46 +162,31 @@ public struct StateDownloader: Sendable {
         // The differences found so far are written before the new pivot's tries are compared.
         parts.compareTries(of: nil)
         jobs.dropObsolete(parts)
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Ends the download, unless a task is running or may still write. Returns whether it has ended. The stored parts remain.
-    mutating func stop() -> Bool {
+    mutating func stop(_ scheduler: inout DownloadScheduler) -> Bool {
         guard isRequesting, checking == 0 else { return false }
-        reset()
+        reset(&scheduler)
         return true
-    }
-
-    /// Adds a peer that supports `snap`.
-    public mutating func peerJoined(_ peer: Peer, now: Instant) {
-        scheduler.add(snap: peer)
-        proceed(now)
-    }
-
-    /// Removes a peer that has disconnected. Its pending requests are reassigned.
-    public mutating func peerLeft(_ peer: Peer, now: Instant) {
-        scheduler.remove(peer)
-        proceed(now)
     }
 
     /// Handles a response.
     ///
     /// - Parameter items: the RLP items after the request id.
     public mutating func received(
-        _ id: SnapMessageID, requestID: UInt64, _ items: [UInt8], from peer: Peer, now: Instant
+        _ id: SnapMessageID, requestID: UInt64, _ items: [UInt8], from peer: Peer, now: Instant,
+        _ scheduler: inout DownloadScheduler
     ) {
-        if let request = accept(requestID, from: peer, bytes: items.count, now) { handle(id, items, request, now) }
-        proceed(now)
-    }
-
-    /// Handles timeouts. Call it when `deadline` is reached.
-    public mutating func deadlineReached(now: Instant) {
-        scheduler.expire(now: now)
-        proceed(now)
+        if let request = accept(requestID, from: peer, bytes: items.count, now, &scheduler) {
+            handle(id, items, request, now, &scheduler)
+        }
+        proceed(now, &scheduler)
     }
 
     /// Handles the result of a `run` action.
-    public mutating func taskCompleted(_ result: StateTask.Result, now: Instant) {
+    public mutating func taskCompleted(_ result: StateTask.Result, now: Instant, _ scheduler: inout DownloadScheduler) {
         switch result.outcome {
         case .opened(let missing, let progress, let isBuilt):
             // Each pivot move writes the differences found so far, and reopens the download. That isn't progress.
@@ -217,7 +201,7 @@ public struct StateDownloader: Sendable {
         case .checked(let check, let request):
             checking -= 1
             if case .failed = phase { break }
-            checked(check, request)
+            checked(check, request, &scheduler)
         case .loaded: checking -= 1
         case .scanned(let scan):
             steps.advance()
@@ -226,7 +210,7 @@ public struct StateDownloader: Sendable {
             steps.advance()
             phase = .changing
             outbox.append(.run(StateTask(work: .adopt)))
-        case .completed(let pivot): completed(pivot)
+        case .completed(let pivot): completed(pivot, &scheduler)
         case .listsMissing(let blocks):
             phase = .comparing(hasBegun: false)
             if healing.listsMissing(blocks, hasPeers: scheduler.hasStatePeers, now: now) {
@@ -251,13 +235,14 @@ public struct StateDownloader: Sendable {
             changes = StateChanges()
             outbox.append(.failed("the downloaded state can't be stored: \(error)"))
         }
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
-    private mutating func checked(_ check: StateCheck, _ request: DownloadRequest) {
+    private mutating func checked(_ check: StateCheck, _ request: DownloadRequest, _ scheduler: inout DownloadScheduler)
+    {
         // Peers may have served nothing for the first pivot.
         defer { if checking == 0 { since = progress?.since } }
-        guard endJob(with: check, request) else { return }
+        guard endJob(with: check, request, &scheduler) else { return }
         steps.record(check)
         if let progress { self.progress = progress + check.counts }
         if case .accounts(let range) = check.request.content { accountCoverage += range.share }
@@ -273,12 +258,12 @@ public struct StateDownloader: Sendable {
     }
 
     /// Ends the download, because the pivot's state is complete.
-    private mutating func completed(_ pivot: StatePivot) {
-        reset()
+    private mutating func completed(_ pivot: StatePivot, _ scheduler: inout DownloadScheduler) {
+        reset(&scheduler)
         outbox.append(.finished(pivot.block))
     }
 
-    private mutating func reset() {
+    private mutating func reset(_ scheduler: inout DownloadScheduler) {
         (phase, pivots, parts, changes) = (.idle, [], StateParts(), StateChanges())
         (progress, since, healing) = (nil, nil, HealingStrategy())
         jobs.removeAll()
@@ -293,16 +278,20 @@ public struct StateDownloader: Sendable {
 
     // MARK: Phases
 
-    mutating func proceed(_ now: Instant) {
+    mutating func proceed(_ now: Instant, _ scheduler: inout DownloadScheduler) {
         lastUpdate = now
-        releaseEnded(.state, now)
+        releaseEnded(.state, now, &scheduler)
         if case .failed(let moment) = phase, moment <= now, isDrained {
             phase = .opening
             outbox.append(.run(StateTask(work: .open(keepsState: keepsState, isNew: false))))
         }
         guard let pivot else { return }
-        if case .comparing(hasBegun: false) = phase, isDrained, parts.isEmpty { beginHealing(pivot, now) }
-        if isRequesting, !parts.isEmpty || !jobs.isEmpty { assign(.state, now) } else { scheduler.setIdle(.state) }
+        if case .comparing(hasBegun: false) = phase, isDrained, parts.isEmpty { beginHealing(pivot, now, &scheduler) }
+        if isRequesting, !parts.isEmpty || !jobs.isEmpty {
+            assign(.state, now, &scheduler)
+        } else {
+            scheduler.setIdle(.state)
+        }
         guard isDrained, let progress else { return }
         switch phase {
         case .fetching where parts.isEmpty && parts.lacksTries: build(StateScan())
@@ -319,7 +308,7 @@ public struct StateDownloader: Sendable {
     }
 
     /// Starts healing a state that was downloaded from several pivots.
-    private mutating func beginHealing(_ pivot: StatePivot, _ now: Instant) {
+    private mutating func beginHealing(_ pivot: StatePivot, _ now: Instant, _ scheduler: inout DownloadScheduler) {
         guard let progress else { return }
         switch healing.next(for: pivot, scheduler.peers.values.compactMap(\.snap), now: now) {
         case .wait: break

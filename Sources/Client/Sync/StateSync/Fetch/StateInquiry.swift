@@ -40,7 +40,6 @@ package struct StateInquiry: Sendable {
         let request: DownloadRequest
     }
 
-    var scheduler = DownloadScheduler()
     /// The block whose state is asked for; nil if none is.
     private(set) var pivot: StatePivot?
     /// Whether a peer has proved that it has this state.
@@ -53,12 +52,12 @@ package struct StateInquiry: Sendable {
     mutating func takeActions() -> [Action] { outbox.drain() }
 
     /// Sets the block whose state to ask for.
-    mutating func ask(for pivot: StatePivot, now: Instant) {
+    mutating func ask(for pivot: StatePivot, now: Instant, _ scheduler: inout DownloadScheduler) {
         guard pivot != self.pivot else { return }
         stop()
         self.pivot = pivot
         scheduler.resume(.stateProof, after: .empty)
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
     /// Stops the inquiry.
@@ -69,33 +68,38 @@ package struct StateInquiry: Sendable {
     }
 
     /// Handles a response.
-    mutating func received(_ id: SnapMessageID, requestID: UInt64, _ items: [UInt8], from peer: Peer, now: Instant) {
-        defer { proceed(now) }
-        guard let request = accept(requestID, from: peer, bytes: items.count, now),
+    mutating func received(
+        _ id: SnapMessageID, requestID: UInt64, _ items: [UInt8], from peer: Peer, now: Instant,
+        _ scheduler: inout DownloadScheduler
+    ) {
+        defer { proceed(now, &scheduler) }
+        guard let request = accept(requestID, from: peer, bytes: items.count, now, &scheduler),
             case .state(let content, _) = request.content
         else { return }
-        if let offence = content.offence(in: id, bytes: items.count) { return reject(request, as: offence, now) }
+        if let offence = content.offence(in: id, bytes: items.count) {
+            return reject(request, as: offence, now, &scheduler)
+        }
         outbox.append(.check(Check(items: items, content: content, request: request)))
     }
 
-    mutating func checked(_ result: Result, now: Instant) {
+    mutating func checked(_ result: Result, now: Instant, _ scheduler: inout DownloadScheduler) {
         if result.verdict == .valid {
             if result.pivot == pivot { isOffered = true }
             scheduler.finish(result.request, .delivered(bytes: 0, share: 1))
         } else {
-            reject(result.request, as: result.verdict == .invalid ? .invalidResponse : nil, now)
+            reject(result.request, as: result.verdict == .invalid ? .invalidResponse : nil, now, &scheduler)
         }
-        proceed(now)
+        proceed(now, &scheduler)
     }
 
-    mutating func proceed(_ now: Instant) {
-        releaseEnded(.stateProof, now)
-        if pivot == nil || isOffered { scheduler.setIdle(.stateProof) } else { assign(.stateProof, now) }
+    mutating func proceed(_ now: Instant, _ scheduler: inout DownloadScheduler) {
+        releaseEnded(.stateProof, now, &scheduler)
+        if pivot == nil || isOffered { scheduler.setIdle(.stateProof) } else { assign(.stateProof, now, &scheduler) }
     }
 }
 
 extension StateInquiry: Downloader {
-    mutating func request(_ offer: DownloadOffer, _ now: Instant) -> Bool {
+    mutating func request(_ offer: DownloadOffer, _ now: Instant, _ scheduler: inout DownloadScheduler) -> Bool {
         guard let pivot, holder == nil else { return false }
         let request = StateRequest(content: .accounts(.all), pivot: pivot, isHealing: false, bytes: 1_024)
         guard let message = request.message else { return false }
@@ -105,7 +109,9 @@ extension StateInquiry: Downloader {
         return true
     }
 
-    mutating func release(_ request: DownloadRequest, _ now: Instant) { if holder == request.id { holder = nil } }
+    mutating func release(_ request: DownloadRequest, _ now: Instant, _ scheduler: inout DownloadScheduler) {
+        if holder == request.id { holder = nil }
+    }
 
     mutating func report(_ offence: Offence, by peer: Peer) { outbox.append(.report(offence, by: peer)) }
 }

@@ -24,10 +24,11 @@ struct StateFetch {
             connection: ConnectionID(rawValue: 1), id: NodeID(), publicKey: DevAccounts.key(0).publicKey,
             isInbound: false, clientID: "", endpoint: Endpoint(ip: .loopback, port: 1))
         var now = Instant(unixSeconds: 1_760_000_000)
+        var scheduler = DownloadScheduler()
         var downloader = StateDownloader()
-        downloader.peerJoined(peer, now: now)
-        downloader.begin(now: now)
-        downloader.follow(source.pivot, now: now)
+        scheduler.add(snap: peer)
+        downloader.begin(now: now, &scheduler)
+        downloader.follow(source.pivot, now: now, &scheduler)
         while true {
             let actions = downloader.takeActions()
             guard !actions.isEmpty else { throw BenchFailure.unexpected("the download stands still") }
@@ -40,12 +41,12 @@ struct StateFetch {
                     serving += Clock.process - start
                     guard case .response(let kind, _, let items) = response else { continue }
                     if isRecording { responses.append((request, items)) }
-                    downloader.received(kind, requestID: id, items, from: peer, now: now)
+                    downloader.received(kind, requestID: id, items, from: peer, now: now, &scheduler)
                 case .run(let task):
                     let start = Clock.process
                     let result = task.run(on: chain)
                     storing += Clock.process - start
-                    downloader.taskCompleted(result, now: now)
+                    downloader.taskCompleted(result, now: now, &scheduler)
                 case .finished: return
                 case .failed(let why): throw BenchFailure.unexpected(why)
                 case .report(let offence, _): throw BenchFailure.unexpected("\(offence)")
