@@ -83,7 +83,7 @@ extension ClusterControlTests {
 
     /// The dashboard sends the same requests.
     @Test func theLastCopyOfAKeptChainIsWipedOnlyByForce() async throws {
-        let cluster = try await Running(2)
+        let cluster = try await Running(2) { _ in }
         try await cluster.goesOn([0, 1])
         func wipe(_ nodes: String, isForced: Bool? = nil) throws {
             var request = ControlRequest(.add(FaultOrder(.wipe, nodes: [nodes])))
