@@ -5,7 +5,6 @@ package enum Folder {
     /// Creates a directory and any missing parents.
     ///
     /// - Parameter mode: the permissions of the directory itself, before the process's umask.
-    /// - Throws: also `failed` if the path isn't UTF-8, because the directory would get a different name.
     package static func make(_ path: String, mode: UInt32 = 0o777) throws(FileError) {
         guard !isThere(path) else { return }
         var ends = path.indices.dropFirst().filter { path[$0] == "/" }

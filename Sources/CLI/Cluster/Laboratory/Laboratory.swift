@@ -135,10 +135,10 @@ struct Laboratory {
             for (place, guest) in guests.enumerated() { guest.board.set(sheet(of: roster.ownCount + place)) }
             try tell(members)
         }
-        let hasPeers = layout.nodes.count { !$0.isRemoved } + guests.count > 1
+        let isAnySpared = layout.nodes.enumerated().contains { !$1.isRemoved && sheets[$0]?.node.life != .wiped }
         for (index, node) in layout.nodes.enumerated() where !node.isRemoved {
             let life = sheets[index]?.node.life ?? .running
-            try await members[index].suffer(life, datadir: node.datadir, hasPeers: hasPeers)
+            try await members[index].suffer(life, datadir: node.datadir, hasPeers: isAnySpared || !guests.isEmpty)
         }
         return news
     }

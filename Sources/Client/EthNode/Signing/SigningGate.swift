@@ -197,7 +197,7 @@ package struct SigningGate: Sendable {
             return "another node \(twin); stop one of the two, and if the remaining one doesn't sign, \(command) for it"
         }
         let start = "this validator's database may lack blocks that its key has signed, so it doesn't sign until "
-        if record.mayResume(at: head, hasPeer: true) { return start + "it has compared its head with its peers'" }
+        if record.resumeAfter == head { return start + "it has compared its head with its peers'" }
         let evidence =
             head < record.height
             ? "peers supply block \(record.height), which its key may have signed"

@@ -108,6 +108,8 @@ struct MessageFetcher: Sendable {
         var entry =
             missing.removeValue(forKey: item.id)
             ?? Missing(since: context.now, count: item.id.isGap ? item.amount : min(item.amount, 1))
+        // A witness, whose count is 0, must not hide a loss of the same message.
+        if !item.id.isGap { entry.count = max(entry.count, min(item.amount, 1)) }
         if let connection, !entry.informed.contains(connection) { entry.informed.append(connection) }
         missing[item.id] = entry
         if entry.announcers.isEmpty { awaitOffer(of: item.id, &context) }

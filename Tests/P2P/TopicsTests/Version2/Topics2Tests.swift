@@ -300,6 +300,14 @@ struct Topics2Tests {
         #expect(node.reports(to: 3).isEmpty && node.reports(to: 4).isEmpty)
     }
 
+    @Test func aWitnessDoesNotHideALossOfTheSameMessage() {
+        var node = Node(neighbours: 3)
+        node.receive(.lost([Item(id, 0)]), from: 1)
+        node.receive(.lost([Item(id, 1)]), from: 2)
+        node.wait(20)
+        #expect(node.reports(to: 3) == [Item(id, 1)])
+    }
+
     @Test(arguments: [TopicVerdict.accept, .ignore]) func anOldMessageThatHasArrivedIsNoLoss(verdict: TopicVerdict) {
         var node = Node(neighbours: 1)
         node.verdict = verdict

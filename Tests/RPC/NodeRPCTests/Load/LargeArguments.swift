@@ -31,7 +31,7 @@ enum LargeArguments {
             "index count number slot value id wei nonce seconds milliseconds timestamp interval timeout gasLimit threads follow depth",
             #""0x1""#
         ),
-        ("full flag withHistory", "false"), ("url password application subject target node", #""text""#),
+        ("full flag force withHistory", "false"), ("url password application subject target node", #""text""#),
         // eth_subscribe needs a WebSocket. Its option is a `filter`.
         ("option", "{}"),
     ]
