@@ -467,19 +467,31 @@ let examples = [
     example("UnixSocket", executable: "starling-unix-socket", "StarlingP2P NIOCore NIOPosix"),
 ]
 
-/// Programs on the public API, for Tools/bench, Tools/interop and Tests/Library/run.
-let tools: [Target] = [
-    ("starling-bench-messaging", "Tools/Benchmarks/Messaging", "StarlingP2P"),
-    (
-        "starling-bench-state", "Tools/Benchmarks/State",
-        "Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution RocksStore Networks"
-    ),
-    ("starling-bench-floor", "Tools/Benchmarks/Floor", "Primitives KeyValue RLP Chain Storage Execution Networks"),
-    ("starling-exchange", "Tests/Library/Exchange", "StarlingP2P"),
-].map { name, path, imports in
+/// A program for the scripts in Tools and Tests.
+func tool(_ name: String, path: String, _ imports: String, publicOnly: Bool = false) -> Target {
     .executableTarget(
-        name: name, dependencies: dependencies(imports), path: path, packageAccess: false, swiftSettings: strict)
+        name: name, dependencies: dependencies(imports), path: path, packageAccess: !publicOnly, swiftSettings: strict)
 }
+
+/// The programs that the test tiers run.
+let tools: [Target] = [
+    tool("starling-bench-messaging", path: "Tools/Benchmarks/Messaging", "StarlingP2P"),
+    tool(
+        "starling-bench-state", path: "Tools/Benchmarks/State",
+        "Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution RocksStore Networks"),
+    tool(
+        "starling-bench-floor", path: "Tools/Benchmarks/Floor",
+        "Primitives KeyValue RLP Chain Storage Execution Networks"),
+    tool("starling-exchange", path: "Tests/Library/Exchange", "StarlingP2P", publicOnly: true),
+]
+
+/// The program of Tools/bench, and its baselines in C.
+let benchmarks: [Target] = [
+    .target(
+        name: "CBench", dependencies: dependencies("CKeccak CLibCrypto CSecp256k1 CSnappy"),
+        path: "Tools/Benchmarks/Sources/CBench"),
+    tool("bench", path: "Tools/Benchmarks/Sources/bench", "CBench NodeRPC RocksStore StarlingQUIC"),
+]
 
 /// The directories of Tests match those of Sources.
 let testDirectories: KeyValuePairs<String, [Target]> = [
@@ -594,6 +606,7 @@ let allTests = testDirectories.flatMap { directory, targets in
 }
 
 let modules = [core, p2p, chain, consensus, client, rpc, extensions, simulation, cli, products].flatMap { $0 }
+let developmentTargets: [Target] = examples + tools + benchmarks + allTests
 
 /// A library product that lists every Swift module that it needs. SwiftPM 6.3 applies a user's module alias to only some
 /// of a product's indirect dependencies.
@@ -627,14 +640,6 @@ let package = Package(
         library("StarlingCrypto"),
         library("StarlingQUIC"),
         library("StarlingBitTorrent"),
-        // For the packages under Tools: the protocol modules and the database.
-        .library(
-            name: "StarlingRooms",
-            targets: """
-                CKeccak Primitives SansIO JSONText KeyValue RLP EthCrypto NodeRecord RLPx DevP2P Discovery NodeLists Topics \
-                StarlingMessaging Sidecar StarlingSockets PeerBook Reach StarlingAdmission NodeCore EthWire Gossip Sync \
-                EthNode RocksStore StarlingBencode StarlingTorrent StarlingDHT StarlingContent
-                """.split(separator: " ").map(String.init) + (chain + consensus).map(\.name)),
         // For Tools/Conformance: the EVM with what it needs, and the public tests.
         .library(name: "EthereumTests", targets: ["EthereumTests"]),
         .executable(name: "starling", targets: ["StarlingMain"]),
@@ -650,7 +655,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-distributed-tracing", from: "1.7.3"),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", from: "2.13.0"),
     ],
-    targets: modules + examples + tools + allTests
+    targets: modules + developmentTargets
 )
 
 /// The modules of this package that a target names.
@@ -661,7 +666,7 @@ func directDependencies(of target: Target) -> [String] {
 // SwiftPM recompiles a target only if a direct dependency has changed. Tests and examples also use indirect ones, so after a change
 // of a type's layout, an incremental build would link stale code.
 let targetsByName = Dictionary(uniqueKeysWithValues: package.targets.map { ($0.name, $0) })
-for target in examples + tools + allTests {
+for target in developmentTargets {
     var pending = directDependencies(of: target)
     var known = Set(pending)
     while let next = pending.popLast().flatMap({ targetsByName[$0] }) {
@@ -678,6 +683,6 @@ if let only = Context.environment["STARLING_TESTS"]?.split(separator: ",").map(S
     let selected = only.flatMap { $0 == "programs" ? examples + tools : targetsByName[$0].map { [$0] } ?? [] }
     let exported = package.products.flatMap { ($0 as? Product.Library)?.targets ?? [] }.compactMap { targetsByName[$0] }
     let needed = (selected + exported).flatMap { [$0.name] + directDependencies(of: $0) }
-    let unused = Set((examples + tools + allTests).map(\.name)).subtracting(needed)
+    let unused = Set(developmentTargets.map(\.name)).subtracting(needed)
     package.targets.removeAll { unused.contains($0.name) }
 }

@@ -28,9 +28,9 @@ import contenders
 import nodes
 import snap
 
-# `swift build` makes the file `program` of the package its product.
+# `swift build` makes the package's file Tools/Benchmarks/program its product.
 SWIFT = """#!/bin/sh
-install -D "${11}/program" "$9/$3/bench"
+install -D "${11}/Tools/Benchmarks/program" "$9/$3/bench"
 """
 PROGRAM = """#!/usr/bin/env python3
 import json, os, sys
@@ -92,6 +92,16 @@ class Bench(unittest.TestCase):
         self.assertEqual(self.read(), "|10 ns|20 ns|11 ns||12 ns||")
         self.assertEqual(self.read("turns").splitlines(), ["old a", "new a", "old b", "new b"])
         self.assertEqual(len(json.loads(self.read(".build-bench/bench.json"))["figures"]), 3)
+
+    def test_a_release_with_a_separate_benchmark_package_is_built_from_that(self) -> None:
+        self.write("Tools/Benchmarks/Package.swift", "")
+        self.write("bin/swift", '#!/bin/sh\necho "${11}" >>"$TURNS"; exit 1')
+        self.git("add", "--all")
+        self.git("-c", "user.name=t", "-c", "user.email=t@example.com", "commit", "--message", "a release")
+        release: str = self.git("rev-parse", "HEAD").strip()
+        self.write("Tools/releases", release + "\n")
+        self.bench("all", "--program", "Tools/Benchmarks/program", status=1)
+        self.assertEqual(self.read("turns"), f"{self.tree}/.build-bench/release-{release}/Tools/Benchmarks\n")
 
     def test_a_group_is_only_measured(self) -> None:
         self.bench("a")

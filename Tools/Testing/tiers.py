@@ -31,6 +31,8 @@ PLAIN_PYTHON: str = f"env PYTHONPATH={shlex.quote(str(ROOT))}/Tests/Interop/libr
 FLOOR: str = "{products}/starling-bench-floor"
 # Selects every example and tool in Package.swift.
 ALL_PROGRAMS: list[str] = ["programs"]
+# No part runs the program of Tools/bench, but it must compile.
+NIGHTLY_PROGRAMS: list[str] = [*ALL_PROGRAMS, "bench"]
 
 
 def checks(build: Build) -> list[Part]:
@@ -168,7 +170,6 @@ def nightly_scripts() -> list[Part]:
         RELEASE.script("last release", "Tests/Library/run examples commands generated", MIXED),
         replace(RELEASE.script("fuzzers build", f"{low_priority} Tools/fuzz --quick --list", MIXED), needs=()),
         RELEASE.package("conformance build", "Tools/Conformance", "conformance"),
-        RELEASE.package("benchmarks build", "Tools/Benchmarks", "bench"),
         interop("execution fixtures", "Tools/conformance fixtures", 1),
         replace(evm, needs=("conformance build",), uses_network=False),
         mistakes("mistakes", "", 1),
@@ -249,12 +250,13 @@ def integration() -> list[Part]:
 
 def nightly() -> list[Part]:
     names = [name.partition(".")[0] for name in modules.NIGHTLY + modules.ON_EACH_FORK]
-    return [*RELEASE.compile(names + ALL_PROGRAMS), pip(), *nightly_scripts(), *RELEASE.test_modules(modules.NIGHTLY), *amsterdam_tests()]
+    build = RELEASE.compile(names + NIGHTLY_PROGRAMS)
+    return [*build, pip(), *nightly_scripts(), *RELEASE.test_modules(modules.NIGHTLY), *amsterdam_tests()]
 
 
 def long() -> list[Part]:
     scripts = [*integration_scripts(kills=10), *nightly_scripts(), *amsterdam_tests(), *long_scripts()]
-    return [*RELEASE.compile(modules.ALL + ALL_PROGRAMS), pip(), *checks(RELEASE), *RELEASE.test_modules(modules.ALL), *scripts]
+    return [*RELEASE.compile(modules.ALL + NIGHTLY_PROGRAMS), pip(), *checks(RELEASE), *RELEASE.test_modules(modules.ALL), *scripts]
 
 
 def filtered(build: Build, names: list[str], pattern: str) -> list[Part]:
