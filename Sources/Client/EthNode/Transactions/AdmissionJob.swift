@@ -21,7 +21,19 @@ struct AdmissionJob: Sendable {
     /// An entry has a sender if it is already known, for example from a job that ran before the head changed.
     let entries: [(entry: Admission.Entry, sender: Address?)]
 
+    /// The head's state, in snapshots of the store.
+    struct Snapshot {
+        /// Nil if the node doesn't have the state.
+        let lookup: AccountLookup?
+        var state: WorldState
+    }
+
     func run() -> AdmissionResult {
+        var snapshot: Snapshot = takeSnapshot()
+        return run(on: &snapshot)
+    }
+
+    func takeSnapshot() -> Snapshot {
         var lookup = accounts?(head, store)
         var state = WorldState()
         do throws(ExecutionError) { state = try WorldState(after: head.hash, in: store) } catch .stateNotKept {
@@ -29,12 +41,18 @@ struct AdmissionJob: Sendable {
         } catch {
             if lookup != nil { lookup = { (_) throws(ExecutionError) in throw error } }
         }
+        return Snapshot(lookup: lookup, state: state)
+    }
+
+    /// - Parameter snapshot: that of any job with the same head.
+    func run(on snapshot: inout Snapshot) -> AdmissionResult {
+        let lookup: AccountLookup? = snapshot.lookup
         let checked = entries.map { entry, sender -> (Admission.Entry, AdmissionVerdict) in
             var (entry, sender) = (entry, sender)
             do throws(PoolError) {
                 // Most transactions in the journal are already mined, so checking that first saves their sender recovery.
                 if entry.origin.isJournal, let mined = try mined(entry.transaction) { return (entry, mined) }
-                let verdict = try check(&entry, sender: &sender, lookup, &state)
+                let verdict = try check(&entry, sender: &sender, lookup, &snapshot.state)
                 guard entry.origin.peer != nil, case .candidate(let candidate) = verdict,
                     candidate.transaction.nonce < candidate.account.nonce
                 else { return (entry, verdict) }

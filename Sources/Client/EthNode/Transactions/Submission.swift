@@ -25,6 +25,8 @@ package struct Submission: Sendable {
         package let candidate: PoolCandidate
         package let head: Hash32
         package let fork: Fork
+        /// Retained for the checks of concurrent submissions.
+        var snapshot: SubmissionChecker.SharedSnapshot?
 
         package init(_ candidate: PoolCandidate, head: Hash32, fork: Fork) {
             self.candidate = candidate
