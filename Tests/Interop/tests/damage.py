@@ -175,7 +175,11 @@ def damage(paths: list[Path], way: str, chance: random.Random) -> str:
 
 def is_synced(journal: Path) -> bool:
     checksum = journal.with_suffix(".checksum")
-    return checksum.exists() and checksum.read_text().startswith(f"{journal.stat().st_size} ")
+    if not checksum.exists():
+        return False
+    # A journal may end with preallocated empty lines.
+    size = len(journal.read_bytes().rstrip(b"\n")) + 1
+    return checksum.read_text().startswith(f"{size} ")
 
 
 def page(node: Node, name: str) -> str:

@@ -17,7 +17,7 @@ import Testing
 @testable import StarlingEthRPC
 @testable import StarlingJSONRPC
 
-/// The part of a file that has reached the disk. A sync covers the bytes that the file had when it began.
+/// The part of a file that has reached the disk. A sync covers the lines that the file had when it began.
 private final class VolatileDisk: Sendable {
     private struct State {
         var random: NodeRandom
@@ -37,8 +37,9 @@ private final class VolatileDisk: Sendable {
 
     /// One sync in eight fails. Like Linux, the disk then never writes those bytes.
     func sync(_ file: AppendOnlyFile) throws(FileError) {
-        let (rewrites, content, delay): (Int, [UInt8], UInt32) = state.withLock {
-            ($0.rewrites, cached, UInt32.random(in: 0..<3_000, using: &$0.random))
+        let end: Int = file.end
+        let (rewrites, content, delay): (Int, ArraySlice<UInt8>, UInt32) = state.withLock {
+            ($0.rewrites, cached.prefix(end), UInt32.random(in: 0..<3_000, using: &$0.random))
         }
         usleep(delay)
         let fails: Bool = delay % 8 == 0
@@ -60,7 +61,10 @@ private final class VolatileDisk: Sendable {
     /// The file after a power cut now. Each unsynced line may be lost, in any order.
     func afterPowerCut() -> [UInt8] {
         state.withLock { state in
-            let rest = cached.dropFirst(state.durable.count).split(separator: 10, omittingEmptySubsequences: false)
+            let content: [UInt8] = cached
+            // The preallocated empty lines would only slow the test down.
+            let lines: ArraySlice<UInt8> = content.prefix((content.lastIndex { $0 != 10 } ?? 0) + 2)
+            let rest = lines.dropFirst(state.durable.count).split(separator: 10, omittingEmptySubsequences: false)
             let left = rest.map { Bool.random(using: &state.random) ? $0 : $0.prefix($0.count / 2) }
             return state.durable + left.joined(separator: [10])
         }

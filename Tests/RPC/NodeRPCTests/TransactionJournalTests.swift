@@ -71,6 +71,27 @@ struct TransactionJournalTests {
         #expect(await journal.transactions() == [all[0], all[2]])
     }
 
+    @Test func aBusyJournalOverwritesPreallocatedSpace() async throws {
+        func size() throws -> Int { try #require(FileManager.default.contents(atPath: path)).count }
+        let many = (0..<401 as Range<UInt64>).map { PooledTransaction(EthMethodTests.transfer(nonce: $0)) }
+        let journal = TransactionJournal(
+            temporary: path, logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
+        var sizes: Set<Int> = []
+        for transaction in many[..<400] {
+            try await journal.append([transaction], pooled: none)
+            sizes.insert(try size())
+        }
+        #expect(sizes.count < 30)
+        #expect(await Self.journal(path).transactions() == Array(many[..<400]))
+        // After a restart, the empty lines stay until the next rewrite.
+        let next = Self.journal(path)
+        try await next.append([many[400]], pooled: none)
+        #expect(await next.transactions() == many)
+        await journal.rotate { keeping($0) }
+        #expect(await journal.transactions() == many)
+        #expect(try size() == many.reduce(0) { $0 + 2 * $1.encoded.count + 1 })
+    }
+
     @Test func aReplacedTransactionStaysUntilItsReplacementIsStored() async throws {
         let old: Hash32 = all[0].hash
         let new: Hash32 = all[1].hash

@@ -10,7 +10,7 @@ import Primitives
 ///     replaced HASH [NEW-HASH]     another transaction has its nonce
 ///     dropped HASH REASON
 ///
-/// Other lines are ignored.
+/// Other lines are ignored, including the empty ones with which `AppendOnlyFile` preallocates space.
 enum JournalFormat {
     /// The location of a transaction's line.
     struct Line {

@@ -35,7 +35,7 @@ public actor TransactionJournal {
     /// The sync that covers each transaction's latest line.
     private var syncs: [Hash32: SyncRound] = [:]
     private var bytes = 0
-    /// The checksum of the whole file. It is nil while the content is uncertain: before the first rewrite, after a
+    /// The checksum of all written lines. It is nil while the content is uncertain: before the first rewrite, after a
     /// failed sync, and after another process has changed the file.
     private var checksum: JournalChecksum?
     /// The checksum of the prefix that the running sync covers; nil after a rewrite.
@@ -216,7 +216,7 @@ public actor TransactionJournal {
     }
 
     private func appendToFile(_ text: [UInt8]) throws(FileError) -> SyncRound {
-        let current: AppendOnlyFile = if let file, file.isAtPath { file } else { try AppendOnlyFile(path: path) }
+        let current: AppendOnlyFile = if let file, file.checkPath() { file } else { try AppendOnlyFile(path: path) }
         file = current
         bytes = try current.append(text)
         return commit.request(current)
@@ -324,7 +324,8 @@ public actor TransactionJournal {
     /// - Returns: nil if the file can't be read. It must not be rewritten then.
     private func currentLines() -> [JournalFormat.Line]? {
         noteFailedSync()
-        if let lines, (try? FileHandle(forReadingAtPath: path)?.seekToEnd()) == UInt64(bytes) { return lines }
+        let size = UInt64(bytes + (file?.spareBytes ?? 0))
+        if let lines, (try? FileHandle(forReadingAtPath: path)?.seekToEnd()) == size { return lines }
         do { return try read().map(\.line) } catch {
             warn("\(path) can't be read, so it isn't rewritten: \(error.localizedDescription)")
             return nil
