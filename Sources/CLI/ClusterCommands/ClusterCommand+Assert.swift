@@ -62,13 +62,13 @@ extension ClusterCommand {
                 }
             }
             var watches = assertions.map { AssertionWatch($0, status.names) }
-            let surveyor = Surveyor(status, readsDetails: assertions.contains(where: \.needsDetails))
+            let poller = NodePoller(status, readsDetails: assertions.contains(where: \.needsDetails))
             let (progress, start) = (ProgressLine(), ContinuousClock.now)
             let names = status.nodes.map(\.name)
             defer { progress.end() }
             while true {
                 let second = (ContinuousClock.now - start).inSeconds
-                let survey = await surveyor.survey(status)
+                let survey = await poller.survey(status)
                 for index in watches.indices { watches[index].observe(survey, at: second) }
                 guard let open = watches.first(where: { !$0.isDecided }) else { return watches.map(\.verdict) }
                 if second >= 2 { progress.show("\(Int(second)) s: \(open.verdict.found.prefix(70))") }

@@ -64,19 +64,19 @@ package struct ExternalConsensus: Sendable {
     }
 
     /// Returns the factory of consensus engines for a run in virtual time. With a socket, each engine connects to the plugin.
-    package func contender(_ plugin: any ConsensusPlugin.Type) -> Contender {
-        var contender: Contender = Contender(plugin)
-        guard let socket else { return contender }
+    package func engineUnderTest(_ plugin: any ConsensusPlugin.Type) -> EngineUnderTest {
+        var engine: EngineUnderTest = EngineUnderTest(plugin)
+        guard let socket else { return engine }
         let program: LockstepPlugin = LockstepPlugin(path: socket)
         let bound: FaultBound = declaredBound ?? plugin.faultBound
-        contender.faultBound = bound
-        contender.isLost = { program.isLost }
-        contender.driver = { genesis, key in
+        engine.faultBound = bound
+        engine.isLost = { program.isLost }
+        engine.driver = { genesis, key in
             var genesis: Genesis = genesis
             bound.write(to: &genesis, title: plugin.title)
             return program.driver(genesis: genesis, key: key)
         }
-        return contender
+        return engine
     }
 
     /// Asks the external plugin for its fault bound, in a session of its own.

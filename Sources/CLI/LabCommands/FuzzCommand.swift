@@ -77,9 +77,9 @@ package struct FuzzCommand: ParsableCommand {
 
     func run() throws {
         let plugin = try plugin()
-        let contender: Contender = external.probing(plugin).contender(plugin)
+        let engine: EngineUnderTest = external.probing(plugin).engineUnderTest(plugin)
         let command: String = "\(Program.name) fuzz --consensus \(plugin.title)" + external.option
-        try repeated.map { try runAgain($0, contender, command) } ?? search(contender, command)
+        try repeated.map { try runAgain($0, engine, command) } ?? search(engine, command)
     }
 
     private func plugin() throws -> any ConsensusPlugin.Type {
@@ -109,13 +109,13 @@ package struct FuzzCommand: ParsableCommand {
         return plan
     }
 
-    private func search(_ contender: Contender, _ command: String) throws {
+    private func search(_ engine: EngineUnderTest, _ command: String) throws {
         DebugBuild.warnAboutSpeed()
         var plan = plan
         let signals: SignalTrap = SignalTrap()
         plan.isInterrupted = { signals.wasCaught }
         let bar = ProgressLine()
-        let verdict = ConsensusVerdict(of: contender, plan) { bar.update($0, $1) }
+        let verdict = ConsensusVerdict(of: engine, plan) { bar.update($0, $1) }
         bar.end()
         print(verdict.report(command: command))
         if !verdict.holds { throw ExitCode.failure }
@@ -123,15 +123,15 @@ package struct FuzzCommand: ParsableCommand {
         if !verdict.isConclusive { throw ExitCode(5) }
     }
 
-    private func runAgain(_ schedule: String, _ contender: Contender, _ command: String) throws {
+    private func runAgain(_ schedule: String, _ engine: EngineUnderTest, _ command: String) throws {
         let result: (failure: ConsensusVerdict.Failure?, chart: String)
         do throws(ScheduleError) {
-            result = try ConsensusVerdict.repeat(schedule, with: contender, isUnguarded: backtrace)
+            result = try ConsensusVerdict.repeat(schedule, with: engine, isUnguarded: backtrace)
         } catch {
             throw ValidationError("--repeat: \(error); see docs/specs/fuzzer.md for the syntax")
         }
         guard let failure = result.failure else {
-            return print("\(result.chart)\n\n\(contender.plugin.title) passes this schedule.")
+            return print("\(result.chart)\n\n\(engine.plugin.title) passes this schedule.")
         }
         print(failure.text(command: command))
         throw ExitCode.failure

@@ -280,7 +280,7 @@ package struct SimulateCommand: ParsableCommand {
         let took = begin.duration(to: clock.now) / .seconds(1)
         var report = run.report(realSeconds: took)
         report.processorSeconds = Double(Foundation.clock() - processor) / Double(CLOCKS_PER_SEC)
-        try run.runOvertime(adding: &report)
+        try run.runDrainPeriod(adding: &report)
         if output.json {
             printJSON(String(decoding: try report.json(), as: UTF8.self))
         } else {

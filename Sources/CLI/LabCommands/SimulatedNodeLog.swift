@@ -72,7 +72,7 @@ final class SimulatedNodeLog: SimulatedLog {
 extension Scenario {
     /// Connects simulated nodes to the external plugin, and gives them logs if anything reads those.
     mutating func prepareForSimulator(_ external: ExternalConsensus, printsLogs: Bool = false) {
-        makeEngine = external.contender(consensus).driver
+        makeEngine = external.engineUnderTest(consensus).driver
         guard printsLogs || checks.contains(.warnings) else { return }
         makeLog = { SimulatedNodeLog($0, $1, $2, $3, isPrinted: printsLogs) }
     }

@@ -119,16 +119,16 @@ public struct ConsensusVerdict: Sendable {
     public init(of consensus: any ConsensusPlugin.Type, schedules: Int, seed: UInt64 = 1) {
         var plan = Plan()
         (plan.schedules, plan.seed, plan.sizes) = (schedules, seed, [])
-        self.init(of: Contender(consensus), plan)
+        self.init(of: EngineUnderTest(consensus), plan)
     }
 
     /// - Parameter progress: called periodically with the completed fraction and a status text.
-    package init(of contender: Contender, _ plan: Plan, progress: (Double, String) -> Void = { _, _ in }) {
+    package init(of engine: EngineUnderTest, _ plan: Plan, progress: (Double, String) -> Void = { _, _ in }) {
         let start = ContinuousClock.now
-        title = contender.plugin.title
+        title = engine.plugin.title
         defer { wasInterrupted = plan.isInterrupted() }
         let firstDeadline: ContinuousClock.Instant? = plan.time.map { start + max($0 * Self.paceShare, .seconds(5)) }
-        guard let runner = begin(contender, until: plan.isOver(at: firstDeadline)) else { return }
+        guard let runner = begin(engine, until: plan.isOver(at: firstDeadline)) else { return }
         var search = Search(runner, seed: plan.seed, isGuided: plan.isGuided)
         let searchTime = plan.time.map { $0 * (plan.sizes.isEmpty ? 1 : 1 - Self.paceShare) }
         // Stop after a trap or a hang, because each one leaks a thread.
@@ -156,7 +156,7 @@ public struct ConsensusVerdict: Sendable {
         let sizes = plan.sizes.filter { size in !paces.contains { $0.validators == size } }
         guard holds, !sizes.isEmpty, !plan.isInterrupted() else { return }
         progress(1 - Self.paceShare, "measuring performance")
-        measure(contender, sizes, until: plan.isOver(at: plan.time.map { .now + $0 * Self.paceShare }))
+        measure(engine, sizes, until: plan.isOver(at: plan.time.map { .now + $0 * Self.paceShare }))
     }
 
     /// Reproduces one schedule, given as the text in a failure report.
@@ -164,11 +164,11 @@ public struct ConsensusVerdict: Sendable {
     /// - Parameter isUnguarded: whether a trap terminates the process, with the runtime's backtrace.
     /// - Returns: the failure, or nil and the chart.
     package static func `repeat`(
-        _ text: String, with contender: Contender, isUnguarded: Bool = false
+        _ text: String, with engine: EngineUnderTest, isUnguarded: Bool = false
     ) throws(ScheduleError) -> (failure: Failure?, chart: String) {
         guard let schedule = Schedule(text) else { throw ScheduleError(description: "it isn't a schedule") }
-        if let why = contender.faultModel.violation(by: schedule) { throw ScheduleError(description: why) }
-        var runner = TrialRunner(contender)
+        if let why = engine.faultModel.violation(by: schedule) { throw ScheduleError(description: why) }
+        var runner = TrialRunner(engine)
         runner.needsFinality = runner.run(runner.model.base) { $0.blocks = 30 }.hasFinalBlocks
         let outcome = runner.run(schedule) { ($0.chartRows, $0.isUnguarded) = (1000, isUnguarded) }
         guard !outcome.isBeyondBound else {
@@ -180,8 +180,9 @@ public struct ConsensusVerdict: Sendable {
     /// Runs a few validators without faults, which shows whether the consensus finalizes blocks.
     ///
     /// - Returns: nil if that run fails.
-    private mutating func begin(_ contender: Contender, until isOver: @escaping @Sendable () -> Bool) -> TrialRunner? {
-        var runner = TrialRunner(contender)
+    private mutating func begin(_ engine: EngineUnderTest, until isOver: @escaping @Sendable () -> Bool) -> TrialRunner?
+    {
+        var runner = TrialRunner(engine)
         let baseline = runner.run(runner.model.base) { $0.blocks = 30 }
         (hasFinalBlocks, runner.needsFinality) = (baseline.hasFinalBlocks, baseline.hasFinalBlocks)
         if let finding = baseline.finding {
@@ -189,18 +190,19 @@ public struct ConsensusVerdict: Sendable {
             schedule.healing = finding.kind == .standstill ? 30_000 : 0
             add(finding, in: schedule, number: 0, runner)
         } else {
-            measure(contender, [runner.model.sizes.lowerBound], until: isOver)
+            measure(engine, [runner.model.sizes.lowerBound], until: isOver)
         }
         return holds ? runner : nil
     }
 
-    private mutating func measure(_ contender: Contender, _ sizes: [Int], until isOver: @escaping @Sendable () -> Bool)
-    {
+    private mutating func measure(
+        _ engine: EngineUnderTest, _ sizes: [Int], until isOver: @escaping @Sendable () -> Bool
+    ) {
         let results = Mutex([(pace: Pace, outcome: Trial.Outcome)]())
         let largestFirst = sizes.sorted(by: >)
         DispatchQueue.concurrentPerform(iterations: sizes.count) { [hasFinalBlocks] index in
             let result = PaceMeter.measure(
-                contender, validators: largestFirst[index], needsFinality: hasFinalBlocks, until: isOver)
+                engine, validators: largestFirst[index], needsFinality: hasFinalBlocks, until: isOver)
             results.withLock { $0.append(result) }
         }
         for (pace, outcome) in results.withLock({ $0 }).sorted(by: { $0.pace.validators < $1.pace.validators }) {

@@ -69,10 +69,10 @@ struct ChainControlTests {
             var survey = Survey()
             if !chain.isEmpty { survey.readings[0] = reading }
             switch run.advance(survey, at: second) {
-            case .orders(let orders):
-                for (_, order) in orders {
-                    if case .signTwins = order { requests.append("sign") }
-                    if case .dropOnReorganization(let hashes) = order { requests.append("drop \(hashes.count)") }
+            case .actions(let actions):
+                for (_, operation) in actions {
+                    if case .signTwins = operation { requests.append("sign") }
+                    if case .dropOnReorganization(let hashes) = operation { requests.append("drop \(hashes.count)") }
                 }
             case .done(let text), .failed(let text): result = text
             case .waiting: break

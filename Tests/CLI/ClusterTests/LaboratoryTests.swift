@@ -80,7 +80,7 @@ struct LaboratoryTests {
 
         var laboratory = Laboratory(layout, options)
         try laboratory.apply(.add(FaultOrder(.isolate, nodes: ["2"])), at: Date())
-        #expect(laboratory.sheet(of: 0).links[Int(ports[1])]?.outbound.isCut == true)
+        #expect(laboratory.processFaults(of: 0).links[Int(ports[1])]?.outbound.isCut == true)
 
         options.isIPv6 = true
         #expect { try options.layout() } throws: { "\($0)".contains("can't use BitTorrent with --ipv6") }

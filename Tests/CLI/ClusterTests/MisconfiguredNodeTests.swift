@@ -33,7 +33,7 @@ struct MisconfiguredNodeTests {
         -> [String]
     {
         let run = try Self.run(features)
-        run.crew.adjustConfiguration = change
+        run.nodeOperator.adjustConfiguration = change
         try run.run()
         return run.report(realSeconds: 0).verdicts.filter { $0.outcome == .fails }.map(\.name)
     }

@@ -13,9 +13,9 @@ struct FaultyLinkTests {
     let remote = Endpoint(ip: .loopback, port: 7)
 
     func set(outbound: LinkFault = .sound, inbound: LinkFault = .sound) {
-        var sheet = FaultSheet()
-        sheet.links[7] = FaultSheet.Link(outbound: outbound, inbound: inbound)
-        board.set(sheet)
+        var processFaults = ProcessFaults()
+        processFaults.links[7] = ProcessFaults.Link(outbound: outbound, inbound: inbound)
+        board.set(processFaults)
         channel.embeddedEventLoop.run()
     }
 

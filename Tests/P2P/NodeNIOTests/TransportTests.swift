@@ -109,10 +109,10 @@ struct TransportTests {
             if isLimited { configuration.node.uploadLimits = [limit] } else { configuration.faults = board }
         } body: { dialer, listener in
             let (contact, events) = (try await TestNode.contact(listener), listener.events())
-            var (sheet, link) = (FaultSheet(), FaultSheet.Link())
+            var (processFaults, link) = (ProcessFaults(), ProcessFaults.Link())
             link.outbound.delay = 0.4
-            sheet.links[Int(contact.tcpPort)] = link
-            board.set(sheet)
+            processFaults.links[Int(contact.tcpPort)] = link
+            board.set(processFaults)
             let began = ContinuousClock.now
             try await dialer.addPeer(contact)
             #expect(try await events.counted() == .complete(8))

@@ -14,7 +14,7 @@ import Testing
 @testable import Scenarios
 @testable import StarlingLab
 
-@Suite("Checkers of every run: blame, hearsay, agreement, and what is too short to judge")
+@Suite("Checkers of every run: penalties, peer addresses, agreement, and what is too short to judge")
 struct CheckerTests {
     private static let id = NodeID(filledBy: { $0[0] = 1 })
 
@@ -24,20 +24,20 @@ struct CheckerTests {
         return run.report(realSeconds: 1)
     }
 
-    // MARK: Blame
+    // MARK: Penalties
 
-    private static func blame(_ events: [PeerEvent]) -> Blame {
-        var blame = Blame()
+    private static func penalties(_ events: [PeerEvent]) -> PenaltyCheck {
+        var penalties = PenaltyCheck()
         for (second, event) in events.enumerated() {
-            blame.note(event, by: 3, of: 7, .standard, at: Double(second))
+            penalties.note(event, by: 3, of: 7, .standard, at: Double(second))
         }
-        return blame
+        return penalties
     }
 
-    @Test func aFactIsBlameAndAJudgementIsNot() {
-        let judged = Self.blame([.offence(Self.id, .requestTimeout, score: 8)])
+    @Test func aFactIsAViolationAndAJudgementIsNot() {
+        let judged = Self.penalties([.offence(Self.id, .requestTimeout, score: 8)])
         #expect(judged.facts == 0 && judged.ended == 0 && judged.charges == ["requestTimeout": 1])
-        let charged = Self.blame([
+        let charged = Self.penalties([
             .offence(Self.id, .spam, score: 100), .offence(Self.id, .protocolBreach, score: 100),
             .offence(Self.id, .malformedMessage, score: 200),
         ])
@@ -65,14 +65,14 @@ struct CheckerTests {
             ([.offence(id, .requestTimeout, score: 8), .disconnected(id, .remote(.uselessPeer))], 0),
         ])
     func ends(_ events: [PeerEvent], _ count: Int) {
-        let blame = Self.blame(events)
-        #expect(blame.ended == count && (blame.firstEnded == nil) == (count == 0), "\(events)")
+        let penalties = Self.penalties(events)
+        #expect(penalties.ended == count && (penalties.firstEnded == nil) == (count == 0), "\(events)")
     }
 
     @Test func theVerdictNamesWhoChargesWhom() throws {
         let run = try ScenarioRun(
             try ScenarioFileTests.parse("{ \(ScenarioRunTests.steady) }"), seed: 1, crypto: .plain)
-        run.play.watch.judge.blame = Self.blame([
+        run.machine.watch.invariants.penalties = Self.penalties([
             .offence(Self.id, .protocolBreach, score: 100), .disconnected(Self.id, .local(.subprotocolError)),
         ])
         try run.run()
@@ -88,23 +88,23 @@ struct CheckerTests {
         #expect(report.exitCode == 3 && report.offencesAmongHonest["protocolBreach"] == 1)
     }
 
-    // MARK: Hearsay
+    // MARK: Peer addresses
 
     @Test func whoWasReachedIsNotDialedElsewhere() {
         let (here, there) = (Endpoint(ip: .v4(1), port: 1), Endpoint(ip: .v4(2), port: 2))
         func dial(_ endpoint: Endpoint) -> PeerEvent { .dialing(Self.id, endpoint, .discovered) }
-        var hearsay = Hearsay()
-        func note(_ events: [PeerEvent]) { for event in events { hearsay.note(event, by: 3, of: 7, at: here, 5) } }
+        var addressCheck = AddressCheck()
+        func note(_ events: [PeerEvent]) { for event in events { addressCheck.note(event, by: 3, of: 7, at: here, 5) } }
         // Who knows nothing better may try it; who was dialed by the other knows nothing of the address.
         note([dial(there), .connected(Self.id, isInbound: true), dial(there)])
-        #expect(hearsay.count == 0)
+        #expect(addressCheck.count == 0)
         note([dial(here), .connected(Self.id, isInbound: false), dial(here)])
-        #expect(hearsay.count == 0)
+        #expect(addressCheck.count == 0)
         note([dial(there)])
-        #expect(hearsay.count == 1 && hearsay.first?.description.contains("node4 dials node8") == true)
-        hearsay.restarted(3)
+        #expect(addressCheck.count == 1 && addressCheck.first?.description.contains("node4 dials node8") == true)
+        addressCheck.restarted(3)
         note([dial(there)])
-        #expect(hearsay.count == 1)
+        #expect(addressCheck.count == 1)
     }
 
     // MARK: Agreement
@@ -151,7 +151,7 @@ struct CheckerTests {
 
     @Test func twoOfFiveSignersInTurnMayUndoFourBlocks() throws {
         let scenario = try ScenarioFileTests.parse("{ nodes: 5 }")
-        var agreement = ScenarioWatch(scenario, scenario.roster, config: Genesis.devnet().config).judge.agreement
+        var agreement = ScenarioWatch(scenario, scenario.roster, config: Genesis.devnet().config).invariants.agreement
         agreement.compare(0, try Self.chain([9, 1, 2, 3, 4]), head: 4, at: 1)
         agreement.changed(0)
         agreement.compare(0, try Self.chain([9, 5, 6, 7, 8, 10, 11]), head: 6, at: 2)
@@ -218,13 +218,13 @@ struct CheckerTests {
                   faults: [{ kind: "partition", at: 3, share: 0.5 }] }
                 """), seed: 3, crypto: .plain)
         try run.run()
-        #expect((1..<run.scenario.nodes).contains(run.play.disruptions[0].groups[0].count))
+        #expect((1..<run.scenario.nodes).contains(run.machine.disruptions[0].groups[0].count))
         for node in run.simulation.nodes {
             for status in node.core.peerStatuses {
                 let other = try #require(
                     run.simulation.nodes.first { $0.configuration.key.publicKey.nodeID == status.peer.id })
                 #expect(
-                    !run.play.disruptions.link(from: node.index, to: other.index).isCut,
+                    !run.machine.disruptions.link(from: node.index, to: other.index).isCut,
                     "\(node.index) has \(other.index)")
             }
         }
@@ -262,8 +262,8 @@ struct CheckerTests {
         var watch = ScenarioWatch(scenario, Roster(nodes: 2, signers: 1), config: Genesis.devnet().config)
         #expect(
             watch.inclusion(TransactionAudit()).exitCode == 5
-                && Overtime(scenario)?.verdict(TransactionAudit()).outcome == .fails)
-        watch.judge.agreement.note(.zero, height: 5, of: 0, at: 1)
-        #expect(watch.judge.oneChain(among: [0, 1]).outcome == .inconclusive)
+                && DrainPeriod(scenario)?.verdict(TransactionAudit()).outcome == .fails)
+        watch.invariants.agreement.note(.zero, height: 5, of: 0, at: 1)
+        #expect(watch.invariants.oneChain(among: [0, 1]).outcome == .inconclusive)
     }
 }

@@ -22,33 +22,33 @@ struct OperatorWatchTests {
         scenario.checks = Check.allCases
         var watch = OperatorWatch(scenario, try scenario.wiring(seed: 1))
         let addresses = (0..<scenario.nodes).map(DevAccounts.signer)
-        var stage = Stage(
-            roster: scenario.roster, validatorAddresses: addresses, director: Director(scenario, seed: 1),
+        var state = RunState(
+            roster: scenario.roster, validatorAddresses: addresses, faultSchedule: FaultSchedule(scenario, seed: 1),
             submitter: Submitter(.devnet(), seed: 1, driver: .simulator))
         for fault in faults {
             var planned = Scenario.Fault(
                 kind: fault.effect == .crash ? .crash : .partition, at: 0, lasts: nil, share: 0)
             planned.groups = fault.groups
-            _ = stage.director.begin(planned, at: 0, running: [])
+            _ = state.faultSchedule.begin(planned, at: 0, running: [])
         }
-        stage.hadFault = !faults.isEmpty
-        stage.restoredAt = restoredAt
+        state.hadFault = !faults.isEmpty
+        state.restoredAt = restoredAt
         for second in stride(from: 0, through: 200, by: 5) {
-            stage.survey = Survey()
-            stage.survey.silent = silent
-            stage.survey.warnings = warning.map { [$0] } ?? []
-            for node in 0..<scenario.nodes where !stage.isDown(node) && !silent.contains(node) {
+            state.survey = Survey()
+            state.survey.silent = silent
+            state.survey.warnings = warning.map { [$0] } ?? []
+            for node in 0..<scenario.nodes where !state.isDown(node) && !silent.contains(node) {
                 var reading = Survey.Reading(height: UInt64(10 + second), final: nil, peers: 1, pool: 0)
                 reading.hash = .zero
                 reading.round = 0
                 reading.healthProblems = []
                 reading.validators = Survey.Validators(Array(addresses.prefix(4)), needed: 3, among: addresses)
                 change(node, &reading)
-                stage.survey.readings[node] = reading
+                state.survey.readings[node] = reading
             }
-            stage.now = Double(second)
-            stage.runningSubmissions = 1
-            watch.observe(&stage)
+            state.now = Double(second)
+            state.runningSubmissions = 1
+            watch.observe(&state)
         }
         return watch.verdicts.filter { $0.outcome == .fails }.compactMap { OperatorWatch.Invariant(rawValue: $0.name) }
     }

@@ -93,7 +93,7 @@ struct PlaybookTests {
         try run.run { if !isConnected, $0.elapsed >= 35 { $0.simulation.setSide(1, of: $0.simulation.nodes[1]) } }
         var report = run.report(realSeconds: 1)
         #expect(!run.audit().unmined.isEmpty && report.exitCode == 0)
-        try run.runOvertime(adding: &report)
+        try run.runDrainPeriod(adding: &report)
         #expect(report.verdicts.filter { !$0.holds }.map(\.name) == (isConnected ? [] : [ScenarioWatch.inclusionName]))
     }
 

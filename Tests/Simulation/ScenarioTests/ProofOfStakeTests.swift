@@ -52,7 +52,7 @@ import Testing
         #expect(hashes[0] == hashes[1])
     }
 
-    @Test func theJudgeReportsAChainThatGrowsWithoutFinality() throws {
+    @Test func theInvariantsReportAChainThatGrowsWithoutFinality() throws {
         let scenario = try scenario(validators: 1, "nodes: 1, seconds: 60")
         var checks = ScenarioWatch(scenario, scenario.roster, config: Genesis.devnet().config)
         for second: UInt64 in [5, 60] {

@@ -46,9 +46,9 @@ struct ScenarioFileTests {
     @Test func churnStopsANodeEvenIfMostAreAdversaries() throws {
         let scenario = try Self.parse(
             #"{ nodes: 30, seconds: 90, faults: [ { kind: "churn", at: 1, per_hour: 3, away: 9 } ] }"#)
-        var director = Director(scenario, hostile: Set(10..<30), random: Director.random(1))
-        _ = director.follow(.begin(0), at: 1, running: Array(repeating: true, count: 30))
-        #expect(director.disruptions.count == 1)
+        var faultSchedule = FaultSchedule(scenario, hostile: Set(10..<30), random: FaultSchedule.random(1))
+        _ = faultSchedule.follow(.begin(0), at: 1, running: Array(repeating: true, count: 30))
+        #expect(faultSchedule.disruptions.count == 1)
     }
 
     @Test func everythingIsRead() throws {

@@ -83,9 +83,9 @@ struct TwinsTests {
         let network = campaign.network(TwinsCase(doubled: [], losses: way == "sends garbage" ? [] : [loss]))
         let faulty = way == "removes proofs" ? 1 : 0
         defer { network.end() }
-        var (blamed, named) = (Set<Int>(), [ValidatorOffence]())
+        var (penalized, named) = (Set<Int>(), [ValidatorOffence]())
         network.observer = { _, observation in
-            if case .blamed(let other, _) = observation { blamed.insert(other.index) }
+            if case .penalized(let other, _) = observation { penalized.insert(other.index) }
             if case .emitted(let event) = observation, case .offence(let offence)? = event as? QBFTEvent {
                 named.append(offence)
             }
@@ -103,7 +103,7 @@ struct TwinsTests {
         let others = network.replicas.filter { $0.index != faulty }.map(\.chain)
         #expect(network.run(for: .seconds(60)) { others.allSatisfy { $0.head.number > 5 } })
         #expect(TwinsCampaign.agree(others))
-        #expect(blamed.isSubset(of: [faulty]))
+        #expect(penalized.isSubset(of: [faulty]))
         #expect(Set(named.map(\.kind)) == (way == "removes proofs" ? [.noProof] : []))
     }
 

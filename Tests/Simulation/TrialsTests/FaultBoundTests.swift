@@ -45,7 +45,7 @@ struct FaultBoundTests {
     @Test(arguments: [0, 2_500])
     func aFaultyValidatorRunsWhileAnHonestOneIsVotedOut(healing: Int) throws {
         let schedule = try #require(Schedule("6 faulty=B heal=\(healing)"))
-        let committee = Committee(Contender(FastVote<Changing>.self), validators: 6)
+        let committee = Committee(EngineUnderTest(FastVote<Changing>.self), validators: 6)
         let outcome = Trial(schedule, committee, Trial.Options(needsFinality: true, blocks: 6)).run()
         #expect(outcome.finding == nil && !outcome.isBeyondBound)
     }

@@ -20,7 +20,7 @@ struct QBFTRecoveryTests {
         recovery: Duration, round: UInt64
     ) {
         let schedule: Schedule = try #require(Schedule(text))
-        let committee = Committee(Contender(QBFT.self), validators: schedule.validators)
+        let committee = Committee(EngineUnderTest(QBFT.self), validators: schedule.validators)
         let trial = Trial(schedule, committee, Trial.Options(needsFinality: true))
         try prepare(trial.network)
         var signatures: [[UInt64]: Set<Signature?>] = [:]

@@ -63,14 +63,14 @@ private struct Chief: ConsensusPlugin {
         (rules, self.key) = (Rules(validators: validators), key)
     }
 
-    static func with(_ flaw: Flaw) -> Contender {
-        var contender = Contender(Self.self)
-        contender.driver = { genesis, key in
+    static func with(_ flaw: Flaw) -> EngineUnderTest {
+        var engine = EngineUnderTest(Self.self)
+        engine.driver = { genesis, key in
             var driver = Chief(genesis: genesis, key: key)
             driver?.rules.flaw = flaw
             return driver
         }
-        return contender
+        return engine
     }
 
     mutating func started(_ node: inout CapabilityContext<Self>) {
@@ -114,7 +114,7 @@ struct VerdictTests {
         let flag = Flag()
         var plan = ConsensusVerdict.Plan()
         plan.isInterrupted = { flag.isSet.load(ordering: .relaxed) }
-        let verdict = ConsensusVerdict(of: Contender(Clique.self), plan) { _, _ in
+        let verdict = ConsensusVerdict(of: EngineUnderTest(Clique.self), plan) { _, _ in
             flag.isSet.store(true, ordering: .relaxed)
         }
         #expect(verdict.holds && verdict.wasInterrupted && !verdict.isConclusive && verdict.paces.count == 1)
@@ -125,7 +125,7 @@ struct VerdictTests {
     @Test func theRequiredSchedulesRunAfterTheTimeIsUp() {
         var plan = ConsensusVerdict.Plan()
         (plan.time, plan.requiredSchedules, plan.sizes) = (.zero, 64, [])
-        #expect(ConsensusVerdict(of: Contender(Clique.self), plan).tally.schedules == 64)
+        #expect(ConsensusVerdict(of: EngineUnderTest(Clique.self), plan).tally.schedules == 64)
     }
 
     @Test func theSameSeedGivesTheSameReport() {

@@ -20,20 +20,22 @@ package struct ChainChange {
             faucet: DevAccounts.key(DevAccounts.count - 1), makesBlocks: first.blockTime != 0,
             ownCount: first.names.ownCount)
         var run = ControlRun(control, network)
-        let surveyor = Surveyor(first, readsDetails: false)
-        let crew = ChainCrew(first.nodes.prefix(first.names.ownCount).map(\.client)) { [client] in try client.ask($0) }
+        let poller = NodePoller(first, readsDetails: false)
+        let nodeOperator = ChainOperator(first.nodes.prefix(first.names.ownCount).map(\.client)) { [client] in
+            try client.ask($0)
+        }
         let patience = 60 + 4 * Double(first.blockTime ?? 0)
         let start = ContinuousClock.now
         while true {
             var status = try client.ask(ControlRequest(.status))
-            // The surveyor has no client for a node that is added meanwhile.
+            // The poller has no client for a node that is added meanwhile.
             status.nodes.removeAll { node in !first.nodes.contains { $0.name == node.name } }
-            let survey = await surveyor.survey(status, asking: run.questions)
+            let survey = await poller.survey(status, asking: run.questions)
             let second = (ContinuousClock.now - start).inSeconds
             switch run.advance(survey, at: second) {
             case .done(let result): return result
             case .failed(let reason): throw Misstatement(reason)
-            case .orders(let orders): try await perform(orders, by: crew, names: first.nodes.map(\.name))
+            case .actions(let actions): try await perform(actions, by: nodeOperator, names: first.nodes.map(\.name))
             case .waiting(let subject):
                 guard second < patience else {
                     let caution = run.hasOrdered ? ". The change may still take effect, so don't repeat it" : ""
@@ -47,9 +49,11 @@ package struct ChainChange {
         }
     }
 
-    private func perform(_ orders: [(node: Int, Order.Operation)], by crew: ChainCrew, names: [String]) async throws {
-        for (node, operation) in orders {
-            do { try await crew.perform(operation, at: node) } catch {
+    private func perform(
+        _ actions: [(node: Int, NodeAction.Operation)], by nodeOperator: ChainOperator, names: [String]
+    ) async throws {
+        for (node, operation) in actions {
+            do { try await nodeOperator.perform(operation, at: node) } catch {
                 throw error is ClusterError ? error : Misstatement("\(names[node]): \(error)")
             }
         }

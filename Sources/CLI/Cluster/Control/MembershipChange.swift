@@ -103,7 +103,7 @@ package struct MembershipChange {
                 || validators.contains(where: before.isOnline) && before.emptyBlockPeriod == nil,
                 !Ballot.isUnneeded(before.status)
             {
-                try await rehearseRemoval(of: validators, steps, before, &state)
+                try await tryRemoval(of: validators, steps, before, &state)
             }
             let highest = try steps.highestBlock
             try await steps.awaitBlock(
@@ -135,7 +135,7 @@ package struct MembershipChange {
     }
 
     /// Tests a removal without a vote: stops the validators, and starts them again if the chain doesn't continue.
-    private func rehearseRemoval(
+    private func tryRemoval(
         of validators: [Node], _ steps: MembershipSteps, _ before: ValidatorCensus, _ state: inout String
     ) async throws(ClusterError) {
         let running = validators.filter { $0.pid != nil }

@@ -52,11 +52,11 @@ struct ValidatorCensus {
     var validatorIndices: Set<Int>? {
         guard quorum != nil || Ballot.isUnneeded(status) else { return nil }
         // Under proof of stake, go-ethereum proposes blocks without a key.
-        let hasGuestProposer = status.consensus == NewGenesis.proofOfStake
+        let hasExternalProposer = status.consensus == NewGenesis.proofOfStake
         return Set(
             status.nodes.indices.filter {
                 $0 < status.names.ownCount
-                    ? !status.nodes[$0].isRemoved && isValidator(status.nodes[$0]) : hasGuestProposer
+                    ? !status.nodes[$0].isRemoved && isValidator(status.nodes[$0]) : hasExternalProposer
             })
     }
 

@@ -37,8 +37,8 @@ package final class FaultReceiver: @unchecked Sendable {
     /// The bytes that may be written before the simulated disk is full; nil without that fault.
     private var room: Int?
     private var limitRoom: (@Sendable (Int?) -> Void)?
-    private var blame = Blame()
-    private var cases: [Blame.Case]
+    private var penalties = PenaltyCheck()
+    private var cases: [PenaltyCheck.Case]
 
     /// Returns nil unless `place` has the form `INDEX/COUNT`.
     ///
@@ -70,39 +70,39 @@ package final class FaultReceiver: @unchecked Sendable {
     package func witness(_ event: PeerEvent, _ table: ReputationTable) {
         guard let other = event.node.flatMap({ indices[$0] }) else { return }
         queue.sync {
-            guard let found = blame.note(event, by: index, of: other, table, at: Date().timeIntervalSince1970),
+            guard let found = penalties.note(event, by: index, of: other, table, at: Date().timeIntervalSince1970),
                 cases.count < Self.maxCases
             else { return }
             cases.append(found)
-            try? AtomicFile.write(JSONEncoder().encode(cases), to: Self.blamePath(in: datadir))
+            try? AtomicFile.write(JSONEncoder().encode(cases), to: Self.penaltiesPath(in: datadir))
         }
     }
 
     private func read() {
-        let sheet = Self.decoded(Self.sheetPath(in: datadir)) ?? FaultSheet()
-        board.set(sheet)
-        guard sheet.node.room != room else { return }
-        room = sheet.node.room
+        let processFaults = Self.decoded(Self.faultsPath(in: datadir)) ?? ProcessFaults()
+        board.set(processFaults)
+        guard processFaults.node.room != room else { return }
+        room = processFaults.node.room
         limitRoom?(room)
     }
 
     // MARK: The supervisor's side
 
     /// Writes a node's faults, or deletes the file if there are none.
-    static func leave(_ sheet: FaultSheet, in datadir: String) throws {
-        if sheet == FaultSheet() {
-            unlink(sheetPath(in: datadir))
+    static func leave(_ processFaults: ProcessFaults, in datadir: String) throws {
+        if processFaults == ProcessFaults() {
+            unlink(faultsPath(in: datadir))
         } else {
-            try AtomicFile.write(JSONEncoder().encode(sheet), to: sheetPath(in: datadir))
+            try AtomicFile.write(JSONEncoder().encode(processFaults), to: faultsPath(in: datadir))
         }
     }
 
     /// The penalties that a node has recorded, with times since the Unix epoch.
-    static func cases(in datadir: String) -> [Blame.Case] { decoded(blamePath(in: datadir)) ?? [] }
+    static func cases(in datadir: String) -> [PenaltyCheck.Case] { decoded(penaltiesPath(in: datadir)) ?? [] }
 
-    static func blamePath(in datadir: String) -> String { datadir + "/blame.json" }
+    static func penaltiesPath(in datadir: String) -> String { datadir + "/blame.json" }
 
-    private static func sheetPath(in datadir: String) -> String { datadir + "/faults.json" }
+    private static func faultsPath(in datadir: String) -> String { datadir + "/faults.json" }
 
     private static func decoded<Value: Decodable>(_ path: String) -> Value? {
         FileManager.default.contents(atPath: path).flatMap { try? JSONDecoder().decode(Value.self, from: $0) }

@@ -9,7 +9,7 @@ import Primitives
 import StarlingLab
 import Synchronization
 
-/// A go-ethereum process that runs as a guest of a cluster.
+/// A go-ethereum process that runs as an external node of a cluster.
 ///
 /// With proof of stake, it is a validator of the simulated beacon chain. With Clique, the cluster sends it each head
 /// over the Engine API, and it downloads the blocks from its peers.

@@ -7,10 +7,10 @@ import SansIO
 import StarlingLab
 
 /// The fault injection of a running cluster: it keeps the active faults, and gives each node and proxy its
-/// `FaultSheet`.
+/// `ProcessFaults`.
 ///
-/// It also runs the simulated beacon chain, and manages *guests*: other clients, such as go-ethereum, that reach the
-/// nodes through fault-injecting proxies.
+/// It also runs the simulated beacon chain, and manages *external nodes*: other clients, such as go-ethereum, that
+/// reach the nodes through fault-injecting proxies.
 struct Laboratory {
     private(set) var roster: Roster
     private(set) var geth: GethNode?
@@ -22,12 +22,12 @@ struct Laboratory {
     private var geography: VirtualNetwork?
     /// The faults that were last sent to the nodes and proxies; nil at the start, and after a node was added.
     private var told: [Disruption]?
-    private var sheets: [FaultSheet?]
-    /// The guests, in the order of the roster.
-    private var guests: [(board: FaultBoard, proxies: [FaultyProxy])] = []
+    private var writtenFaults: [ProcessFaults?]
+    /// The external nodes, in the order of the roster.
+    private var externalNodes: [(board: FaultBoard, proxies: [FaultyProxy])] = []
 
-    private static let maxGuests = 16
-    /// The number of nodes, from the first, for which a guest gets a proxy. go-ethereum dials no more than this.
+    private static let maxExternalNodes = 16
+    /// The number of nodes, from the first, for which an external node gets a proxy. go-ethereum dials no more.
     private static let maxProxies = 16
 
     init(_ layout: ClusterLayout, _ options: ClusterOptions) {
@@ -35,18 +35,18 @@ struct Laboratory {
         self.layout = layout
         roster = Roster(
             nodes: count, signers: layout.record.signerCount, regions: options.links?.regions(ofNodes: count) ?? [])
-        sheets = Array(repeating: nil, count: count)
+        writtenFaults = Array(repeating: nil, count: count)
         geography = options.links.map { model in
             var network = VirtualNetwork(model, seed: layout.record.seed ?? 1)
             for _ in 0..<count { network.add(now: Instant(nanoseconds: 0)) }
             return network
         }
-        for node in layout.nodes { unlink(FaultReceiver.blamePath(in: node.datadir)) }
+        for node in layout.nodes { unlink(FaultReceiver.penaltiesPath(in: node.datadir)) }
         if layout.record.isProofOfStake { beacon = ClusterBeacon(layout, nodeOptions: options.nodeOptions) }
         adopt(layout)
     }
 
-    /// Applies a membership change. Guests come after the cluster's own nodes, so a new node shifts their indices.
+    /// Applies a membership change. External nodes come after the cluster's own, so a new node shifts their indices.
     mutating func adopt(_ layout: ClusterLayout) {
         self.layout = layout
         let nodes = layout.nodes
@@ -58,7 +58,7 @@ struct Laboratory {
             signers: Set(nodes.indices.filter { nodes[$0].signerKey != nil }),
             removed: Set(nodes.indices.filter { nodes[$0].isRemoved }))
         for index in old.ownCount..<nodes.count {
-            sheets.append(nil)
+            writtenFaults.append(nil)
             geography?.add(now: Instant(nanoseconds: 0))
             faults.insertNode(at: index)
             told = nil
@@ -132,13 +132,16 @@ struct Laboratory {
         let news = told.map { disruptions.news(since: $0, roster) } ?? []
         if told != disruptions {
             told = disruptions
-            for (place, guest) in guests.enumerated() { guest.board.set(sheet(of: roster.ownCount + place)) }
+            for (place, external) in externalNodes.enumerated() {
+                external.board.set(processFaults(of: roster.ownCount + place))
+            }
             try tell(members)
         }
-        let isAnySpared = layout.nodes.enumerated().contains { !$1.isRemoved && sheets[$0]?.node.life != .wiped }
+        let isAnySpared = layout.nodes.enumerated().contains { !$1.isRemoved && writtenFaults[$0]?.node.life != .wiped }
         for (index, node) in layout.nodes.enumerated() where !node.isRemoved {
-            let life = sheets[index]?.node.life ?? .running
-            try await members[index].suffer(life, datadir: node.datadir, hasPeers: isAnySpared || !guests.isEmpty)
+            let life = writtenFaults[index]?.node.life ?? .running
+            try await members[index].suffer(
+                life, datadir: node.datadir, hasPeers: isAnySpared || !externalNodes.isEmpty)
         }
         return news
     }
@@ -150,8 +153,8 @@ struct Laboratory {
 
     /// Sets the clocks of the nodes and of the beacon chain forward, and returns the layout with the new offset.
     mutating func advanceClocks(by seconds: UInt64) throws -> ClusterLayout {
-        if let guest = roster.names.dropFirst(roster.ownCount).first {
-            throw Misstatement("the clock of \(guest) can't be advanced; use a cluster without other clients")
+        if let external = roster.names.dropFirst(roster.ownCount).first {
+            throw Misstatement("the clock of \(external) can't be advanced; use a cluster without other clients")
         }
         try ChainControl.checkOffset(seconds)
         let offset = seconds + (layout.record.clockOffset ?? 0)
@@ -163,34 +166,36 @@ struct Laboratory {
         return layout
     }
 
-    /// Writes all sheets before it signals any node, so that a change reaches all at once.
+    /// Writes every node's faults before it signals any node, so that a change reaches all at once.
     private mutating func tell(_ members: [ClusterMember]) throws(ClusterError) {
         var changed: [Int] = []
         defer { for index in changed { members[index].process?.send(FaultReceiver.signal) } }
         for index in members.indices {
-            let sheet = sheet(of: index)
-            guard sheet != sheets[index] else { continue }
-            sheets[index] = sheet
-            do { try FaultReceiver.leave(sheet, in: layout.nodes[index].datadir) } catch { throw .folder("\(error)") }
+            let processFaults = processFaults(of: index)
+            guard processFaults != writtenFaults[index] else { continue }
+            writtenFaults[index] = processFaults
+            do { try FaultReceiver.leave(processFaults, in: layout.nodes[index].datadir) } catch {
+                throw .folder("\(error)")
+            }
             changed.append(index)
         }
     }
 
-    func sheet(of index: Int) -> FaultSheet {
+    func processFaults(of index: Int) -> ProcessFaults {
         let disruptions = faults.disruptions
-        var sheet = FaultSheet()
-        sheet.node = disruptions.fault(of: index)
-        sheet.node.skew += Double(layout.record.clockOffset ?? 0)
-        if layout.record.isProofOfStake { sheet.slotSeconds = layout.record.blockTime }
-        guard geography != nil || !disruptions.isEmpty else { return sheet }
+        var processFaults = ProcessFaults()
+        processFaults.node = disruptions.fault(of: index)
+        processFaults.node.skew += Double(layout.record.clockOffset ?? 0)
+        if layout.record.isProofOfStake { processFaults.slotSeconds = layout.record.blockTime }
+        guard geography != nil || !disruptions.isEmpty else { return processFaults }
         for (other, node) in layout.nodes.enumerated() where other != index {
             let way = way(index, other)
-            let link = FaultSheet.Link(
+            let link = ProcessFaults.Link(
                 outbound: way.adding(disruptions.link(from: index, to: other)),
                 inbound: way.adding(disruptions.link(from: other, to: index)))
-            for port in node.peerPorts where link != FaultSheet.Link() { sheet.links[Int(port)] = link }
+            for port in node.peerPorts where link != ProcessFaults.Link() { processFaults.links[Int(port)] = link }
         }
-        return sheet
+        return processFaults
     }
 
     /// The latency model's delay, jitter and loss between two nodes. The jitter has the same mean as in the simulator.
@@ -203,9 +208,9 @@ struct Laboratory {
 
     // MARK: Other clients
 
-    /// Opens the proxies of a guest, unless they are already open.
+    /// Opens the proxies of an external node, unless they are already open.
     ///
-    /// - Returns: the enode URLs with which the guest reaches the nodes.
+    /// - Returns: the enode URLs with which the external node reaches the nodes.
     mutating func admit(_ name: String) async throws(Misstatement) -> [String] {
         guard layout.record.wiring == .discovery else {
             throw Misstatement(
@@ -216,18 +221,20 @@ struct Laboratory {
         }
         if !roster.names.dropFirst(roster.ownCount).contains(name) { try await open(name) }
         let place = (roster.names.firstIndex(of: name) ?? 0) - roster.ownCount
-        return zip(layout.nodes, guests[place].proxies).filter { !$0.0.isRemoved }.map { $0.enode(port: $1.port) }
+        return zip(layout.nodes, externalNodes[place].proxies).filter { !$0.0.isRemoved }.map {
+            $0.enode(port: $1.port)
+        }
     }
 
     private mutating func open(_ name: String) async throws(Misstatement) {
-        guard guests.count < Self.maxGuests else {
-            throw Misstatement("a cluster supports at most \(Self.maxGuests) external clients")
+        guard externalNodes.count < Self.maxExternalNodes else {
+            throw Misstatement("a cluster supports at most \(Self.maxExternalNodes) external clients")
         }
         var grown = roster
         try grown.add(name)
         let board = FaultBoard(
             ownAddress: layout.nodes[0].ip.isLAN && !layout.nodes[0].ip.isLoopback ? layout.nodes[0].ip : nil)
-        board.set(sheet(of: roster.names.count))
+        board.set(processFaults(of: roster.names.count))
         var proxies: [FaultyProxy] = []
         for node in layout.nodes.prefix(Self.maxProxies) {
             do throws(BindError) {
@@ -237,7 +244,7 @@ struct Laboratory {
                 throw Misstatement("\(error)")
             }
         }
-        guests.append((board, proxies))
+        externalNodes.append((board, proxies))
         roster = grown
     }
 
@@ -251,10 +258,10 @@ struct Laboratory {
     /// Gives go-ethereum the highest head among the nodes that no partition separates from it.
     func leadGeth(_ rows: [StatusTable.Row]) {
         guard let geth else { return }
-        let (guest, disruptions) = (roster.ownCount, faults.disruptions)
+        let (external, disruptions) = (roster.ownCount, faults.disruptions)
         let reached = layout.nodes.indices.prefix(Self.maxProxies).filter {
-            rows[$0].height != nil && !disruptions.link(from: guest, to: $0).isCut
-                && !disruptions.link(from: $0, to: guest).isCut
+            rows[$0].height != nil && !disruptions.link(from: external, to: $0).isCut
+                && !disruptions.link(from: $0, to: external).isCut
         }
         geth.follow(reached.map { rows[$0] }.max { $0.height ?? 0 < $1.height ?? 0 }?.hash)
     }
@@ -262,6 +269,6 @@ struct Laboratory {
     func close(within seconds: Double) async {
         await beacon?.driver.stop()
         await geth?.stop(within: seconds)
-        for proxy in guests.flatMap(\.proxies) { proxy.close() }
+        for proxy in externalNodes.flatMap(\.proxies) { proxy.close() }
     }
 }

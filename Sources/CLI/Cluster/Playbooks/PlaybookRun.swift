@@ -8,7 +8,7 @@ import SansIO
 package import StarlingLab
 import Synchronization
 
-/// One run of a playbook: a scenario that is played on a new cluster instead of in the simulator.
+/// One run of a playbook: a scenario that runs on a new cluster instead of in the simulator.
 ///
 /// The scenario's clock starts when all nodes respond.
 package final class PlaybookRun: Sendable {
@@ -63,23 +63,23 @@ package final class PlaybookRun: Sendable {
         var roster = cluster.laboratory.roster
         if options.geth != nil { try roster.add(GethNode.name) }
         let seed = options.seed ?? 1
-        let engine = Play(
-            Director(scenario, seed: seed), roster, genesis: layout.network.genesis,
+        let machine = RunMachine(
+            FaultSchedule(scenario, seed: seed), roster, genesis: layout.network.genesis,
             wiring: layout.nodes.map(\.wiring),
             validatorAddresses: layout.nodes.map { $0.signerKey?.publicKey.address },
             seed: seed, driver: .processes)
         try layout.writeAdmissionFiles(of: scenario)
-        if !engine.disruptions.isEmpty { try cluster.laboratory.apply(.replace(engine.disruptions), at: Date()) }
-        let crew = ProcessCrew(layout, control)
-        let playing = Task { [config = layout.network.genesis.config] in
+        if !machine.disruptions.isEmpty { try cluster.laboratory.apply(.replace(machine.disruptions), at: Date()) }
+        let nodeOperator = ProcessOperator(layout, control)
+        let execution = Task { [config = layout.network.genesis.config] in
             defer { isOver.store(true, ordering: .relaxed) }
-            return try await play(engine, crew, control, config: config)
+            return try await execute(machine, nodeOperator, control, config: config)
         }
         do {
-            defer { playing.cancel() }
+            defer { execution.cancel() }
             try await cluster.run(control) { [self] in stop() || isOver.load(ordering: .relaxed) }
         }
-        if !stop() { outcome = try await playing.value }
+        if !stop() { outcome = try await execution.value }
         if let driver = cluster.laboratory.beacon?.driver {
             let rejection = await driver.firstRejection
             outcome?.verdicts.append(.noRejection(rejection))
@@ -92,7 +92,9 @@ package final class PlaybookRun: Sendable {
         return outcome
     }
 
-    private func play(_ engine: Play, _ crew: ProcessCrew, _ control: ControlServer, config: ChainConfig) async throws
+    private func execute(
+        _ machine: RunMachine, _ nodeOperator: ProcessOperator, _ control: ControlServer, config: ChainConfig
+    ) async throws
         -> Outcome
     {
         let status = try await started(control)
@@ -101,19 +103,20 @@ package final class PlaybookRun: Sendable {
         let users: PlaybookUsers? = Workload(scenario, seed: options.seed ?? 1, keys: keys, config: config).map {
             PlaybookUsers($0, status, start: start)
         }
-        let conductor = Conductor(engine, crew, users, start: start) { [tell] in tell(.event($0, second: $1)) }
-        let helpers = [Task { _ = await users?.run() }, Task { await conductor.run(control, status.names) }]
+        let driver = ClusterDriver(machine, nodeOperator, users, start: start) { [tell] in tell(.event($0, second: $1))
+        }
+        let helpers = [Task { _ = await users?.run() }, Task { await driver.run(control, status.names) }]
         defer { for task in helpers { task.cancel() } }
-        let (deaths, audit) = try await watch(conductor, control, status, start, users)
-        let late: Report.Verdict? = try await playOvertime(control, status, start, users)
-        var play = conductor.withPlay { $0 }
+        let (deaths, audit) = try await watch(driver, control, status, start, users)
+        let late: Report.Verdict? = try await runDrainPeriod(control, status, start, users)
+        var finished = driver.withMachine { $0 }
         let cases = status.nodes.flatMap { FaultReceiver.cases(in: "\(status.folder)/\($0.name)") }
         for var found in cases.sorted(by: { $0.at < $1.at }) {
             found.at -= date.timeIntervalSince1970
-            play.watch.judge.blame.add(found)
+            finished.watch.invariants.penalties.add(found)
         }
-        let failures = deaths + conductor.failures
-        return Outcome(verdicts: play.verdicts(audit, measured: [.noFailure(failures)]) + (late.map { [$0] } ?? []))
+        let failures = deaths + driver.failures
+        return Outcome(verdicts: finished.verdicts(audit, measured: [.noFailure(failures)]) + (late.map { [$0] } ?? []))
     }
 
     /// Waits until all nodes respond, except the late ones. `LocalCluster` enforces the timeout.
@@ -128,41 +131,41 @@ package final class PlaybookRun: Sendable {
         }
     }
 
-    /// Polls all nodes once a second, and passes each `Survey` to the engine.
+    /// Polls all nodes once a second, and passes each `Survey` to the state machine.
     private func watch(
-        _ conductor: Conductor, _ control: ControlServer, _ first: ControlReply, _ start: ContinuousClock.Instant,
+        _ driver: ClusterDriver, _ control: ControlServer, _ first: ControlReply, _ start: ContinuousClock.Instant,
         _ users: PlaybookUsers?
     ) async throws -> (failures: [String], TransactionAudit) {
-        let surveyor = Surveyor(first, readsDetails: scenario.needsDetails)
+        let poller = NodePoller(first, readsDetails: scenario.needsDetails)
         var logs = scenario.checks.contains(.warnings) ? LogWarnings(first) : nil
         var failures: [String] = []
         var second = 0.0
         while true {
             try await Task.sleep(
-                until: start + .seconds(conductor.withPlay { $0.pollTime(in: second.rounded(.down) + 1) }))
+                until: start + .seconds(driver.withMachine { $0.pollTime(in: second.rounded(.down) + 1) }))
             second = (ContinuousClock.now - start).inSeconds
             let status = try await control.reply(to: ControlRequest(.status))
             failures += status.obituaries.filter { !failures.contains($0) }
-            var survey = await surveyor.survey(status, asking: conductor.withPlay(\.questions))
+            var survey = await poller.survey(status, asking: driver.withMachine(\.questions))
             survey.warnings = logs?.take()
-            let wanted = conductor.withPlay { play in
+            let wanted = driver.withMachine { machine in
                 survey.readings.reduce(into: [Int: [UInt64]]()) { wanted, entry in
-                    let heights = play.watch.judge.agreement.wanted(
+                    let heights = machine.watch.invariants.agreement.wanted(
                         of: entry.key, head: entry.value.height, final: entry.value.final)
                     wanted[entry.key] = Array(heights.prefix(Self.maxCompared))
                 }
             }
-            let hashes = await surveyor.hashes(at: wanted).sorted { $0.key < $1.key }
-            let (decided, isOver, isSatisfied) = conductor.withPlay { play in
+            let hashes = await poller.hashes(at: wanted).sorted { $0.key < $1.key }
+            let (decided, isOver, isSatisfied) = driver.withMachine { machine in
                 for (node, blocks) in hashes {
                     for (height, hash) in blocks {
-                        play.watch.judge.agreement.note(hash, height: height, of: node, at: second)
+                        machine.watch.invariants.agreement.note(hash, height: height, of: node, at: second)
                     }
                 }
-                let before = play.milestones
-                play.observe(survey, at: second)
-                let decided = zip(before, play.milestones).filter { $0.outcome != $1.outcome }.map(\.1)
-                return (decided, play.isOver || second >= scenario.seconds, play.isSatisfied)
+                let before = machine.milestones
+                machine.observe(survey, at: second)
+                let decided = zip(before, machine.milestones).filter { $0.outcome != $1.outcome }.map(\.1)
+                return (decided, machine.isOver || second >= scenario.seconds, machine.isSatisfied)
             }
             for verdict in decided {
                 tell(.event((verdict.holds ? "holds   " : "BROKEN  ") + verdict.name, second: second))
@@ -174,18 +177,18 @@ package final class PlaybookRun: Sendable {
         }
     }
 
-    /// Waits for the remaining transactions, and returns the verdict on them; nil if the playbook has no `Overtime`.
-    private func playOvertime(
+    /// Waits for the remaining transactions, and returns the verdict on them; nil if the playbook has no `DrainPeriod`.
+    private func runDrainPeriod(
         _ control: ControlServer, _ first: ControlReply, _ start: ContinuousClock.Instant, _ users: PlaybookUsers?
     ) async throws -> Report.Verdict? {
-        guard var overtime = Overtime(scenario), let users else { return nil }
-        let surveyor: Surveyor = Surveyor(first, readsDetails: false)
+        guard var drainPeriod = DrainPeriod(scenario), let users else { return nil }
+        let poller: NodePoller = NodePoller(first, readsDetails: false)
         while true {
-            let survey: Survey = await surveyor.survey(try await control.reply(to: ControlRequest(.status)))
+            let survey: Survey = await poller.survey(try await control.reply(to: ControlRequest(.status)))
             let audit: TransactionAudit = await users.audit(survey, isFinal: false)
             let second: Double = (ContinuousClock.now - start).inSeconds
-            guard overtime.continues(after: audit, at: second) else {
-                return overtime.verdict(await users.audit(survey, isFinal: true))
+            guard drainPeriod.continues(after: audit, at: second) else {
+                return drainPeriod.verdict(await users.audit(survey, isFinal: true))
             }
             tell(.survey(survey, second: second))
             try await Task.sleep(for: .seconds(1))

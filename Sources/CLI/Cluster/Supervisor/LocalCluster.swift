@@ -134,7 +134,7 @@ public struct LocalCluster {
 
     private func show(_ assessment: ClusterHealth.Assessment, on page: ClusterPage) async {
         page.track(assessment.rows, pids: members.map(\.pid), laboratory, at: Date())
-        for row in assessment.rows.dropFirst(latest.count) { observations.forks.trace(guest: row) }
+        for row in assessment.rows.dropFirst(latest.count) { observations.forks.trace(external: row) }
         await observations.pollPeers(page.isWatched)
         guard page.isWatched else { return }
         var ids = layout.ids

@@ -8,7 +8,7 @@ import Synchronization
 /// dialer knows the peer's identity from the first byte.
 package final class FaultBoard: Sendable {
     private struct State {
-        var sheet = FaultSheet()
+        var processFaults = ProcessFaults()
         /// The system's time at which the drift began, in nanoseconds.
         var driftsSince: Int64 = 0
         var observers: [ObjectIdentifier: @Sendable () -> Void] = [:]
@@ -21,20 +21,22 @@ package final class FaultBoard: Sendable {
 
     package init(ownAddress: IPAddress? = nil) { self.ownAddress = ownAddress }
 
-    package func set(_ sheet: FaultSheet) {
+    package func set(_ processFaults: ProcessFaults) {
         let observers = state.withLock { state in
-            if sheet.node.drift != state.sheet.node.drift { state.driftsSince = NodeClock.systemTime() }
-            state.sheet = sheet
+            if processFaults.node.drift != state.processFaults.node.drift { state.driftsSince = NodeClock.systemTime() }
+            state.processFaults = processFaults
             return Array(state.observers.values)
         }
         for changed in observers { changed() }
     }
 
-    package var slotSeconds: UInt64? { state.withLock(\.sheet.slotSeconds) }
+    package var slotSeconds: UInt64? { state.withLock(\.processFaults.slotSeconds) }
 
-    func link(to endpoint: Endpoint) -> FaultSheet.Link {
-        state.withLock { endpoint.ip.isLoopback || ownAddress != nil ? $0.sheet.links[Int(endpoint.port)] : nil }
-            ?? FaultSheet.Link()
+    func link(to endpoint: Endpoint) -> ProcessFaults.Link {
+        state.withLock {
+            endpoint.ip.isLoopback || ownAddress != nil ? $0.processFaults.links[Int(endpoint.port)] : nil
+        }
+            ?? ProcessFaults.Link()
     }
 
     func isCut(to endpoint: Endpoint) -> Bool {
@@ -46,7 +48,7 @@ package final class FaultBoard: Sendable {
     var wallTime: Int64 {
         let now = NodeClock.systemTime()
         return state.withLock { state in
-            let node = state.sheet.node
+            let node = state.processFaults.node
             return now + Int64(node.skew * 1e9) + (now - state.driftsSince) / 1_000_000 * Int64(node.drift)
         }
     }

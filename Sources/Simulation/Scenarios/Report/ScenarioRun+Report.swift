@@ -34,7 +34,8 @@ extension ScenarioRun {
             bans: tally.bans.map { ban in
                 Report.Ban(by: ban.by, of: ban.of, isOfHonest: isHonest(ban.of) && isHonest(ban.by), second: ban.at)
             },
-            offences: tally.offences, offencesAmongHonest: play.watch.judge.blame.charges, scores: scores(running),
+            offences: tally.offences, offencesAmongHonest: machine.watch.invariants.penalties.charges,
+            scores: scores(running),
             regions: regions(),
             refusedSubmissions: users?.workload.refusals ?? [:], deepestReorganization: tally.deepestReorganization,
             failures: tally.failures, samples: samples, faults: windows(), verdicts: [])
@@ -104,7 +105,7 @@ extension ScenarioRun {
     }
 
     private func windows() -> [Report.Window] {
-        play.record.windows.filter { $0.time.lowerBound < elapsed }.map { one in
+        machine.record.windows.filter { $0.time.lowerBound < elapsed }.map { one in
             Report.Window(
                 name: one.fault.kind.rawValue, from: one.time.lowerBound, to: min(one.time.upperBound, elapsed))
         }

@@ -15,12 +15,12 @@ extension ScenarioRun {
     func verdicts(_ report: Report, _ running: [SimulatedNode]) -> [Verdict] {
         let audit = audit()
         let measured = safety(report, running, accepted: audit.accepted) + liveness(report, running)
-        return play.verdicts(audit, measured: measured)
+        return machine.verdicts(audit, measured: measured)
     }
 
     private func safety(_ report: Report, _ running: [SimulatedNode], accepted: Int) -> [Verdict] {
         let limits = scenario.limits
-        var verdicts = [tables(running), hearsay()]
+        var verdicts = [tables(running), addresses()]
         if let beacon { verdicts.append(.noRejection(beacon.firstRejection)) }
         let overfull = running.filter { $0.core.status.peerCount > scenario.maxPeers }.count
         verdicts.append(
@@ -77,7 +77,7 @@ extension ScenarioRun {
         if let limit = limits.blockSeconds {
             let p95 = report.blocks.p95
             verdicts.append(
-                play.watch.live(
+                machine.watch.live(
                     "blocks propagate in time", least: scenario.leastForBlocks,
                     found: report.blocks.count > 0 ? "p95 \(Text.short(p95)) s" : nil,
                     limit: "\(Text.short(limit)) s"
@@ -86,7 +86,7 @@ extension ScenarioRun {
         if let limit = limits.reachSeconds {
             let (judged, reached) = reach()
             verdicts.append(
-                play.watch.live(
+                machine.watch.live(
                     "transactions reach \(Text.percent(limits.reachShare)) of the nodes in \(Text.short(limit)) s",
                     least: scenario.leastForReach, found: judged > 0 ? "\(reached) of \(judged)" : nil, limit: "all"
                 ) {
@@ -116,7 +116,7 @@ extension ScenarioRun {
         let least = max(newcomers.at, scenario.livesFrom) + Scenario.settled
         let found =
             "\(complete) of \(newcomers.nodes), \(fetched) from peers" + (obstacles.map { " (\($0.summary))" } ?? "")
-        let verdict = play.watch.live("late joiners sync the head state", least: least, found: found, limit: "all") {
+        let verdict = machine.watch.live("late joiners sync the head state", least: least, found: found, limit: "all") {
             complete == newcomers.nodes
         }
         return [verdict]
@@ -127,14 +127,14 @@ extension ScenarioRun {
         var verdicts: [Verdict] = []
         if let delivery = report.delivery {
             verdicts.append(
-                play.watch.live(
+                machine.watch.live(
                     delivery.checker, least: scenario.leastForDelivery, found: delivery.pairs > 0 ? delivery.text : nil,
                     limit: Text.percent(limits.deliveryShare)
                 ) { delivery.share >= limits.deliveryShare }.enforcing("delivery_seconds", "delivery_share"))
         }
         if let flood = report.flood, let limit = limits.includedShare {
             verdicts.append(
-                play.watch.live(
+                machine.watch.live(
                     "honest transactions are mined", least: scenario.leastForDelivery,
                     found: flood.users > 0 ? Text.finePercent(flood.includedShare) : nil, limit: Text.percent(limit)
                 ) { flood.includedShare >= limit }.enforcing("included_share"))
@@ -142,7 +142,7 @@ extension ScenarioRun {
         if let recovery = report.recovery, let limit = limits.recoverySeconds {
             let isLong = recovery.pairs > 0 && Double(recovery.longest) >= limit
             verdicts.append(
-                play.watch.live(
+                machine.watch.live(
                     "delivery recovers soon after nodes leave or join", least: scenario.leastForRecovery,
                     found: isLong || Double(recovery.seconds) > limit ? recovery.text : nil,
                     limit: "\(Text.short(limit)) s"
@@ -151,11 +151,11 @@ extension ScenarioRun {
         return verdicts
     }
 
-    private func hearsay() -> Verdict {
-        let hearsay = tally.hearsay
+    private func addresses() -> Verdict {
+        let addressCheck = tally.addressCheck
         return .safe(
-            "no unverified peer address replaces a verified one", hearsay.count == 0,
-            hearsay.first.map { "\(hearsay.count) dials, the first: \($0)" } ?? "none", "0")
+            "no unverified peer address replaces a verified one", addressCheck.count == 0,
+            addressCheck.first.map { "\(addressCheck.count) dials, the first: \($0)" } ?? "none", "0")
     }
 
     /// Checks that no discovery table contains the node itself, a duplicate, or an overfull bucket.

@@ -156,7 +156,7 @@ struct ScenarioNetwork {
     func configuration(_ index: Int, executor: any BlockExecutor, options: MemberOptions? = nil)
         -> ChainNodeConfiguration
     {
-        let makeEngine = scenario.makeEngine ?? Contender(scenario.consensus).driver
+        let makeEngine = scenario.makeEngine ?? EngineUnderTest(scenario.consensus).driver
         guard
             let consensus = scenario.isProofOfStake
                 ? Follow(genesis: genesis, key: nil) : makeEngine(genesis, validatorKeys[index])

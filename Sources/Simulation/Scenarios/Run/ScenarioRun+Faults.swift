@@ -15,13 +15,13 @@ extension ScenarioRun {
         case .start(let index): try startNode(index)
         case .transaction: serveUsers(isTurn: true)
         case .tick: serveUsers(isTurn: false)
-        case .cue(let cue): play.follow(cue, at: elapsed, running: simulation.nodes.map(\.isRunning))
+        case .faultEvent(let event): machine.follow(event, at: elapsed, running: simulation.nodes.map(\.isRunning))
         case .misbehave(let index): misbehave(index)
         case .endOutage(let index): simulation.nodes[index].outage = nil
         case .endAbsence: separateNewcomers(areHonestAway: false)
         case .sample: takeSample()
         }
-        for action in play.takeActions() { try perform(action) }
+        for action in machine.takeActions() { try perform(action) }
     }
 
     /// Makes a running node misbehave. One that isn't running does so from its start on.
@@ -82,14 +82,14 @@ extension ScenarioRun {
         (0..<scenario.nodes).filter(condition).map(network.contact)
     }
 
-    private func perform(_ action: Play.Action) throws(ScenarioError) {
+    private func perform(_ action: RunMachine.Action) throws(ScenarioError) {
         switch action {
-        case .schedule(let cue, let at): agenda.add(.cue(cue), at: at)
+        case .schedule(let event, let at): queue.add(.faultEvent(event), at: at)
         case .disrupt(let disruptions, let restartsAll):
-            for (index, disk) in disks.enumerated() { disk.faults = play.writes(of: index) }
-            if !scenario.steps.isEmpty { disturbances = play.record.disturbances(recovery: Scenario.recovery) }
+            for (index, disk) in disks.enumerated() { disk.faults = machine.writes(of: index) }
+            if !scenario.steps.isEmpty { disturbances = machine.record.disturbances(recovery: Scenario.recovery) }
             try enforce(disruptions, startingAll: restartsAll)
-        case .order(let order): crew.perform(order, beacon)
+        case .perform(let nodeAction): nodeOperator.perform(nodeAction, beacon)
         case .endLoad: users?.endLoad(at: elapsed)
         }
     }

@@ -15,7 +15,7 @@ import Storage
 extension ScenarioRun {
     func observe() {
         simulation.eventObserver = { [unowned self] node, event in
-            crew.log(event, of: node)
+            nodeOperator.log(event, of: node)
             switch ChainEvent(event) {
             case .chain(let event): observe(event, by: node.index)
             case .localTransactions(let report): users?.note(report, of: node.index, at: elapsed)
@@ -31,7 +31,7 @@ extension ScenarioRun {
         simulation.lifeObserver = { [unowned self] node in
             tally.disrupted(at: elapsed)
             beacon?.lifeChanged(of: node.index)
-            crew.lifeChanged(of: node)
+            nodeOperator.lifeChanged(of: node)
             users?.lifeChanged(of: node.index, at: elapsed)
             node.isRunning ? started(node.index) : stopped(node.index)
         }
@@ -40,8 +40,8 @@ extension ScenarioRun {
     /// Records that a node has restarted from its database.
     private func started(_ index: Int) {
         uptimes[index].append(elapsed...Double.infinity)
-        play.watch.judge.agreement.changed(index)
-        tally.hearsay.restarted(index)
+        machine.watch.invariants.agreement.changed(index)
+        tally.addressCheck.restarted(index)
     }
 
     private func stopped(_ index: Int) {
@@ -52,7 +52,7 @@ extension ScenarioRun {
     private func observe(_ event: NodeEvent, by node: Int) {
         switch event {
         case .peerBook(let event):
-            guard let id = event.node, let other = crew.index(of: id) else { return }
+            guard let id = event.node, let other = nodeOperator.index(of: id) else { return }
             observe(event, by: node, of: other, at: elapsed)
         case .offence(_, let offence): tally.offences["\(offence)", default: 0] += 1
         default: break
@@ -66,7 +66,7 @@ extension ScenarioRun {
             blocks.arrived(hash, at: node, now: simulation.now)
         case .newHead(let head, let dropped):
             blocks.arrived(head.hash, at: node, now: simulation.now)
-            if dropped > 0 { play.watch.judge.agreement.changed(node) }
+            if dropped > 0 { machine.watch.invariants.agreement.changed(node) }
             if isHonest(node) { tally.deepestReorganization = max(tally.deepestReorganization, dropped) }
         case .failed(let reason):
             if tally.failures.count < 100 { tally.failures.append("\(Roster.name(node)): \(reason)") }
@@ -77,11 +77,11 @@ extension ScenarioRun {
     private func observe(_ event: PeerEvent, by node: Int, of other: Int, at second: Double) {
         if case .banned = event { tally.bans.append(Tally.Ban(by: node, of: other, at: second)) }
         guard isHonest(node), isHonest(other) else { return }
-        play.watch.judge.blame.note(
+        machine.watch.invariants.penalties.note(
             event, by: node, of: other, simulation.nodes[node].configuration.reputation, at: second)
         // A validator dials its sentries before they have started.
         guard other < simulation.nodes.count else { return }
-        tally.hearsay.note(event, by: node, of: other, at: simulation.nodes[other].endpoint, second)
+        tally.addressCheck.note(event, by: node, of: other, at: simulation.nodes[other].endpoint, second)
     }
 
     func survey() -> Survey {
@@ -89,12 +89,12 @@ extension ScenarioRun {
         let nodes = simulation.nodes.filter { $0.isRunning && !$0.isPaused && isHonest($0.index) }
         survey.hasAbsentNodes = nodes.count < simulation.nodes.count { isHonest($0.index) }
         survey.paused = Set(simulation.nodes.filter { $0.isRunning && $0.isPaused && isHonest($0.index) }.map(\.index))
-        crew.read(nodes, into: &survey, at: elapsed)
+        nodeOperator.read(nodes, into: &survey, at: elapsed)
         for node in nodes where !scenario.expectations.isEmpty || !scenario.steps.isEmpty {
             for height in survey.heads(upTo: survey.readings[node.index]?.height ?? 0) {
                 survey.readings[node.index]?.hashes[height] = try? ChainStore(node.store).canonicalHash(height)
             }
-            for question in play.questions { survey.readings[node.index]?.answers[question] = node.answer(question) }
+            for question in machine.questions { survey.readings[node.index]?.answers[question] = node.answer(question) }
         }
         return survey
     }
@@ -112,13 +112,13 @@ extension ScenarioRun {
         // Paused nodes aren't in the survey.
         let heights = running.map { survey.readings[$0.index]?.height ?? $0.chain.status.head.number }
         for (node, head) in zip(running, heights) {
-            play.watch.judge.agreement.compare(node.index, ChainStore(node.store), head: head, at: elapsed)
+            machine.watch.invariants.agreement.compare(node.index, ChainStore(node.store), head: head, at: elapsed)
         }
         noteSyncTime(highest: heights.max() ?? 0)
         let peers = running.map { survey.readings[$0.index]?.peers ?? $0.core.status.peerCount }
         tally.messages = simulation.nodes.reduce(0) { $0 + $1.messageCount }
-        for (order, refusal) in crew.takeResults() { play.complete(order, refusal: refusal) }
-        play.observe(survey, at: elapsed)
+        for (id, refusal) in nodeOperator.takeResults() { machine.complete(id, refusal: refusal) }
+        machine.observe(survey, at: elapsed)
         samples.append(
             Report.Sample(
                 second: elapsed, running: simulation.nodes.filter(\.isRunning).count, lowest: heights.min() ?? 0,

@@ -23,8 +23,8 @@ public final class ScenarioRun {
     let transactions: Ledger
     let blocks: Ledger
     private let shared = SharedBytes()
-    var play: Play
-    let crew: SimulatedCrew
+    var machine: RunMachine
+    let nodeOperator: SimulatedOperator
     var disks: [SimulatedDisk] = []
     /// The times during which each node was up, in seconds; infinity as the end if it is up now.
     var uptimes: [[ClosedRange<Double>]] = []
@@ -37,7 +37,7 @@ public final class ScenarioRun {
     var samples: [Report.Sample] = []
     /// The bytes that each node had sent at the last sample.
     var sentBefore: [UInt64]
-    var agenda = Agenda<Action>()
+    var queue = ActionQueue<Action>()
     var syncTime: SyncTime = .init()
     /// Whether newcomers can't reach the faulty nodes, and the run ends with their sync.
     var isForComparison: Bool = false
@@ -46,7 +46,7 @@ public final class ScenarioRun {
         case start(Int)
         case transaction
         case tick
-        case cue(Director.Cue)
+        case faultEvent(FaultSchedule.Event)
         case misbehave(Int)
         case endOutage(Int)
         case endAbsence
@@ -66,17 +66,18 @@ public final class ScenarioRun {
         start = Instant(unixSeconds: 1_760_000_000) + .milliseconds(scenario.steps.isEmpty ? 0 : seed % 50 * 10)
         simulation = Simulation(
             seed: seed, crypto: crypto, discovery: scenario.discovery, links: scenario.links, start: start)
-        var random = Director.random(seed)
+        var random = FaultSchedule.random(seed)
         obstacles = SyncObstacles(scenario, seed: seed)
         let roles = Self.roles(scenario, random: &random) + (obstacles?.roles ?? [])
         network = try ScenarioNetwork(
             scenario, roles: Dictionary(uniqueKeysWithValues: roles), seed: seed, start: start.unixSeconds)
-        play = Play(
-            Director(scenario, hostile: Set(roles.map(\.0)), random: random), scenario.roster, genesis: network.genesis,
+        machine = RunMachine(
+            FaultSchedule(scenario, hostile: Set(roles.map(\.0)), random: random), scenario.roster,
+            genesis: network.genesis,
             wiring: network.wiring, validatorAddresses: network.validatorKeys.map { $0?.publicKey.address }, seed: seed,
             driver: .simulator)
         transactions = Ledger(nodes: scenario.nodes)
-        crew = SimulatedCrew(network, simulation, transactions: transactions)
+        nodeOperator = SimulatedOperator(network, simulation, transactions: transactions)
         blocks = Ledger(nodes: scenario.nodes, keepsEarly: true)
         beacon = scenario.isProofOfStake ? SimulatedBeacon(network, simulation, blocks: blocks) : nil
         tally = Tally()
@@ -115,22 +116,22 @@ public final class ScenarioRun {
     }
 
     private func runToEnd(_ progress: (ScenarioRun) -> Void) throws(ScenarioError) {
-        while let (at, action) = agenda.next(until: scenario.seconds) {
+        while let (at, action) = queue.next(until: scenario.seconds) {
             advance(to: at)
             try perform(action)
             if let failure = tally.pluginFailure { throw ScenarioError(failure) }
             guard case .sample = action else { continue }
             progress(self)
             if isForComparison, syncTime.syncedAt != nil { return }
-            if play.isOver || play.isSatisfied && report(realSeconds: 0).exitCode == 0 { return }
+            if machine.isOver || machine.isSatisfied && report(realSeconds: 0).exitCode == 0 { return }
         }
         advance(to: scenario.seconds)
-        play.observe(survey(), at: scenario.seconds)
+        machine.observe(survey(), at: scenario.seconds)
     }
 
     func advance(to second: Double) {
         let end = start + .nanoseconds(Int64(second * 1e9))
-        beacon?.run(until: end, faults: play.disruptions)
+        beacon?.run(until: end, faults: machine.disruptions)
         if end > simulation.now { simulation.run(for: end - simulation.now) }
     }
 
@@ -142,12 +143,12 @@ public final class ScenarioRun {
             planned.append((scenario.isNewcomer(index) ? scenario.newcomers?.at ?? start : start, .start(index)))
         }
         for second in stride(from: 1, through: scenario.seconds.rounded(.down), by: 1) {
-            planned.append((play.pollTime(in: second), .sample))
+            planned.append((machine.pollTime(in: second), .sample))
         }
         if let load = scenario.load { planned += [(load.from, .transaction), (load.from, .tick)] }
-        for case .schedule(let cue, let at) in play.takeActions() { planned.append((at, .cue(cue))) }
+        for case .schedule(let event, let at) in machine.takeActions() { planned.append((at, .faultEvent(event))) }
         for (index, role) in roles { planned.append((role.at, .misbehave(index))) }
-        agenda = Agenda(planned)
+        queue = ActionQueue(planned)
     }
 
     // MARK: Roles
@@ -167,7 +168,7 @@ public final class ScenarioRun {
 
     func isGateway(_ node: Int) -> Bool { scenario.isGateway(node) }
 
-    func isHonest(_ node: Int) -> Bool { network.roles[node] == nil && !play.faulty.contains(node) }
+    func isHonest(_ node: Int) -> Bool { network.roles[node] == nil && !machine.faulty.contains(node) }
 
     // MARK: Nodes
 
@@ -175,9 +176,9 @@ public final class ScenarioRun {
         let disk = SimulatedDisk(
             sharing: shared, seed: seed &* 1_000_003 &+ UInt64(index), mayLosePower: scenario.mayLosePower)
         do {
-            var configuration = crew.configuration(index)
+            var configuration = nodeOperator.configuration(index)
             if obstacles?.usesSnap == false { configuration.chain.sync = .full }
-            let node = try crew.add(configuration, on: disk)
+            let node = try nodeOperator.add(configuration, on: disk)
             let client = network.client(index, seed: seed)
             let slowed = isHonest(index) && !scenario.isNewcomer(index) ? obstacles?.honestBehaviour(of: client) : nil
             if let behaviour = slowed ?? client.map(ClientBehaviour.init) {
@@ -191,18 +192,18 @@ public final class ScenarioRun {
         disks.append(disk)
         uptimes[index].append(elapsed...Double.infinity)
         if let role = network.roles[index], role.at <= elapsed { misbehave(index) }
-        if !play.disruptions.isEmpty { try enforce(play.disruptions) }
+        if !machine.disruptions.isEmpty { try enforce(machine.disruptions) }
     }
 
     private func apply(_ obstacles: SyncObstacles, to node: SimulatedNode) {
         node.outage = obstacles.outage
-        if let seconds = obstacles.outageSeconds { agenda.add(.endOutage(node.index), at: elapsed + seconds) }
+        if let seconds = obstacles.outageSeconds { queue.add(.endOutage(node.index), at: elapsed + seconds) }
         if let rate = obstacles.bandwidth { simulation.setLink(of: node, upload: rate, download: rate) }
         if let index = obstacles.throttled, index < simulation.nodes.count {
             simulation.setLink(of: simulation.nodes[index], upload: 2_000, download: 1e6)
         }
         separateNewcomers(areHonestAway: obstacles.honestAbsence > 0)
-        if obstacles.honestAbsence > 0 { agenda.add(.endAbsence, at: elapsed + obstacles.honestAbsence) }
+        if obstacles.honestAbsence > 0 { queue.add(.endAbsence, at: elapsed + obstacles.honestAbsence) }
     }
 
     /// Lets the users send a new transaction (`isTurn`) or retry and poll, and schedules the next such action.
@@ -211,6 +212,6 @@ public final class ScenarioRun {
         if isTurn { users?.takeTurn(in: simulation, at: now) } else { users?.tick(in: simulation, at: now) }
         for (node, input) in users?.takeInputs() ?? [] { simulation.handle(input, at: node) }
         guard let next = isTurn ? users?.workload.nextTurn : now + Users.tickSeconds else { return }
-        agenda.add(isTurn ? .transaction : .tick, at: next)
+        queue.add(isTurn ? .transaction : .tick, at: next)
     }
 }

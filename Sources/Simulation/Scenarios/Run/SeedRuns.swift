@@ -57,7 +57,7 @@ public enum SeedRuns {
         let run = try ScenarioRun(scenario, seed: seed, crypto: crypto)
         try run.run { _ in progress() }
         var report: Report = run.report(realSeconds: begin.duration(to: clock.now) / .seconds(1))
-        try run.runOvertime(adding: &report)
+        try run.runDrainPeriod(adding: &report)
         return report
     }
 

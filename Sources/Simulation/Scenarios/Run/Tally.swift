@@ -11,7 +11,7 @@ struct Tally {
     private(set) var disruptions: [Double] = []
     var deepestReorganization = 0
     var offences: [String: Int] = [:]
-    var hearsay = Hearsay()
+    var addressCheck = AddressCheck()
     var messages: UInt64 = 0
     var failures: [String] = []
     /// The first failure of an external consensus plugin. It ends the run, whose results would say nothing about the protocol.

@@ -56,7 +56,7 @@ public struct TwinsCampaign: Sendable {
         self.validators = validators
         cases = TwinsCases(validators: validators, steps: message.steps)
         systematic = cases.systematic
-        committee = Committee(Contender(consensus), validators: validators)
+        committee = Committee(EngineUnderTest(consensus), validators: validators)
     }
 
     private static func message<C: ConsensusDriver>(of consensus: C.Type) -> Any.Type { C.Message.self }

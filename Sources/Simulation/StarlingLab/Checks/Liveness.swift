@@ -1,6 +1,7 @@
 import Faults
 
-/// The liveness invariants of a `Judge`. The caller says when progress is due, which depends on its network and faults.
+/// The liveness checks of `NetworkInvariants`. The caller says when progress is due, which depends on its network and
+/// faults.
 struct Liveness {
     enum Invariant {
         /// The chain grows.

@@ -75,37 +75,37 @@ struct OperatorWatch {
     /// Whether the `quorum` check has failed.
     var hasStalled: Bool { checks.contains(.quorum) && evidence[.progress] ?? evidence[.following] != nil }
 
-    /// Evaluates the stage's survey, and sets its `connected` nodes and the stage's `stalledSeconds`.
-    mutating func observe(_ stage: inout Stage) {
-        now = Int(stage.now)
+    /// Evaluates the last survey, and sets its `connected` nodes and the run's `stalledSeconds`.
+    mutating func observe(_ state: inout RunState) {
+        now = Int(state.now)
         // Expectations follow from the wiring and the faults, not from the connections that nodes happen to have.
-        let links = Connectivity(topology: possiblePeers, faults: stage.director.disruptions)
-        stage.survey.findQuorum(
-            among: links.components(of: Array(stage.survey.silent.union(stage.survey.readings.keys))))
-        let survey = stage.survey
+        let links = Connectivity(topology: possiblePeers, faults: state.faultSchedule.disruptions)
+        state.survey.findQuorum(
+            among: links.components(of: Array(state.survey.silent.union(state.survey.readings.keys))))
+        let survey = state.survey
         joining = joining.filter { !survey.isSynced($0) }
         // With degraded links, wrong clocks or full disks, even a connected quorum may stall.
-        let connected = stage.director.isImpairing ? [] : survey.connected ?? []
+        let connected = state.faultSchedule.isImpairing ? [] : survey.connected ?? []
         let best = survey.best(of: connected)
         let hasWork = connected.contains {
-            survey.readings[$0]?.hasPendingTransactions == true && stage.scenario.isGateway($0)
+            survey.readings[$0]?.hasPendingTransactions == true && state.scenario.isGateway($0)
         }
-        let isBacklogged = best?.nonces.map(stage.submitter.hasUnmined) ?? false
+        let isBacklogged = best?.nonces.map(state.submitter.hasUnmined) ?? false
         let isDue =
-            !skipsEmptyBlocks || hasWork || isBacklogged && stage.scenario.gateways.allSatisfy(connected.contains)
-        stage.stalledSeconds = liveness.observeChain(height: best?.height, isDue: isDue, at: now)
+            !skipsEmptyBlocks || hasWork || isBacklogged && state.scenario.gateways.allSatisfy(connected.contains)
+        state.stalledSeconds = liveness.observeChain(height: best?.height, isDue: isDue, at: now)
         // A block may follow its transaction before a poll has seen that it was due.
         note(.progress, if: best != nil && isDue || best?.height ?? 0 > highest)
         highest = max(highest, best?.height ?? 0)
-        for node in 0..<stage.scenario.nodes {
+        for node in 0..<state.scenario.nodes {
             let reading = survey.readings[node]
             let isMember = connected.contains(node) && !joining.contains(node)
             let lag = Int(best?.height ?? 0) - Int(reading?.height ?? 0)
             liveness.observe(node: node, height: reading?.height, lag: lag, isDue: isMember, at: now)
             note(.following, if: isMember && reading != nil)
             let mustWait =
-                reading?.isSuspended == true && stage.restoredAt[node].map { best?.height ?? 0 <= $0 } == true
-            let isWorking = isMember && !mustWait && lag <= 2 && stage.stalledSeconds < Self.recoverySeconds / 2
+                reading?.isSuspended == true && state.restoredAt[node].map { best?.height ?? 0 <= $0 } == true
+            let isWorking = isMember && !mustWait && lag <= 2 && state.stalledSeconds < Self.recoverySeconds / 2
             checkHealth(of: node, reading, isWorking: isWorking)
             checkPadding(of: node, reading)
             if timers.age(.silent(node), while: survey.silent.contains(node), at: now) > Liveness.patience {
@@ -114,9 +114,9 @@ struct OperatorWatch {
         }
         evidence[.progress] = liveness.violations[.progress]
         evidence[.following] = evidence[.following] ?? liveness.violations[.following]
-        guard !stage.hadFault else { return }
-        checkWarnings(stage)
-        checkRounds(stage)
+        guard !state.hadFault else { return }
+        checkWarnings(state)
+        checkRounds(state)
     }
 
     private mutating func note(_ invariant: Invariant, if isObserved: Bool = true) {
@@ -153,21 +153,21 @@ struct OperatorWatch {
         }
     }
 
-    private mutating func checkWarnings(_ stage: Stage) {
-        guard let warnings = stage.survey.warnings else { return }
+    private mutating func checkWarnings(_ state: RunState) {
+        guard let warnings = state.survey.warnings else { return }
         note(.warnings)
         for (node, text) in warnings {
             // This warning is correct for a new key before its vote, and for an old key after it.
-            let isVotedOn = stage.scenario.steps.contains { $0.ballot?.subjects.contains(node) == true }
+            let isVotedOn = state.scenario.steps.contains { $0.ballot?.subjects.contains(node) == true }
             if isVotedOn, text.contains(Standstill.awaitsVote) { continue }
             fail(.warnings, "\(Roster.name(node)) logs: \(text)")
         }
     }
 
     /// Checks that few blocks of a backlog need a round change: at most a tenth, or one if that is more.
-    private mutating func checkRounds(_ stage: Stage) {
-        guard stage.runningSubmissions > 0 else { return }
-        for (_, reading) in stage.survey.readings.sorted(by: { $0.key < $1.key }) {
+    private mutating func checkRounds(_ state: RunState) {
+        guard state.runningSubmissions > 0 else { return }
+        for (_, reading) in state.survey.readings.sorted(by: { $0.key < $1.key }) {
             backlogRounds[reading.height] = reading.round
         }
         let late = backlogRounds.values.count { $0 > 0 }

@@ -2,15 +2,15 @@ package import Chain
 package import Faults
 import Networks
 
-/// Checks a run against the limits and assertions of its scenario file, and decides for its `Judge` when progress is
-/// due.
+/// Checks a run against the limits and assertions of its scenario file, and decides for its `NetworkInvariants` when
+/// progress is due.
 package struct ScenarioWatch: Sendable {
     package typealias Verdict = Report.Verdict
 
     static let inclusionName: String = "no acknowledged transaction is lost"
 
     private var scenario: Scenario
-    package var judge: Judge
+    package var invariants: NetworkInvariants
     private var watches: [AssertionWatch]
     /// The highest block at the start of the liveness phase.
     private var heightWhenHealed: UInt64?
@@ -27,8 +27,8 @@ package struct ScenarioWatch: Sendable {
         self.scenario = scenario
         self.config = config
         // With proof of stake, any block that isn't finalized can be reorganized.
-        judge = Judge(roster, depth: scenario.isProofOfStake ? .max : scenario.finalDepth)
-        judge.liveness.scale = scenario.patienceScale
+        invariants = NetworkInvariants(roster, depth: scenario.isProofOfStake ? .max : scenario.finalDepth)
+        invariants.liveness.scale = scenario.patienceScale
         faultTimes = scenario.windows.map(\.time)
         watches = scenario.expectations.map { AssertionWatch($0.assertion, roster, from: $0.at, place: $0.place) }
         fork =
@@ -56,11 +56,12 @@ package struct ScenarioWatch: Sendable {
         let isDue =
             second >= scenario.livesFrom && scenario.adversaries.isEmpty && !faultTimes.contains { $0.contains(second) }
         let highest = survey.highest
-        judge.liveness.observeChain(height: highest, isDue: isDue && scenario.limits.progress ?? 0 > 0, at: Int(second))
+        invariants.liveness.observeChain(
+            height: highest, isDue: isDue && scenario.limits.progress ?? 0 > 0, at: Int(second))
         for node in 0..<scenario.nodes where !scenario.isNewcomer(node) {
             let height = survey.readings[node]?.height
             let lag = Int(clamping: highest - (height ?? highest))
-            judge.liveness.observe(
+            invariants.liveness.observe(
                 node: node, height: height, lag: lag, isDue: isDue && lag > scenario.limits.lag ?? .max, at: Int(second)
             )
         }
@@ -82,9 +83,10 @@ package struct ScenarioWatch: Sendable {
     package var safety: [Verdict] {
         let least = scenario.leastForAgreement
         let excuse = elapsed < least ? "too short: needs at least \(Text.short(least.rounded(.up))) s" : nil
-        var verdicts = [judge.oneChain(among: last.readings.keys.sorted(), excuse: excuse)] + judge.noPenalties
+        var verdicts =
+            [invariants.oneChain(among: last.readings.keys.sorted(), excuse: excuse)] + invariants.noPenalties
         if let limit = scenario.limits.bans {
-            let count = judge.blame.banned.count
+            let count = invariants.penalties.banned.count
             verdicts.append(
                 .safe("no honest node is banned", count <= limit, "\(count) banned", "\(limit)").enforcing("bans"))
         }
@@ -96,7 +98,7 @@ package struct ScenarioWatch: Sendable {
         if let limit = scenario.limits.progress {
             let made = Double(last.highest) - Double(heightWhenHealed ?? 0)
             let share = made * Double(scenario.period) / max(1, elapsed - scenario.livesFrom)
-            let stall = judge.liveness.violations[.progress]
+            let stall = invariants.liveness.violations[.progress]
             verdicts.append(
                 live(
                     "blocks are produced", least: scenario.leastForProgress,
@@ -106,7 +108,7 @@ package struct ScenarioWatch: Sendable {
         }
         if let limit = scenario.limits.lag {
             let lag = last.highest - last.lowest
-            let stall = judge.liveness.violations[.following]
+            let stall = invariants.liveness.violations[.following]
             let found =
                 "\(lag) blocks behind among \(last.readings.count) nodes"
                 + (last.silent.isEmpty ? "" : ", \(last.silent.count) don't respond")
@@ -167,7 +169,7 @@ package struct ScenarioWatch: Sendable {
     /// Checks the outcomes of the accepted transactions.
     ///
     /// In every run, none may vanish or be dropped for a false reason. With the limit `lost`, all that weren't dropped
-    /// must also be mined or replaced by the end. See also `Overtime`.
+    /// must also be mined or replaced by the end. See also `DrainPeriod`.
     package func inclusion(_ audit: TransactionAudit) -> [Verdict] {
         guard scenario.load != nil else { return [] }
         let vanished: String? = audit.vanished.first.map {

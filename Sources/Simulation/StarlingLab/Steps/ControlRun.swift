@@ -6,10 +6,10 @@ import Primitives
 
 /// Carries out a `ChainControl`, and looks for its effect on every node that responds.
 ///
-/// Its driver passes surveys that answer `questions`, and performs each list of orders before it advances again.
+/// Its driver passes surveys that answer `questions`, and performs each list of node actions before it advances again.
 package struct ControlRun: Sendable {
     package enum Progress: Sendable {
-        case orders([(node: Int, Order.Operation)])
+        case actions([(node: Int, NodeAction.Operation)])
         case waiting(for: String)
         case done(String)
         case failed(String)
@@ -23,7 +23,7 @@ package struct ControlRun: Sendable {
         let faucet: PrivateKey
         /// Whether blocks come without transactions.
         let makesBlocks: Bool
-        /// The nodes from this index on are other clients, which take no orders.
+        /// The nodes from this index on are other clients, which take no node actions.
         let ownCount: Int
 
         package init(consensus: String, genesis: Genesis, faucet: PrivateKey, makesBlocks: Bool, ownCount: Int) {
@@ -34,9 +34,9 @@ package struct ControlRun: Sendable {
 
     private enum Phase {
         case starting
-        /// The first replaced block, the transactions to drop, and the time of the orders.
+        /// The first replaced block, the transactions to drop, and the time of the actions.
         case reorganizing(BlockID, dropped: [Hash32], since: Double)
-        /// The chain's time before the advance, and the time of the order.
+        /// The chain's time before the advance, and the time of the action.
         case advancing(from: UInt64, since: Double)
         /// A block has this timestamp, and the other nodes must follow.
         case spreading(UInt64)
@@ -61,7 +61,7 @@ package struct ControlRun: Sendable {
 
     package init(_ control: ChainControl, _ network: Network) { (self.control, self.network) = (control, network) }
 
-    /// Whether the orders have been given, so that their effect may still come.
+    /// Whether the actions have been requested, so that their effect may still come.
     package var hasOrdered: Bool { if case .starting = phase { false } else { true } }
 
     /// Why a consensus can't reorganize; nil if it can.
@@ -134,7 +134,7 @@ package struct ControlRun: Sendable {
         let mined = Set(survey.readings.values.flatMap { $0.answers.values.flatMap(\.transactions) })
         phase = .ending(
             dropped.first(where: mined.contains).map { .failed("transaction \($0) was mined again") } ?? .done(result))
-        return .orders(ownNodes(in: survey).map { ($0, .dropOnReorganization([])) })
+        return .actions(ownNodes(in: survey).map { ($0, .dropOnReorganization([])) })
     }
 
     private mutating func beginReorganization(_ depth: UInt64, drops: Bool, _ survey: Survey, best: Int, at now: Double)
@@ -173,7 +173,7 @@ package struct ControlRun: Sendable {
         phase = .reorganizing(old, dropped: dropped, since: now)
         let nodes = ownNodes(in: survey)
         // An empty list replaces the one that an interrupted run has left.
-        return .orders(
+        return .actions(
             nodes.map { ($0, .dropOnReorganization(dropped)) }
                 + (network.consensus == Clique.title ? nodes.map { ($0, .signTwins(of: old)) } : [(best, .orphan(old))])
         )
@@ -186,7 +186,7 @@ package struct ControlRun: Sendable {
         switch phase {
         case .starting:
             phase = .advancing(from: newest, since: now)
-            return .orders([(best, .advanceClocks(seconds: seconds))])
+            return .actions([(best, .advanceClocks(seconds: seconds))])
         case .advancing(let before, let since) where network.makesBlocks:
             guard newest > before, Double(newest) + Self.slack >= Double(before + seconds) + now - since else {
                 return .waiting(for: "a block with the new time")
@@ -215,7 +215,7 @@ package struct ControlRun: Sendable {
         }
         let question = Survey.Question.nextNonce(of: network.faucet.publicKey.address)
         questions = [question]
-        // Guests come last, so this is one of the cluster's own nodes.
+        // External nodes come last, so this is one of the cluster's own nodes.
         guard let node = survey.readings.filter({ $0.value.height + 2 >= survey.highest }).keys.min(),
             case .nonce(let nonce)? = survey.readings[node]?.answers[question]
         else { return .waiting(for: "the faucet's nonce") }
@@ -227,6 +227,6 @@ package struct ControlRun: Sendable {
         ).signed(by: network.faucet, chainID: network.genesis.config.chainID)
         phase = .paying(transaction.hash)
         questions = [.success(of: transaction.hash)]
-        return .orders([(node, .submit(transaction))])
+        return .actions([(node, .submit(transaction))])
     }
 }

@@ -27,18 +27,18 @@ struct StepSequence {
     /// Advances the running steps, and begins those that are due.
     ///
     /// - Parameter hasPlannedEvents: whether entries of `faults` are still to begin or end.
-    mutating func advance(_ stage: inout Stage, hasPlannedEvents: Bool) {
-        if hasPlannedEvents { hopefulAt = stage.now }
-        defer { stage.runningSubmissions = running.count { $0.run.step.submission != nil } }
+    mutating func advance(_ state: inout RunState, hasPlannedEvents: Bool) {
+        if hasPlannedEvents { hopefulAt = state.now }
+        defer { state.runningSubmissions = running.count { $0.run.step.submission != nil } }
         var position = 0
         while !hasFailed {
             if position == running.count {
                 guard next < steps.count, running.allSatisfy(\.run.step.isBackground) else { return }
-                running.append((next, StepRun(steps[next], stage)))
+                running.append((next, StepRun(steps[next], state)))
                 next += 1
             }
-            let status = running[position].run.advance(&stage, isAlone: running.count == 1)
-            if record(status, of: running[position].index, at: stage.now) {
+            let status = running[position].run.advance(&state, isAlone: running.count == 1)
+            if record(status, of: running[position].index, at: state.now) {
                 running.remove(at: position)
             } else {
                 position += 1

@@ -63,10 +63,10 @@ struct PaceMeter {
 
     /// - Parameter isOver: whether to stop with what was measured so far.
     static func measure(
-        _ contender: Contender, validators: Int, needsFinality: Bool, until isOver: @escaping @Sendable () -> Bool
+        _ engine: EngineUnderTest, validators: Int, needsFinality: Bool, until isOver: @escaping @Sendable () -> Bool
     ) -> (pace: ConsensusVerdict.Pace, outcome: Trial.Outcome) {
         let options = Trial.Options(needsFinality: needsFinality, blocks: blocks)
-        let trial = Trial(Schedule(validators: validators), Committee(contender, validators: validators), options)
+        let trial = Trial(Schedule(validators: validators), Committee(engine, validators: validators), options)
         let network = trial.network
         var meter = PaceMeter(validators: validators)
         network.latency = { one, other in

@@ -44,7 +44,7 @@ final class Trial: @unchecked Sendable {
     }
 
     let network: TrialNetwork
-    /// An additional observer of all events, besides the referee.
+    /// An additional observer of all events, besides the invariant checks.
     var observer: ((Replica, Observation) -> Void)?
     /// Ends the trial early, without a finding.
     var shouldStop: () -> Bool = { false }
@@ -54,7 +54,7 @@ final class Trial: @unchecked Sendable {
     private let options: Options
     private let signatures = TrialSignatures()
     private let injector: FaultInjector
-    private var referee: Referee
+    private var invariants: ConsensusInvariants
     private var chart: SequenceChart?
     private var outcome = Outcome()
     /// Whether a head or a finalized block has changed since `recover` last checked.
@@ -67,7 +67,7 @@ final class Trial: @unchecked Sendable {
         let faulty = schedule.faulty.validators
         network = TrialNetwork(committee, faulty: faulty, doubled: schedule.hasTwins ? faulty : [], seed: schedule.seed)
         injector = FaultInjector(schedule, network, signatures)
-        referee = Referee(signatures)
+        invariants = ConsensusInvariants(signatures)
         injector.tug = options.tug
         outcome.coverage.readsEngineState = options.readsEngineState
         chart = options.chartRows > 0 ? SequenceChart(maxRows: options.chartRows) : nil
@@ -97,16 +97,16 @@ final class Trial: @unchecked Sendable {
         case guard_returned: break
         case guard_no_thread: execute()
         case guard_stuck:
-            referee.find(.endless, "a consensus engine or its rules hang at \(Words.time(network.elapsed))")
+            invariants.find(.endless, "a consensus engine or its rules hang at \(Words.time(network.elapsed))")
         default:
-            referee.find(
+            invariants.find(
                 .trap,
                 "signal \(ending) crashes a consensus engine, its rules or a job at \(Words.time(network.elapsed))")
         }
-        outcome.finding = outcome.isBeyondBound ? nil : referee.finding
-        outcome.hasFinalBlocks = referee.hasFinalBlocks
+        outcome.finding = outcome.isBeyondBound ? nil : invariants.finding
+        outcome.hasFinalBlocks = invariants.hasFinalBlocks
         (outcome.schedule, outcome.forgeries) = (injector.schedule, injector.forger.made.count)
-        outcome.chart = chart?.text(of: network, isStall: referee.finding?.kind == .standstill) ?? ""
+        outcome.chart = chart?.text(of: network, isStall: invariants.finding?.kind == .standstill) ?? ""
         if ending == guard_returned { network.end() }
         return outcome
     }
@@ -125,8 +125,8 @@ final class Trial: @unchecked Sendable {
             }
             heal()
             recover()
-            if referee.finding == nil, options.tug == nil, let replica = network.replicas.first(where: \.isHonest) {
-                referee.checkLateSync(to: replica)
+            if invariants.finding == nil, options.tug == nil, let replica = network.replicas.first(where: \.isHonest) {
+                invariants.checkLateSync(to: replica)
             }
         }
     }
@@ -137,7 +137,7 @@ final class Trial: @unchecked Sendable {
         default: break
         }
         chart?.note(observation, at: replica)
-        referee.note(observation, at: replica)
+        invariants.note(observation, at: replica)
         if options.hasCoverage, network.elapsed < healing + 1000 { outcome.coverage.note(observation, at: replica) }
         observer?(replica, observation)
         injector.note(observation)
@@ -149,15 +149,15 @@ final class Trial: @unchecked Sendable {
             outcome.signatureChecks = max(outcome.signatureChecks, count)
             if count > Self.maxSignatureChecks(validators: network.committee.keys.count) {
                 let forged = injector.forger.made[Int(number) - 1]
-                referee.find(
+                invariants.find(
                     .cost, "a node checks \(count) signatures of one \(forged.kind): \(forged.forgery?.text ?? "")")
             }
         }
         if network.steps > limits.steps {
-            referee.find(
+            invariants.find(
                 .cost, "the nodes livelock: \(network.steps) events by \(Words.time(network.elapsed))")
         }
-        return referee.finding != nil || shouldStop()
+        return invariants.finding != nil || shouldStop()
     }
 
     /// Stops the twins. Stops the faulty validators too, unless the rules say that the chain needs them.
@@ -178,7 +178,7 @@ final class Trial: @unchecked Sendable {
     )? {
         guard let producers = replica.chain.producers(after: block) else { return nil }
         let members = producers.all.compactMap(network.committee.addresses.firstIndex)
-        let model = network.committee.contender.faultModel
+        let model = network.committee.engine.faultModel
         return (members, producers.needed, model.tolerates(injector.schedule, among: members))
     }
 
@@ -197,8 +197,8 @@ final class Trial: @unchecked Sendable {
         guard injector.schedule.isByzantine else { return false }
         return network.replicas.filter(\.isHonest).contains { replica in
             let parent: ChainHead? =
-                switch referee.finding?.kind {
-                case .conflict: referee.forkPoint
+                switch invariants.finding?.kind {
+                case .conflict: invariants.forkPoint
                 case .standstill: replica.chain.head
                 default: nil
                 }
@@ -235,9 +235,9 @@ final class Trial: @unchecked Sendable {
                 }
                 let what = options.needsFinality ? "new final block" : "new block"
                 let text = "not all nodes have a \(what) in \(Self.livenessTimeout) s without faults: "
-                return referee.find(
+                return invariants.find(
                     .standstill,
-                    text + (states + [referee.lastFailureReport].compactMap(\.self)).joined(separator: "; "))
+                    text + (states + [invariants.lastFailureReport].compactMap(\.self)).joined(separator: "; "))
             }
             guard !isOver else { return }
             outcome.recovery = outcome.recovery ?? network.now - start

@@ -5,7 +5,7 @@ package import Primitives
 import SansIO
 
 /// The consensus under test: its plugin type, and a factory for its engines.
-package struct Contender: Sendable {
+package struct EngineUnderTest: Sendable {
     package let plugin: any ConsensusPlugin.Type
     package var faultBound: FaultBound
     /// Called at each start of a node. The key is nil for a node that only follows the chain.
@@ -24,7 +24,7 @@ package struct Contender: Sendable {
 
 /// The validators of a trial, and their chain, which has a block period of a second and no accounts.
 package struct Committee: Sendable {
-    package let contender: Contender
+    package let engine: EngineUnderTest
     /// The validators' keys, ordered by address.
     package let keys: [PrivateKey]
     package let addresses: [Address]
@@ -33,18 +33,18 @@ package struct Committee: Sendable {
     /// The keys of non-validators.
     static let nonValidators = keys(Instances.maxValidators, stream: 1).map(\.publicKey)
 
-    package init(_ contender: Contender, validators: Int, isWeighted: Bool = false) {
-        self.contender = contender
+    package init(_ engine: EngineUnderTest, validators: Int, isWeighted: Bool = false) {
+        self.engine = engine
         keys = Self.keys(validators, stream: 0x7477_696e)
         addresses = keys.map(\.publicKey.address)
         var genesis = Genesis.devnet(signers: addresses, period: 1, timestamp: 1_760_000_000)
-        contender.plugin.configure(&genesis, producers: addresses, period: 1)
-        contender.faultBound.write(to: &genesis, title: contender.plugin.title)
+        engine.plugin.configure(&genesis, producers: addresses, period: 1)
+        engine.faultBound.write(to: &genesis, title: engine.plugin.title)
         genesis.setAlloc([])
         if isWeighted {
             let weights = zip(addresses, Self.weights(of: validators, isWeighted: true))
             GenesisValidators.setWeights(
-                Dictionary(uniqueKeysWithValues: weights), in: &genesis, title: contender.plugin.title)
+                Dictionary(uniqueKeysWithValues: weights), in: &genesis, title: engine.plugin.title)
         }
         self.genesis = genesis
     }

@@ -72,7 +72,7 @@ package final class Replica {
     func start() {
         let committee = network.committee
         guard !isRunning else { return }
-        guard let driver = committee.contender.driver(committee.genesis, key) else {
+        guard let driver = committee.engine.driver(committee.genesis, key) else {
             return observe(.complained("init?(genesis:key:) rejects the genesis that the consensus has configured"))
         }
         host = chain.open(for: driver)
@@ -267,7 +267,7 @@ package final class Replica {
             publish(relayed)
         case .offence(let connection, let offence):
             guard let other = peers.index(of: connection) else { return }
-            observe(.blamed(network.replicas[other], "for the offence \"\(offence.words)\""))
+            observe(.penalized(network.replicas[other], "for the offence \"\(offence.words)\""))
         case .disconnect(let connection, _):
             guard let other = peers.index(of: connection).map({ network.replicas[$0] }) else { return }
             at(network.now) { self.network.disconnect(self, other) }

@@ -177,7 +177,7 @@ package final class ReplicaChain {
             case .clock(let due) where due - replica.unixTime <= DelayedBlocks.maxDelay:
                 replica.at(replica.wall.moment(of: due)) { self.received(last, source) }
             case .sender where source.forgery == nil:
-                replica.observe(.blamed(source.sender, "for \(error)"))
+                replica.observe(.penalized(source.sender, "for \(error)"))
                 fallthrough
             default: expected.remove(last.hash)
             }

@@ -61,7 +61,7 @@ package enum Observation {
     case headMoved(ChainHead, dropped: Int)
     case finalized(ChainHead)
     /// The instance penalizes another one. The reason is a clause that follows the other's name.
-    case blamed(Replica, String)
+    case penalized(Replica, String)
     /// The engine's verdict on a topic message.
     case judged(Transmission, TopicVerdict)
     /// The engine reports why it can't produce a block.

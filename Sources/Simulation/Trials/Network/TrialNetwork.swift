@@ -41,7 +41,7 @@ package final class TrialNetwork {
         self.committee = committee
         start = Instant(unixSeconds: committee.genesis.timestamp)
         now = start
-        names = MessageNames(committee.contender.plugin)
+        names = MessageNames(committee.engine.plugin)
         for (index, validator) in (Array(committee.keys.indices) + doubled).enumerated() {
             replicas.append(
                 Replica(index, of: validator, isHonest: !faulty.contains(validator), seed: seed, in: self))

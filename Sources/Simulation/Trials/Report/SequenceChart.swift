@@ -58,7 +58,7 @@ struct SequenceChart {
             else { return }
             add(row("■", text + " is the head" + (dropped > 0 ? ", in place of \(dropped)" : "")))
         case .finalized(let block): add(row("★", MessageNames.words(for: block.header) + " is final"))
-        case .blamed(let other, _): add(row("!", "penalizes \(other.name)"))
+        case .penalized(let other, _): add(row("!", "penalizes \(other.name)"))
         case .judged(let message, .reject): add(row("!", "rejects a \(message.kind) of \(message.sender.name)"))
         case .complained(let why): add(row("!", "says: " + why.prefix(100)))
         case .suffered(let text): add(row("!", text))

@@ -157,20 +157,20 @@ struct Search {
 
 /// Runs the trials of one consensus.
 struct TrialRunner: Sendable {
-    let contender: Contender
+    let engine: EngineUnderTest
     /// Whether the consensus declares blocks final.
     var needsFinality = false
     /// Indexed by the number of validators minus one, then by unweighted and weighted.
     private let committees: [[Committee]]
 
-    init(_ contender: Contender) {
-        self.contender = contender
+    init(_ engine: EngineUnderTest) {
+        self.engine = engine
         committees = (1...Instances.maxValidators).map { count in
-            [false, true].map { Committee(contender, validators: count, isWeighted: $0) }
+            [false, true].map { Committee(engine, validators: count, isWeighted: $0) }
         }
     }
 
-    var model: FaultModel { contender.faultModel }
+    var model: FaultModel { engine.faultModel }
 
     func run(_ schedule: Schedule, _ adjust: (inout Trial.Options) -> Void = { _ in }) -> Trial.Outcome {
         // A chain without finality may stall only after each validator has had a turn.

@@ -9,7 +9,7 @@ final class ForkTracker: Sendable {
         /// The last linked head of each node, by name. It is used while the ancestors of a newer head are being
         /// fetched.
         var heads: [String: String] = [:]
-        var isTracingGuest: Bool = false
+        var isTracingExternalNode: Bool = false
     }
 
     private let state: Mutex<State> = Mutex(State())
@@ -32,15 +32,15 @@ final class ForkTracker: Sendable {
         }
     }
 
-    /// Fetches the ancestors of a guest's head in the background, because `Observations` doesn't poll guests.
-    func trace(guest row: StatusTable.Row) {
+    /// Fetches the ancestors of an external node's head in the background, because `Observations` doesn't poll it.
+    func trace(external row: StatusTable.Row) {
         guard let height = row.height, !row.hash.isEmpty, let url = URL(string: row.url),
-            state.withLock({ !$0.index.isLinked(row.hash) && !exchange(&$0.isTracingGuest, with: true) })
+            state.withLock({ !$0.index.isLinked(row.hash) && !exchange(&$0.isTracingExternalNode, with: true) })
         else { return }
         Task {
             await trace(row.hash, number: height, from: RPCClient(url: url))
             state.withLock {
-                $0.isTracingGuest = false
+                $0.isTracingExternalNode = false
                 if $0.index.isLinked(row.hash) { $0.heads[row.name] = row.hash }
             }
         }

@@ -1,8 +1,8 @@
 package import Chain
 package import Primitives
 
-/// Something that a step asks a driver to do to one node. The driver reports the result with `Play.complete`.
-package struct Order: Sendable {
+/// Something that a step asks a driver to do to one node. The driver reports the result with `RunMachine.complete`.
+package struct NodeAction: Sendable {
     package enum Operation: Sendable {
         /// Replaces the options of a stopped node.
         case configure(MemberOptions)
@@ -29,7 +29,7 @@ package struct Order: Sendable {
         case advanceClocks(seconds: UInt64)
     }
 
-    /// The result of an order to a node that is stopped or silent.
+    /// The result of an action on a node that is stopped or silent.
     package static let unanswered: String = "it doesn't respond"
 
     package let id: Int

@@ -2,13 +2,13 @@ import Faults
 import Primitives
 
 /// The state of a run that its steps change, and that its checks take into account.
-struct Stage: Sendable {
+struct RunState: Sendable {
     let roster: Roster
     /// The address of each node's validator key.
     let validatorAddresses: [Address?]
-    var director: Director
+    var faultSchedule: FaultSchedule
     var submitter: Submitter
-    var actions: [Play.Action] = []
+    var actions: [RunMachine.Action] = []
 
     /// The last poll, and its time.
     var survey: Survey = .init()
@@ -32,12 +32,12 @@ struct Stage: Sendable {
     /// The options of the nodes that a step has changed.
     var options: [Int: MemberOptions] = [:]
 
-    /// The results of the completed orders that no step has read: nil for success, otherwise the reason.
+    /// The results of the completed node actions that no step has read: nil for success, otherwise the reason.
     var results: [Int: String?] = [:]
-    var orderCount: Int = 0
+    var nodeActionCount: Int = 0
 
     /// The playbook as it has happened so far.
-    var scenario: Scenario { director.scenario }
+    var scenario: Scenario { faultSchedule.scenario }
 
     /// Whether blocks come without a step's transactions.
     var makesBlocks: Bool { scenario.emptyPeriod ?? 0 == 0 || scenario.load?.until ?? 0 > now }
@@ -45,35 +45,35 @@ struct Stage: Sendable {
     /// Clears `rejoining` if those nodes run, no partition separates any, and all have nearly the same head.
     mutating func noteRejoined() {
         guard !rejoining.isEmpty, rejoining.isSubset(of: survey.readings.keys), survey.lowest + 1 >= survey.highest,
-            !director.disruptions.contains(where: { $0.effect == .partition || $0.effect == .isolate }),
+            !faultSchedule.disruptions.contains(where: { $0.effect == .partition || $0.effect == .isolate }),
             Condition.agree(nil).finding(in: survey, base: .init(), roster).holds == true
         else { return }
         rejoining = []
     }
 
-    func isDown(_ node: Int) -> Bool { director.disruptions.fault(of: node).life.isDown }
+    func isDown(_ node: Int) -> Bool { faultSchedule.disruptions.fault(of: node).life.isDown }
 
     /// Whether these nodes run and reach a quorum, so that a step which depends on them must make progress.
     func reachQuorum(_ nodes: Set<Int>) -> Bool {
         survey.connected.map(nodes.isSubset)
-            ?? (director.disruptions.isEmpty && nodes.isSubset(of: survey.readings.keys))
+            ?? (faultSchedule.disruptions.isEmpty && nodes.isSubset(of: survey.readings.keys))
     }
 
-    /// Returns the order's ID.
-    mutating func order(_ operation: Order.Operation, at node: Int) -> Int {
-        orderCount += 1
-        actions.append(.order(Order(id: orderCount, node: node, operation: operation)))
-        return orderCount
+    /// Requests a node action from the driver, and returns its ID.
+    mutating func request(_ operation: NodeAction.Operation, at node: Int) -> Int {
+        nodeActionCount += 1
+        actions.append(.perform(NodeAction(id: nodeActionCount, node: node, operation: operation)))
+        return nodeActionCount
     }
 
     /// Passes the faults to the driver after a step has changed them.
     mutating func faultsChanged() {
-        director.settle(at: now)
-        actions.append(.disrupt(director.disruptions, restartsAll: false))
+        faultSchedule.settle(at: now)
+        actions.append(.disrupt(faultSchedule.disruptions, restartsAll: false))
     }
 
     mutating func endLoad() {
-        director.scenario.load?.until = now
+        faultSchedule.scenario.load?.until = now
         actions.append(.endLoad)
     }
 }

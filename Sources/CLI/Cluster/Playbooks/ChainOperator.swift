@@ -5,8 +5,8 @@ import NodeRPC
 import Primitives
 import StarlingLab
 
-/// Carries out the orders of a `ControlRun`, which need only the nodes' JSON-RPC and the cluster's control socket.
-struct ChainCrew: Sendable {
+/// Performs the node actions of a `ControlRun`, which need only the nodes' JSON-RPC and the cluster's control socket.
+struct ChainOperator: Sendable {
     private let clients: [RPCClient?]
     private let ask: @Sendable (ControlRequest) async throws -> ControlReply
 
@@ -14,7 +14,7 @@ struct ChainCrew: Sendable {
         (self.clients, self.ask) = (clients, ask)
     }
 
-    func perform(_ operation: Order.Operation, at node: Int) async throws {
+    func perform(_ operation: NodeAction.Operation, at node: Int) async throws {
         switch operation {
         case .submit(let transaction): try await call(node, "eth_sendRawTransaction", [.data(transaction.encoded)])
         case .dropOnReorganization(let hashes):
@@ -40,7 +40,7 @@ struct ChainCrew: Sendable {
             throw Misstatement("it isn't one of the cluster's own nodes")
         }
         do { _ = try await client.call(method, json: parameters, timeout: .seconds(60)) } catch {
-            throw error is RPCClient.Failure ? error : Misstatement(Order.unanswered)
+            throw error is RPCClient.Failure ? error : Misstatement(NodeAction.unanswered)
         }
     }
 }

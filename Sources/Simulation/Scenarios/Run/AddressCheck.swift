@@ -7,7 +7,7 @@ import StarlingLab
 ///
 /// Once a node has connected to an honest peer at one address, it must not dial that peer at another address that a
 /// third node reports. Nodes never move in a simulation.
-struct Hearsay {
+struct AddressCheck {
     private struct Pair: Hashable {
         let by: Int
         let of: Int
@@ -45,6 +45,6 @@ struct Hearsay {
     mutating func restarted(_ node: Int) { proved = proved.filter { $0.by != node } }
 }
 
-extension Hearsay.Case: CustomStringConvertible {
+extension AddressCheck.Case: CustomStringConvertible {
     var description: String { "\(Roster.name(by)) dials \(Roster.name(of)) at \(endpoint), at \(Text.short(at)) s" }
 }

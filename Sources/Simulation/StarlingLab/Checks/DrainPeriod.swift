@@ -5,7 +5,7 @@ import Storage
 ///
 /// It applies if the file sets no `lost` limit. A scenario then needn't reserve time for its backlog, but inclusion is
 /// still checked.
-package struct Overtime {
+package struct DrainPeriod {
     private var liveness: Liveness = .init()
     /// The highest number of mined transactions so far, so that reorganizations and resubmissions don't count as
     /// progress.

@@ -4,21 +4,22 @@ package import StarlingLab
 import Storage
 
 extension ScenarioRun {
-    /// Runs the comparison of sync times and the `Overtime`, if there are any, and adds their verdicts. The rest of the report remains that of the scenario's end.
-    package func runOvertime(adding report: inout Report) throws(ScenarioError) {
+    /// Runs the comparison of sync times and the `DrainPeriod`, if there are any, and adds their verdicts. The rest of
+    /// the report remains that of the scenario's end.
+    package func runDrainPeriod(adding report: inout Report) throws(ScenarioError) {
         if let verdict = try syncTimeVerdict() { report.verdicts.append(verdict) }
-        guard var overtime = Overtime(scenario) else { return }
+        guard var drainPeriod = DrainPeriod(scenario) else { return }
         var last: TransactionAudit = audit()
-        while overtime.continues(after: last, at: elapsed) {
+        while drainPeriod.continues(after: last, at: elapsed) {
             let end: Double = elapsed + 1
-            while let (at, action) = agenda.next(until: end) {
+            while let (at, action) = queue.next(until: end) {
                 advance(to: at)
                 try perform(action)
             }
             advance(to: end)
             last = audit()
         }
-        report.verdicts.append(overtime.verdict(last))
+        report.verdicts.append(drainPeriod.verdict(last))
     }
 
     /// Compares the accepted transactions with the chain of the highest honest node.

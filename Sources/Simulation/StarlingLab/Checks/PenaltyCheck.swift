@@ -5,7 +5,7 @@ import Primitives
 import SansIO
 
 /// Records the penalties that honest nodes impose on each other, of which there must be none.
-package struct Blame: Sendable {
+package struct PenaltyCheck: Sendable {
     package struct Case: Codable, Hashable, Sendable {
         /// A `fact` is a provable protocol violation, and a `judgement` is a subjective offence.
         enum Kind: String, Codable {
@@ -94,7 +94,7 @@ package struct Blame: Sendable {
     private static let reasons = Set(Offence.allCases.map { ReputationTable.standard[$0].reason })
 }
 
-extension Blame.Case: CustomStringConvertible {
+extension PenaltyCheck.Case: CustomStringConvertible {
     package var description: String {
         "\(Roster.name(by)) penalizes \(Roster.name(of)) for \(offence) at \(Text.short(at)) s"
     }

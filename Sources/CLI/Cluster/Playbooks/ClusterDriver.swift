@@ -3,32 +3,32 @@ import SansIO
 import StarlingLab
 import Synchronization
 
-/// Performs the actions of a `Play` on a cluster, in real time.
+/// Performs the actions of a `RunMachine` on a cluster, in real time.
 ///
-/// Faults and orders each have a task of their own, so that a node that is slow to respond delays no fault.
-final class Conductor: Sendable {
+/// Faults and node actions each have a task of their own, so that a node that is slow to respond delays no fault.
+final class ClusterDriver: Sendable {
     private struct State {
-        var play: Play
-        var agenda: Agenda<Director.Cue> = .init()
-        var orders: [Order] = []
+        var machine: RunMachine
+        var queue: ActionQueue<FaultSchedule.Event> = .init()
+        var nodeActions: [NodeAction] = []
         var failures: [String] = []
     }
 
     private static let pollInterval: Duration = .milliseconds(20)
 
     private let state: Mutex<State>
-    private let crew: ProcessCrew
+    private let nodeOperator: ProcessOperator
     private let users: PlaybookUsers?
     private let start: ContinuousClock.Instant
     private let tell: @Sendable (String, _ second: Double) -> Void
 
     /// - Parameter tell: reports that a fault has begun or ended.
     init(
-        _ play: Play, _ crew: ProcessCrew, _ users: PlaybookUsers?, start: ContinuousClock.Instant,
+        _ machine: RunMachine, _ nodeOperator: ProcessOperator, _ users: PlaybookUsers?, start: ContinuousClock.Instant,
         tell: @escaping @Sendable (String, Double) -> Void
     ) {
-        state = Mutex(State(play: play))
-        self.crew = crew
+        state = Mutex(State(machine: machine))
+        self.nodeOperator = nodeOperator
         self.users = users
         self.start = start
         self.tell = tell
@@ -37,12 +37,14 @@ final class Conductor: Sendable {
     /// The faults that the cluster has refused.
     var failures: [String] { state.withLock(\.failures) }
 
-    func withPlay<Value: Sendable>(_ body: (inout Play) -> Value) -> Value { state.withLock { body(&$0.play) } }
+    func withMachine<Value: Sendable>(_ body: (inout RunMachine) -> Value) -> Value {
+        state.withLock { body(&$0.machine) }
+    }
 
     /// Runs until its task is cancelled.
     func run(_ control: ControlServer, _ roster: Roster) async {
-        async let ordered: Void = carryOutOrders()
-        var told = withPlay(\.disruptions)
+        async let performed: Void = performNodeActions()
+        var told = withMachine(\.disruptions)
         repeat {
             for (second, disruptions) in takeChanges(at: (ContinuousClock.now - start).inSeconds) {
                 var request: ControlRequest = .init(.replace(disruptions))
@@ -55,36 +57,36 @@ final class Conductor: Sendable {
                 told = disruptions
             }
         } while (try? await Task.sleep(for: Self.pollInterval)) != nil
-        await ordered
+        await performed
     }
 
-    /// Follows the cues that are due, and sorts the engine's actions.
+    /// Applies the fault events that are due, and dispatches the state machine's actions.
     private func takeChanges(at now: Double) -> [(second: Double, disruptions: [Disruption])] {
         state.withLock { state in
             var changes: [(second: Double, disruptions: [Disruption])] = []
             while true {
-                for action in state.play.takeActions() {
+                for action in state.machine.takeActions() {
                     switch action {
-                    case .schedule(let cue, let at): state.agenda.add(cue, at: at)
+                    case .schedule(let event, let at): state.queue.add(event, at: at)
                     case .disrupt(let disruptions, _): changes.append((now, disruptions))
-                    case .order(let order): state.orders.append(order)
+                    case .perform(let nodeAction): state.nodeActions.append(nodeAction)
                     case .endLoad: users?.endLoad()
                     }
                 }
-                guard let (second, cue) = state.agenda.next(until: now) else { return changes }
-                let before = state.play.disruptions
-                let running = (0..<state.play.record.nodes).map { !before.fault(of: $0).life.isDown }
-                state.play.follow(cue, at: second, running: running)
+                guard let (second, event) = state.queue.next(until: now) else { return changes }
+                let before = state.machine.disruptions
+                let running = (0..<state.machine.record.nodes).map { !before.fault(of: $0).life.isDown }
+                state.machine.follow(event, at: second, running: running)
             }
         }
     }
 
-    private func carryOutOrders() async {
+    private func performNodeActions() async {
         while (try? await Task.sleep(for: Self.pollInterval)) != nil {
-            for order in state.withLock({ exchange(&$0.orders, with: []) }) where !Task.isCancelled {
+            for nodeAction in state.withLock({ exchange(&$0.nodeActions, with: []) }) where !Task.isCancelled {
                 var refusal: String?
-                do { try await crew.perform(order) } catch { refusal = "\(error)" }
-                withPlay { $0.complete(order.id, refusal: refusal) }
+                do { try await nodeOperator.perform(nodeAction) } catch { refusal = "\(error)" }
+                withMachine { $0.complete(nodeAction.id, refusal: refusal) }
             }
         }
     }

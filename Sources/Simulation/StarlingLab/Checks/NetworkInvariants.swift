@@ -2,11 +2,11 @@ import Faults
 
 /// The invariant checks that scenarios, playbooks and chaos profiles share: honest nodes agree on one chain, extend it,
 /// and don't penalize each other.
-package struct Judge: Sendable {
+package struct NetworkInvariants: Sendable {
     typealias Verdict = Report.Verdict
 
     package var agreement: Agreement
-    package var blame: Blame = .init()
+    package var penalties: PenaltyCheck = .init()
     var liveness: Liveness = .init()
 
     /// - Parameter depth: the number of descendants that make a block final if the consensus has no finality.
@@ -27,19 +27,21 @@ package struct Judge: Sendable {
     }
 
     var noPenalties: [Verdict] {
-        func found(_ count: Int, _ first: Blame.Case?, _ what: String) -> String {
+        func found(_ count: Int, _ first: PenaltyCheck.Case?, _ what: String) -> String {
             first.map { "\(count) \(what), the first: \($0)" } ?? "none"
         }
         return [
             .safe(
-                "no honest node penalizes another for a protocol violation", blame.facts == 0,
-                found(blame.facts, blame.firstFact, "penalties"), "0"),
+                "no honest node penalizes another for a protocol violation", penalties.facts == 0,
+                found(penalties.facts, penalties.firstFact, "penalties"), "0"),
             .safe(
-                "no honest node records an offence against another", blame.facts + blame.judgements == 0,
-                found(blame.facts + blame.judgements, blame.firstJudgement ?? blame.firstFact, "offences"), "0"),
+                "no honest node records an offence against another", penalties.facts + penalties.judgements == 0,
+                found(
+                    penalties.facts + penalties.judgements, penalties.firstJudgement ?? penalties.firstFact, "offences"),
+                "0"),
             .safe(
-                "no honest node disconnects another for an offence", blame.ended == 0,
-                found(blame.ended, blame.firstEnded, "sessions"), "0"),
+                "no honest node disconnects another for an offence", penalties.ended == 0,
+                found(penalties.ended, penalties.firstEnded, "sessions"), "0"),
         ]
     }
 }

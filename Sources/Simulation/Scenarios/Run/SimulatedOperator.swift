@@ -17,13 +17,13 @@ import StarlingLab
 import Storage
 import Synchronization
 
-/// Acts as the operator of the simulated nodes: it configures and reads them, and carries out the orders of steps.
-final class SimulatedCrew {
+/// Acts as the operator of the simulated nodes: it configures and reads them, and performs the node actions of steps.
+final class SimulatedOperator {
     /// Nodes may reply on other threads.
     private final class Results: Sendable {
-        let list: Mutex<[(order: Int, refusal: String?)]> = Mutex([])
+        let list: Mutex<[(id: Int, refusal: String?)]> = Mutex([])
 
-        func add(_ order: Int, _ refusal: String?) { list.withLock { $0.append((order, refusal)) } }
+        func add(_ id: Int, _ refusal: String?) { list.withLock { $0.append((id, refusal)) } }
     }
 
     /// Stands for a validator's file; nil while it doesn't exist.
@@ -174,27 +174,27 @@ final class SimulatedCrew {
         }
     }
 
-    // MARK: Orders
+    // MARK: Node actions
 
-    /// Returns the results of the orders that have been completed since the last call.
-    func takeResults() -> [(order: Int, refusal: String?)] { results.list.withLock { exchange(&$0, with: []) } }
+    /// Returns the results of the node actions that have been completed since the last call.
+    func takeResults() -> [(id: Int, refusal: String?)] { results.list.withLock { exchange(&$0, with: []) } }
 
-    func perform(_ order: Order, _ beacon: SimulatedBeacon?) {
-        guard let node = simulation.nodes.dropFirst(order.node).first else {
-            return results.add(order.id, Order.unanswered)
+    func perform(_ action: NodeAction, _ beacon: SimulatedBeacon?) {
+        guard let node = simulation.nodes.dropFirst(action.node).first else {
+            return results.add(action.id, NodeAction.unanswered)
         }
         do {
-            if try perform(order.operation, at: node, beacon, reply: { [results] in results.add(order.id, $0) }) {
-                results.add(order.id, nil)
+            if try perform(action.operation, at: node, beacon, reply: { [results] in results.add(action.id, $0) }) {
+                results.add(action.id, nil)
             }
         } catch {
-            results.add(order.id, "\(error)")
+            results.add(action.id, "\(error)")
         }
     }
 
     /// Returns whether the operation is complete. Otherwise the node calls `reply`, with nil or its refusal.
     private func perform(
-        _ operation: Order.Operation, at node: SimulatedNode, _ beacon: SimulatedBeacon?,
+        _ operation: NodeAction.Operation, at node: SimulatedNode, _ beacon: SimulatedBeacon?,
         reply: @escaping @Sendable (String?) -> Void
     )
         throws -> Bool
@@ -210,7 +210,7 @@ final class SimulatedCrew {
         case .advanceClocks(let seconds):
             try ChainControl.checkOffset(UInt64(simulation.clockOffset.inSeconds) + seconds)
             try simulation.advanceClocks(by: .seconds(seconds))
-        case _ where !node.isRunning || node.isPaused: throw Misstatement(Order.unanswered)
+        case _ where !node.isRunning || node.isPaused: throw Misstatement(NodeAction.unanswered)
         case .resumeSigning: simulation.handle(.chain(.resumeSigning(isForced: true, ReplyTo { _ in })), at: node)
         case .setPeer(let peer, true): simulation.handle(.addPeer(.contact(network.contact(peer))), at: node)
         case .setPeer(let peer, _):

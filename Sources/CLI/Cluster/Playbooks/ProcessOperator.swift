@@ -6,22 +6,22 @@ import NodeRPC
 import Primitives
 import StarlingLab
 
-/// Acts as the operator of a cluster's nodes: it carries out the orders of steps, with the methods and commands that a
-/// person would use.
-struct ProcessCrew: Sendable {
+/// Acts as the operator of a cluster's nodes: it performs the node actions of steps, with the methods and commands
+/// that a person would use.
+struct ProcessOperator: Sendable {
     private let nodes: [ClusterLayout.Node]
-    private let chain: ChainCrew
+    private let chain: ChainOperator
     private let control: ControlServer
 
     init(_ layout: ClusterLayout, _ control: ControlServer) {
         nodes = layout.nodes
-        chain = ChainCrew(nodes.map(\.client)) { try await control.reply(to: $0) }
+        chain = ChainOperator(nodes.map(\.client)) { try await control.reply(to: $0) }
         self.control = control
     }
 
-    func perform(_ order: Order) async throws {
-        let node = order.node
-        switch order.operation {
+    func perform(_ action: NodeAction) async throws {
+        let node = action.node
+        switch action.operation {
         case .configure(let options):
             var request = ControlRequest(.configure, nodes: [nodes[node].name])
             request.settings = try await control.reply(to: ControlRequest(.status)).settings?[node]
@@ -39,7 +39,7 @@ struct ProcessCrew: Sendable {
         case .setBan(let peer, let bans):
             try await chain.call(node, bans ? "admin_banPeer" : "admin_unbanPeer", [.string(nodes[peer].reference)])
         case .submit, .dropOnReorganization, .signTwins, .orphan, .advanceClocks:
-            try await chain.perform(order.operation, at: node)
+            try await chain.perform(action.operation, at: node)
         case .misbehave: throw Misstatement("only simulated nodes can misbehave")
         }
     }

@@ -1,5 +1,5 @@
 /// The faults that one process of a cluster injects into itself.
-package struct FaultSheet: Codable, Hashable, Sendable {
+package struct ProcessFaults: Codable, Hashable, Sendable {
     /// The faults in both directions between this node and another.
     package struct Link: Codable, Hashable, Sendable {
         package var outbound = LinkFault.sound

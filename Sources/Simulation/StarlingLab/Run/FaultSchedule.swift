@@ -2,9 +2,9 @@ package import Faults
 package import SansIO
 
 /// Converts a scenario's faults into the list of active `Disruption` values over time, for the simulator and clusters.
-package struct Director: Sendable {
+package struct FaultSchedule: Sendable {
     /// A scheduled change of the active faults. The first value is an index into `Scenario.faults`.
-    package enum Cue: Sendable {
+    package enum Event: Sendable {
         case begin(Int)
         case end(Int)
         /// Restarts a node that churn has stopped.
@@ -69,9 +69,9 @@ package struct Director: Sendable {
         }
     }
 
-    /// Whether a cue also restarts the nodes that a disk failure has crashed.
-    func restartsAll(_ cue: Cue) -> Bool {
-        switch cue {
+    /// Whether an event also restarts the nodes that a disk failure has crashed.
+    func restartsAll(_ event: Event) -> Bool {
+        switch event {
         case .heal: true
         case .begin(let index): scenario.faults[index].kind == .restart
         case .end, .comeBack: false
@@ -122,28 +122,28 @@ package struct Director: Sendable {
         }
     }
 
-    // MARK: Cues
+    // MARK: Events
 
     func writes(of node: Int) -> DiskFaults {
         failing.last { $0.nodes.contains(node) }.map { scenario.faults[$0.fault].writes } ?? DiskFaults()
     }
 
-    /// The cues that are known from the start.
-    package var cues: [(Double, Cue)] {
-        var cues: [(Double, Cue)] = []
+    /// The events that are known from the start.
+    package var events: [(Double, Event)] {
+        var events: [(Double, Event)] = []
         for (index, fault) in scenario.faults.enumerated() {
-            cues.append((fault.at, .begin(index)))
-            if let lasts = fault.lasts, fault.kind != .churn { cues.append((fault.at + lasts, .end(index))) }
+            events.append((fault.at, .begin(index)))
+            if let lasts = fault.lasts, fault.kind != .churn { events.append((fault.at + lasts, .end(index))) }
         }
-        return cues + (scenario.healAt.map { [($0, .heal)] } ?? [])
+        return events + (scenario.healAt.map { [($0, .heal)] } ?? [])
     }
 
-    /// Applies a cue to `disruptions`.
+    /// Applies an event to `disruptions`.
     ///
     /// - Parameter running: whether each node that has started so far is running.
-    /// - Returns: further cues to schedule, with their times.
-    package mutating func follow(_ cue: Cue, at now: Double, running: [Bool]) -> [(Double, Cue)] {
-        switch cue {
+    /// - Returns: further events to schedule, with their times.
+    package mutating func follow(_ event: Event, at now: Double, running: [Bool]) -> [(Double, Event)] {
+        switch event {
         case .begin(let index): return begin(index, now, running)
         case .end(let index):
             active.removeAll { $0.fault == index }
@@ -154,7 +154,7 @@ package struct Director: Sendable {
         return []
     }
 
-    private mutating func begin(_ index: Int, _ now: Double, _ running: [Bool]) -> [(Double, Cue)] {
+    private mutating func begin(_ index: Int, _ now: Double, _ running: [Bool]) -> [(Double, Event)] {
         let (faults, fault) = (scenario.faults, scenario.faults[index])
         affected[index] = affected[index] ?? []
         switch fault.kind {
@@ -205,15 +205,15 @@ package struct Director: Sendable {
         return Set((0..<count).map { _ in candidates.remove(at: .random(in: 0..<candidates.count, using: &random)) })
     }
 
-    /// Stops one node for churn, and returns the cues for its restart and for the next departure.
+    /// Stops one node for churn, and returns the events for its restart and for the next departure.
     /// Departures come at random intervals, at an average rate of `perHour` per node.
-    private mutating func leave(_ index: Int, _ now: Double, _ running: [Bool]) -> [(Double, Cue)] {
+    private mutating func leave(_ index: Int, _ now: Double, _ running: [Bool]) -> [(Double, Event)] {
         let fault = scenario.faults[index]
         let end = fault.lasts.map { fault.at + $0 } ?? scenario.healAt ?? scenario.seconds
         guard now < end, fault.perHour > 0 else { return [] }
         let perSecond = fault.perHour * Double(scenario.nodes) / 3600
         // Uniform around the mean: it only matters that the intervals are irregular.
-        let next = (now + Double.random(in: 0.2..<1.8, using: &random) / perSecond, Cue.begin(index))
+        let next = (now + Double.random(in: 0.2..<1.8, using: &random) / perSecond, Event.begin(index))
         guard let node = victims(fault, running).min() else { return [next] }
         add(index, .crash, [[node]])
         return [next, (now + Double.random(in: 0.5..<1.5, using: &random) * fault.away, .comeBack(index, node: node))]

@@ -1,5 +1,5 @@
 /// Actions in the order of their times. Those of one moment keep the order in which they were added.
-package struct Agenda<Action> {
+package struct ActionQueue<Action> {
     /// The next one is last.
     private var entries: [(at: Double, action: Action)]
 

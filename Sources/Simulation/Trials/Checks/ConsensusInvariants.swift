@@ -16,7 +16,7 @@ struct Finding: Hashable, Sendable {
 }
 
 /// Checks the invariants on a trial's honest instances, and keeps the first violation.
-struct Referee {
+struct ConsensusInvariants {
     private(set) var finding: Finding?
     /// The last common block of two conflicting chains.
     private(set) var forkPoint: ChainHead?
@@ -39,7 +39,7 @@ struct Referee {
     mutating func note(_ observation: Observation, at replica: Replica) {
         if case .emitted(let event) = observation, case .pluginFailed(let fault) = ChainEvent(payload: event) {
             find(
-                replica.network.committee.contender.isLost() ? .endless : .trap,
+                replica.network.committee.engine.isLost() ? .endless : .trap,
                 "the plugin of \(replica.name) failed: \(fault)")
         }
         guard replica.isHonest else { return }
@@ -53,7 +53,7 @@ struct Referee {
                 find(.unchecked, text + " whose embedded signatures no node has verified: \(forgery.text)")
             }
             finalized(block, at: replica)
-        case .blamed(let other, let clause) where other.isHonest:
+        case .penalized(let other, let clause) where other.isHonest:
             find(.blame, "\(replica.name) penalizes \(other.name) \(clause), though \(other.name) is honest")
         case .emitted(let event as any Accusation):
             let network = replica.network
@@ -111,13 +111,13 @@ struct Referee {
     private mutating func judged(_ message: Transmission, _ verdict: TopicVerdict, at replica: Replica) {
         if verdict == .accept { message.acceptedBy = message.acceptedBy ?? replica }
         if verdict == .reject { message.rejectedBy = message.rejectedBy ?? replica }
-        guard let judge = message.rejectedBy else { return }
+        guard let rejecter = message.rejectedBy else { return }
         if message.sender.isHonest, !message.isRelayed {
-            find(.blame, "\(judge.name) rejects a \(message.kind) of \(message.sender.name), which is honest")
+            find(.blame, "\(rejecter.name) rejects a \(message.kind) of \(message.sender.name), which is honest")
         } else if let relay = message.sender.isHonest ? message.sender : message.acceptedBy {
             find(
                 .disagreement,
-                "\(judge.name) rejects a \(message.kind) that \(relay.name) accepts, and penalizes it for relaying")
+                "\(rejecter.name) rejects a \(message.kind) that \(relay.name) accepts, and penalizes it for relaying")
         }
     }
 
@@ -125,7 +125,7 @@ struct Referee {
     mutating func checkLateSync(to replica: Replica) {
         let (committee, source) = (replica.network.committee, replica.chain.store)
         let store = ChainStore(MemoryStore())
-        guard let rules = committee.contender.driver(committee.genesis, nil)?.rules,
+        guard let rules = committee.engine.driver(committee.genesis, nil)?.rules,
             (try? GenesisState.commit(committee.genesis, into: store)) != nil
         else { return find(.disagreement, "a node without a key can't follow the chain") }
         let blocks = (0..<replica.chain.head.number).compactMap {

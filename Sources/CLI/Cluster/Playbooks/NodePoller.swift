@@ -7,7 +7,7 @@ import Primitives
 package import StarlingLab
 
 /// Polls the state of all nodes of a cluster, with JSON-RPC methods that every client has.
-package struct Surveyor: Sendable {
+package struct NodePoller: Sendable {
     private let clients: [RPCClient]
     private let readsDetails: Bool
 
