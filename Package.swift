@@ -191,8 +191,8 @@ let client = layer(
         module(
             "Sync",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution DevP2P EthWire Consensus \
-            DequeModule
+            Primitives SansIO KeyValue RLP EthCrypto DevP2P Chain Trie Storage Execution ConsensusPort BlockImport \
+            EthWire DequeModule
             """),
         module(
             "EthNode",
@@ -203,7 +203,11 @@ let client = layer(
         system("CRocksDB", pkgConfig: "rocksdb", apt: "librocksdb-dev"),
         module("RocksStore", "CRocksDB KeyValue Files StarlingLibC"),
         module(
-            "BlockFiles", "CLibCrypto CSnappy Primitives RLP EthCrypto Chain Trie Storage Consensus Files StarlingLibC"),
+            "BlockFiles",
+            """
+            CLibCrypto CSnappy StarlingLibC Primitives KeyValue RLP EthCrypto Files Chain Trie Storage ConsensusPort \
+            BlockImport
+            """),
         module("StarlingSnapshots", "Primitives KeyValue RLP EthCrypto Chain Trie Storage EthWire Sync Files"),
         .target(name: "CEmbedded", exclude: ["WordLists"], cSettings: commit),
         module("StarlingAssets", "CEmbedded"),
@@ -216,14 +220,14 @@ let client = layer(
         module(
             "StarlingPlugins",
             """
-            Primitives SansIO RLP EthCrypto Chain Storage Execution Applications DevP2P Sidecar Consensus NodeCore \
-            EthNode NodeNIO NIOCore NIOPosix StarlingLibC
+            StarlingLibC Primitives SansIO RLP EthCrypto DevP2P Sidecar NodeCore StarlingRuntime Chain Storage \
+            Execution Applications Consensus EthNode NIOCore NIOPosix
             """),
         module(
             "EthService",
             """
-            Primitives SansIO KeyValue EthCrypto Files StarlingLibC Chain Storage Execution NodeRecord DevP2P Discovery \
-            Consensus Gossip NodeCore EthNode NodeNIO StarlingPlugins
+            StarlingLibC Primitives SansIO KeyValue EthCrypto Files NodeRecord DevP2P Discovery PeerBook Faults \
+            NodeCore StarlingRuntime Chain Storage Execution Consensus Gossip EthNode NIOCore
             """),
     ])
 
@@ -242,15 +246,16 @@ let rpc = layer(
         module(
             "StarlingJSONRPC",
             """
-            Primitives SansIO JSONText KeyValue EthCrypto Chain Storage Execution Applications NodeRecord Gossip Sync \
-            NodeCore StarlingRuntime EthNode Files StarlingHTTP NIOCore NIOPosix StarlingLibC
+            StarlingLibC Primitives SansIO JSONText KeyValue EthCrypto Files NodeRecord StarlingSockets NodeCore \
+            StarlingRuntime Chain Storage Execution Applications Gossip Sync EthNode StarlingHTTP NIOCore NIOPosix \
+            NIOHTTP1
             """),
         module(
             "StarlingEthRPC",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage EVM Execution Applications NodeRecord DevP2P \
-            Consensus Gossip Sync NodeCore EthNode Files NodeNIO EthService StarlingHTTP StarlingJSONRPC Logging \
-            NIOPosix
+            Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P NodeCore StarlingRuntime Chain Trie \
+            Storage EVM Execution Applications Consensus Gossip Sync EthNode StarlingPlugins EthService StarlingHTTP \
+            StarlingJSONRPC Logging NIOPosix
             """),
         module(
             "StarlingTraceRPC",
@@ -260,13 +265,13 @@ let rpc = layer(
         module(
             "StarlingEngineAPI",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution NodeRecord Consensus Gossip EthNode \
-            StarlingAssets EthService StarlingHTTP StarlingJSONRPC StarlingEthRPC NIOHTTP1 NIOPosix
+            Primitives SansIO KeyValue RLP EthCrypto Chain Trie Storage Execution Consensus Gossip EthNode \
+            StarlingAssets StarlingPlugins EthService StarlingHTTP StarlingJSONRPC StarlingEthRPC NIOHTTP1 NIOPosix
             """),
         module(
             "StarlingDevChain",
             """
-            Primitives KeyValue EthCrypto Chain Storage Execution Consensus Gossip EthNode NodeNIO EthService \
+            Primitives KeyValue EthCrypto StarlingRuntime Chain Storage Execution Consensus Gossip EthNode EthService \
             StarlingJSONRPC StarlingEthRPC DequeModule
             """),
         module(
@@ -279,8 +284,9 @@ let rpc = layer(
         module(
             "NodeRPC",
             """
-            Primitives SansIO Chain Consensus NodeNIO EthService StarlingHTTP StarlingJSONRPC StarlingEthRPC \
-            StarlingTraceRPC StarlingEngineAPI StarlingDevChain StarlingMonitoring Logging NIOCore NIOHTTP1
+            Primitives SansIO StarlingRuntime Chain Consensus StarlingPlugins EthService StarlingHTTP StarlingJSONRPC \
+            StarlingEthRPC StarlingTraceRPC StarlingEngineAPI StarlingDevChain StarlingMonitoring Logging NIOCore \
+            NIOHTTP1
             """),
     ])
 
@@ -314,13 +320,17 @@ let extensions = layer(
         module(
             "StarlingHistory",
             """
-            Primitives SansIO KeyValue EthCrypto Chain Storage DevP2P StarlingSockets StarlingBencode StarlingTorrent \
-            StarlingDHT Consensus Files BlockFiles StarlingArchives StarlingSnapshots StarlingRuntime StarlingBitTorrent
+            Primitives SansIO KeyValue EthCrypto Files DevP2P StarlingSockets StarlingRuntime Chain Storage \
+            ConsensusPort BlockImport BlockFiles StarlingSnapshots StarlingBencode StarlingTorrent StarlingDHT \
+            StarlingBitTorrent StarlingArchives
             """),
         module("StarlingCrypto", "CSecp256k1 CLibCrypto Primitives EthCrypto Curves"),
         module(
             "StarlingServices",
-            "Primitives SansIO Storage EthNode NodeNIO NodeRPC CoreMetrics ServiceLifecycle Tracing"),
+            """
+            Primitives SansIO StarlingRuntime Storage EthNode StarlingHTTP StarlingJSONRPC StarlingEthRPC \
+            StarlingMonitoring NodeRPC CoreMetrics ServiceLifecycle Tracing
+            """),
     ])
 
 /// Nodes on virtual links, and replay of recorded nodes.
@@ -332,8 +342,8 @@ let simulation = layer(
         module(
             "StarlingLab",
             """
-            Primitives SansIO JSONText KeyValue RLP EthCrypto DevP2P Discovery PeerBook Reach StarlingAdmission \
-            Faults NodeCore Curves Chain Storage ConsensusPort Clique QBFT Consensus Gossip EthNode Networks Links \
+            Primitives SansIO JSONText KeyValue RLP EthCrypto Discovery PeerBook Reach StarlingAdmission Faults \
+            NodeCore Curves Chain Storage ConsensusPort Clique QBFT Consensus Gossip EthNode Networks Links \
             DequeModule
             """),
         module(
@@ -359,9 +369,9 @@ let simulation = layer(
         module(
             "Recording",
             """
-            Primitives SansIO KeyValue RLP EthCrypto Chain Storage Execution NodeRecord RLPx DevP2P Discovery \
-            NodeLists Consensus PeerBook Reach StarlingAdmission Gossip Sync NodeCore EthNode Files Networks NodeNIO \
-            StarlingSockets StarlingBencode StarlingTorrent StarlingDHT StarlingContent StarlingLibC
+            StarlingLibC Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord RLPx DevP2P Discovery NodeLists \
+            StarlingSockets PeerBook Reach StarlingAdmission NodeCore StarlingRuntime Chain Storage Execution \
+            Consensus Gossip Sync EthNode Networks StarlingBencode StarlingTorrent StarlingDHT StarlingContent
             """),
     ])
 
@@ -376,50 +386,54 @@ let cli = layer(
             "Cluster",
             """
             StarlingLibC Primitives SansIO EthCrypto Files NodeRecord Discovery PeerBook StarlingAdmission Faults \
-            NodeCore Chain Storage EVM Execution Applications Consensus EthNode StarlingAssets Networks NodeNIO \
-            EthService NodeRPC StarlingQUIC Links StarlingLab StarlingRuntime StarlingSockets NIOCore NIOHTTP1 NIOPosix
+            NodeCore StarlingRuntime Chain Storage EVM Execution Applications Consensus EthNode StarlingAssets \
+            Networks EthService StarlingJSONRPC StarlingEthRPC StarlingMonitoring NodeRPC StarlingQUIC Links \
+            StarlingLab
             """),
         module(
             "CommandSupport",
             """
             Primitives SansIO EthCrypto Files DevP2P Applications Consensus Sync StarlingAssets StarlingPlugins \
-            CSodium NodeRPC StarlingLab Scenarios Cluster ArgumentParser
+            StarlingJSONRPC CSodium ArgumentParser
             """),
         module(
             "NodeCommands",
             """
             Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P Discovery NodeLists Sidecar PeerBook \
-            Reach StarlingAdmission Faults NodeCore StarlingRuntime Chain Storage Execution Applications \
-            ConsensusPort Consensus Gossip Sync EthNode RocksStore BlockFiles StarlingSnapshots StarlingAssets \
-            Networks NodeNIO EthService StarlingBrowserPeers NodeRPC StarlingQUIC StarlingBitTorrent \
-            StarlingArchives StarlingHistory Recording Cluster CommandSupport ArgumentParser Logging
+            Reach StarlingAdmission Faults NodeCore StarlingRuntime Chain Storage Execution Applications ConsensusPort \
+            Consensus Gossip Sync EthNode RocksStore BlockFiles StarlingSnapshots StarlingAssets Networks \
+            StarlingPlugins EthService StarlingHTTP StarlingBrowserPeers StarlingJSONRPC StarlingEthRPC \
+            StarlingEngineAPI StarlingDevChain StarlingMonitoring NodeRPC StarlingQUIC StarlingBitTorrent \
+            StarlingArchives StarlingHistory Recording CommandSupport ArgumentParser Logging
             """),
         module(
             "ClusterCommands",
             """
-            Primitives SansIO Files NodeRecord Sidecar Faults StarlingRuntime Chain Consensus EthService \
-            StarlingQUIC Links StarlingLab Trials Scenarios Cluster CommandSupport NodeCommands ArgumentParser
+            Primitives SansIO Files NodeRecord Sidecar Faults StarlingRuntime Chain Consensus StarlingPlugins \
+            EthService StarlingQUIC Links StarlingLab Trials Scenarios Cluster CommandSupport NodeCommands \
+            ArgumentParser
             """),
         module(
             "LabCommands",
             """
-            Primitives SansIO KeyValue EthCrypto Files DevP2P Faults NodeCore StarlingRuntime Chain Storage \
-            Consensus EthNode Networks NodeNIO EthService Links Swarm StarlingLab Simulator Trials Scenarios \
-            Recording Cluster CommandSupport NodeCommands ClusterCommands ArgumentParser Logging
+            Primitives SansIO KeyValue EthCrypto Files DevP2P PeerBook Faults NodeCore StarlingRuntime Chain Storage \
+            Consensus EthNode Networks EthService Links Swarm StarlingLab Simulator Trials Scenarios Recording Cluster \
+            CommandSupport NodeCommands ClusterCommands ArgumentParser Logging
             """),
         module(
             "ToolCommands",
             """
             Primitives SansIO KeyValue RLP EthCrypto Files NodeRecord DevP2P Discovery NodeLists PeerBook \
-            StarlingAdmission NodeCore StarlingRuntime Chain Storage Execution Applications Consensus EthWire \
-            Sync EthNode RocksStore StarlingAssets Networks NodeNIO EthService NodeRPC StarlingBitTorrent \
-            StarlingArchives Trials Cluster CommandSupport NodeCommands ArgumentParser
+            StarlingAdmission NodeCore StarlingRuntime Chain Storage Execution Applications Consensus EthWire Sync \
+            EthNode RocksStore StarlingAssets Networks NodeNIO EthService StarlingJSONRPC StarlingEngineAPI \
+            StarlingMonitoring StarlingBitTorrent StarlingArchives Trials Cluster CommandSupport NodeCommands \
+            ArgumentParser
             """),
         module(
             "Commands",
             """
-            Files DevP2P StarlingRuntime Applications Consensus EthService NodeRPC Scenarios CAllocator Cluster \
-            CHostLookups CResolver CommandSupport NodeCommands ClusterCommands LabCommands ToolCommands ArgumentParser \
+            Files DevP2P CResolver StarlingRuntime Applications Consensus EthService StarlingJSONRPC CAllocator \
+            CHostLookups Cluster CommandSupport NodeCommands ClusterCommands LabCommands ToolCommands ArgumentParser \
             Logging
             """),
         .executableTarget(name: "StarlingMain", dependencies: ["Commands"], swiftSettings: strict),
@@ -439,12 +453,17 @@ let products = layer(
         module(
             "StarlingChain",
             """
-            Chain Storage Execution Applications EthWire Consensus Gossip EthNode RocksStore Networks NodeNIO \
-            EthService StarlingP2P
+            Chain Storage Execution Applications Consensus EthWire Gossip EthNode RocksStore Networks NodeNIO \
+            StarlingPlugins EthService StarlingP2P
             """),
-        module("StarlingRPC", "NodeRPC StarlingBrowserPeers StarlingChain"),
-        module("StarlingTesting", "Links Simulator Trials Scenarios StarlingP2P"),
-        module("Starling", "Commands StarlingP2P StarlingChain StarlingRPC StarlingTesting"),
+        module(
+            "StarlingRPC",
+            """
+            StarlingHTTP StarlingBrowserPeers StarlingJSONRPC StarlingEthRPC StarlingTraceRPC StarlingEngineAPI \
+            StarlingDevChain StarlingMonitoring NodeRPC StarlingChain
+            """),
+        module("StarlingTesting", "Faults Links StarlingLab Simulator Trials Scenarios StarlingP2P"),
+        module("Starling", "CommandSupport Commands StarlingP2P StarlingChain StarlingRPC StarlingTesting"),
     ])
 
 let examples = [
@@ -519,7 +538,9 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         tests("FaultsTests", "Faults"),
         tests("NodeCoreTests", "NodeCore StarlingTestKernel"),
         tests("NodeListsTests", "NodeLists TestVectors"),
-        tests("NodeNIOTests", "EthService StarlingBrowserPeers StarlingQUIC TestVectors NIOEmbedded"),
+        tests(
+            "NodeNIOTests",
+            "NodeNIO StarlingPlugins EthService StarlingBrowserPeers StarlingQUIC TestVectors NIOEmbedded"),
         tests("NodeRecordTests", "NodeRecord TestVectors"),
         tests("PeerBookTests", "PeerBook TestVectors"),
         tests("RLPxTests", "RLPx TestVectors"),
@@ -539,11 +560,11 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
     "Consensus": [
         tests("ChainImportTests", "Consensus Networks TestVectors"),
         tests("ConsensusTests", "TestChains"),
-        tests("ProgramTests", "EthService Simulator TestVectors"),
+        tests("ProgramTests", "EthService StarlingPlugins Simulator TestVectors"),
         tests("VotingTests", "hotstuff rotation stake", publicOnly: true),
     ],
     "Client": [
-        tests("BlockFilesTests", "BlockFiles Networks TestVectors"),
+        tests("BlockFilesTests", "BlockFiles Consensus Networks TestVectors"),
         tests("EthNodeTests", "EthNode Networks Simulator TestVectors StarlingTestKernel"),
         tests("EthWireTests", "EthWire TestVectors"),
         tests("FormatTests", "Commands TestVectors"),
@@ -568,7 +589,7 @@ let testDirectories: KeyValuePairs<String, [Target]> = [
         tests("TorrentTests", "Simulator StarlingTorrent"),
     ],
     "Simulation": [
-        tests("LinksTests", "Links"),
+        tests("LinksTests", "Primitives Links"),
         tests("RecordingTests", "StarlingMain TestChains StarlingTestIO"),
         tests("ScenarioTests", "Scenarios TestChains TestVectors"),
         tests("SwarmTests", "Swarm"),

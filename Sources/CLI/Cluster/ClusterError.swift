@@ -1,3 +1,5 @@
+import EthService
+import Files
 import Foundation
 
 /// The reason why a cluster can't be started, or why a command failed. The description is a sentence that says what

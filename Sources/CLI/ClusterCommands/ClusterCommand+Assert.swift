@@ -3,7 +3,7 @@ import Cluster
 import CommandSupport
 import Faults
 import SansIO
-import Scenarios
+import StarlingLab
 
 extension ClusterCommand {
     struct Assert: AsyncParsableCommand {

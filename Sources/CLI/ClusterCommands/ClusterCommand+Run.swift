@@ -5,6 +5,7 @@ import Consensus
 import Files
 import Foundation
 import Scenarios
+import StarlingLab
 import StarlingRuntime
 import Synchronization
 

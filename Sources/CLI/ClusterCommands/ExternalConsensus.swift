@@ -7,6 +7,7 @@ import Files
 import Foundation
 import NodeCommands
 import Primitives
+import StarlingPlugins
 package import Trials
 
 /// The external consensus plugin of `--consensus-program`, for the commands that run validators in bulk.

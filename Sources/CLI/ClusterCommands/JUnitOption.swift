@@ -2,7 +2,7 @@ package import ArgumentParser
 import CommandSupport
 import Files
 import Foundation
-package import Scenarios
+package import StarlingLab
 
 package struct JUnitOption: ParsableArguments {
     @Option(

@@ -1,6 +1,7 @@
 import CommandSupport
 import Consensus
-package import Scenarios
+import Scenarios
+package import StarlingLab
 import Trials
 
 extension Scenario {

@@ -1,9 +1,8 @@
 package import Applications
 import ArgumentParser
-import Cluster
 package import Consensus
 package import DevP2P
-import StarlingLab
+import Files
 import StarlingPlugins
 import Synchronization
 

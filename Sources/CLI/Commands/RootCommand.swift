@@ -1,11 +1,11 @@
 import ArgumentParser
-import Cluster
 import ClusterCommands
 import CommandSupport
 import Files
 import Foundation
 import LabCommands
 import NodeCommands
+import StarlingJSONRPC
 import ToolCommands
 
 struct RootCommand: AsyncParsableCommand {

@@ -3,14 +3,12 @@ import ArgumentParser
 import CAllocator
 import CHostLookups
 import CResolver
-import Cluster
 import CommandSupport
 public import Consensus
 public import DevP2P
 import EthService
 import Foundation
-import NodeRPC
-import Scenarios
+import StarlingJSONRPC
 import StarlingRuntime
 import Synchronization
 

@@ -3,6 +3,7 @@ import ClusterCommands
 import CommandSupport
 import Files
 import Foundation
+import PeerBook
 import SansIO
 import Scenarios
 

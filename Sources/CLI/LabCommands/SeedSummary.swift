@@ -1,6 +1,6 @@
 import CommandSupport
 import Foundation
-import Scenarios
+import StarlingLab
 
 /// The summary of runs of one scenario with many seeds.
 struct SeedSummary {

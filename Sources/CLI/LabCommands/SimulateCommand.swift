@@ -8,6 +8,7 @@ import Primitives
 import SansIO
 import Scenarios
 import Simulator
+import StarlingLab
 
 package struct SimulateCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

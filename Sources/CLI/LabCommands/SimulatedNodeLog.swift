@@ -7,9 +7,9 @@ import KeyValue
 import Logging
 import NodeCommands
 import NodeCore
-import NodeNIO
 import SansIO
 import StarlingLab
+import StarlingRuntime
 import Storage
 import Synchronization
 import Trials

@@ -1,8 +1,8 @@
 package import ArgumentParser
 import Chain
-import Cluster
 package import CommandSupport
 import EthNode
+import EthService
 import Faults
 import Files
 import Foundation

@@ -3,10 +3,10 @@ import EthNode
 import EthService
 import Logging
 import NodeCore
-import NodeNIO
 import Primitives
 import StarlingBitTorrent
 import StarlingHistory
+import StarlingRuntime
 import Storage
 
 /// The background task of a node that seeds or fetches history files, or keeps shards of them.

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Chain
-import Cluster
 import CommandSupport
 import EthCrypto
 import EthNode
@@ -11,7 +10,6 @@ import KeyValue
 import Logging
 import Networks
 import NodeCore
-import NodeNIO
 import NodeRPC
 import Primitives
 import Recording
@@ -19,6 +17,13 @@ import RocksStore
 import SansIO
 import StarlingAdmission
 import StarlingBitTorrent
+import StarlingEngineAPI
+import StarlingEthRPC
+import StarlingHTTP
+import StarlingJSONRPC
+import StarlingMonitoring
+import StarlingPlugins
+import StarlingRuntime
 import Storage
 
 /// A node with its database and its RPC server, from start to stop.

@@ -11,13 +11,14 @@ import Files
 import Foundation
 import Networks
 import NodeCore
-import NodeNIO
 package import NodeRecord
 import PeerBook
 import Primitives
 import RocksStore
 import Sidecar
 import StarlingAdmission
+import StarlingPlugins
+import StarlingRuntime
 import Storage
 
 /// Turns the options of `starling node` into a node's configuration.

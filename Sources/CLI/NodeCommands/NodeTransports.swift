@@ -5,9 +5,10 @@ import EthCrypto
 import EthNode
 import Logging
 import NodeCore
-import NodeRPC
 import Primitives
 import StarlingBrowserPeers
+import StarlingHTTP
+import StarlingJSONRPC
 import StarlingQUIC
 import StarlingRuntime
 import Storage

@@ -1,6 +1,7 @@
 import CommandSupport
 import ConsensusPort
 import NodeRPC
+import StarlingJSONRPC
 
 extension Program {
     /// The namespaces of JSON-RPC, those of `plugins` included.

@@ -1,6 +1,6 @@
-import Cluster
-import NodeNIO
-import NodeRPC
+import EthService
+import StarlingHTTP
+import StarlingRuntime
 
 /// A port that a node listens on, with the option that sets it.
 struct ChosenPort: Hashable {

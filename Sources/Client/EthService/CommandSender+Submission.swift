@@ -2,8 +2,8 @@ package import Chain
 import DevP2P
 package import EthNode
 import Gossip
-package import NodeNIO
 package import Primitives
+package import StarlingRuntime
 
 extension CommandSender {
     /// Submits transactions as one batch. The results equal those of submitting them in sequence.

@@ -1,6 +1,6 @@
 import EthNode
 import Files
-package import NodeNIO
+package import StarlingRuntime
 import Synchronization
 
 /// Tells a node when its disk has only the space left that following the head needs, so that backfill pauses.

@@ -2,8 +2,8 @@ public import Chain
 import DevP2P
 package import EthNode
 import NodeCore
-public import NodeNIO
 public import Primitives
+public import StarlingRuntime
 
 // The chain of a running node. `snapshot.chain` has its state.
 extension NodeService {

@@ -1,8 +1,8 @@
 package import Chain
 package import DevP2P
 package import EthNode
-package import NodeNIO
 package import Primitives
+package import StarlingRuntime
 
 // The commands of a development chain. On any other chain, they throw `notRunning`.
 extension NodeService {

@@ -1,6 +1,6 @@
 import DevP2P
 package import EthNode
-public import NodeNIO
+public import StarlingRuntime
 
 extension NodeService {
     /// Lets a waiting validator sign, once, as `starling validators resume` does (docs/guides/recovery.md).

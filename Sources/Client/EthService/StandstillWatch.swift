@@ -1,10 +1,10 @@
 import Discovery
 package import EthNode
 package import NodeCore
-public import NodeNIO
 import NodeRecord
 import Primitives
 public import SansIO
+public import StarlingRuntime
 package import Storage
 
 /// Periodically checks whether a node has stalled, and returns a warning for each cause, repeated every five minutes.

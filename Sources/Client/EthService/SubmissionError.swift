@@ -1,5 +1,5 @@
 public import Gossip
-public import NodeNIO
+public import StarlingRuntime
 
 /// The reason why a transaction wasn't added to the pool.
 public enum SubmissionError: Error, Sendable, CustomStringConvertible {

@@ -16,6 +16,9 @@ extension NetworkDefinition {
     /// Whether everyone has the private key of an address.
     package static func isPublic(_ address: Address) -> Bool { publicAddresses.contains(address) }
 
+    /// The start of the warning that a node logs because of `hasPublicSigners`.
+    package static let publicSignersWarning: String = "the validator keys of this network are public"
+
     /// Whether the private key of a signer of the genesis is public: one of `DevAccounts`, or of anvil's accounts.
     public var hasPublicSigners: Bool {
         if let bft = genesis.header(stateRoot: .zero).bft { return bft.validators.contains(where: Self.isPublic) }

@@ -1,7 +1,7 @@
 import DevP2P
 import EthWire
 public import NodeRecord
-@_exported public import StarlingRuntime
+public import StarlingRuntime
 
 extension ProbeClient {
     /// Dials a node, exchanges Hello and, if both support `eth`, Status, and disconnects.

@@ -1,6 +1,7 @@
+public import Chain
 public import ConsensusPort
 public import Execution
-public import Storage
+import Storage
 
 /// How far a call of `ChainImporter.advanceState` has moved the state.
 public struct StateAdvance: Sendable {

@@ -1,7 +1,7 @@
 package import Chain
 import ConsensusPort
 import Execution
-import KeyValue
+package import KeyValue
 import Primitives
 package import Storage
 

@@ -1,6 +1,7 @@
 public import CoreMetrics
-public import NodeRPC
 public import ServiceLifecycle
+public import StarlingEthRPC
+import StarlingMonitoring
 
 /// Exports a node's metrics to swift-metrics, with the same names and labels as `GET /metrics`.
 ///

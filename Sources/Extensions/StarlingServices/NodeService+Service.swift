@@ -1,6 +1,7 @@
-public import NodeNIO
 public import NodeRPC
 public import ServiceLifecycle
+import StarlingHTTP
+public import StarlingRuntime
 
 extension NodeService: Service {
     /// Runs the node until the service group shuts down, or until `stop`. The node may already be started, as it is

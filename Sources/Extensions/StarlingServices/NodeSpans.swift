@@ -1,9 +1,10 @@
 import EthNode
-import NodeNIO
-public import NodeRPC
 import Primitives
 import SansIO
 public import ServiceLifecycle
+public import StarlingEthRPC
+import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 public import Tracing
 

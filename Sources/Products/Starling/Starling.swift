@@ -3,3 +3,5 @@
 @_exported public import StarlingP2P
 @_exported public import StarlingRPC
 @_exported public import StarlingTesting
+
+@_exported public import class CommandSupport.ProgressLine

@@ -10,4 +10,5 @@
 @_exported public import NodeNIO
 @_exported public import RocksStore
 @_exported public import StarlingP2P
+@_exported public import StarlingPlugins
 @_exported public import Storage

@@ -1,7 +1,10 @@
 import Primitives
+import StarlingDevChain
 import StarlingEngineAPI
 import StarlingEthRPC
-import StarlingJSONRPC
+public import StarlingJSONRPC
+import StarlingMonitoring
+import StarlingTraceRPC
 
 extension RPCMethod {
     /// The built-in methods, grouped by namespace.

@@ -1,7 +1,8 @@
 public import Consensus
 import EthService
-public import NodeNIO
-import StarlingJSONRPC
+public import StarlingJSONRPC
+import StarlingPlugins
+public import StarlingRuntime
 
 extension RPCMethod {
     /// The methods that the consensus of a chain offers to the operator, for the server of a node with this consensus.

@@ -3,6 +3,7 @@ import NIOHTTP1
 import Primitives
 import SansIO
 import StarlingEngineAPI
+import StarlingEthRPC
 import StarlingHTTP
 import StarlingJSONRPC
 import StarlingMonitoring

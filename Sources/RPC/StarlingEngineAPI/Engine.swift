@@ -8,7 +8,8 @@ import KeyValue
 import Primitives
 import RLP
 package import StarlingEthRPC
-import StarlingJSONRPC
+package import StarlingJSONRPC
+import StarlingPlugins
 import Storage
 
 /// Serves a consensus client: performs the steps of `EngineProcedures` on a running node, and starts building payloads.

@@ -1,6 +1,7 @@
 import Files
 import Foundation
 import StarlingAssets
+public import StarlingLab
 
 /// Finds scenarios by name, in the scenario directory or among those embedded in the binary.
 ///

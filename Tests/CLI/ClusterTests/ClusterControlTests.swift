@@ -1,5 +1,6 @@
 import Foundation
 import NodeRPC
+import StarlingJSONRPC
 import StarlingTestIO
 import Synchronization
 import Testing

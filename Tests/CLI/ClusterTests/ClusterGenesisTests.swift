@@ -1,6 +1,7 @@
 import ArgumentParser
 import Chain
 import EthCrypto
+import EthService
 import Execution
 import Faults
 import Foundation

@@ -1,4 +1,5 @@
 import EthCrypto
+import EthService
 import Foundation
 import Primitives
 import Testing

@@ -6,6 +6,7 @@ import Foundation
 import Links
 import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import StarlingTestIO
 import Testing
 

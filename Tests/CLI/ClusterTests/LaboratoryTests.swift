@@ -2,6 +2,7 @@ import ArgumentParser
 import Chain
 import DevP2P
 import EthCrypto
+import EthService
 import Faults
 import Foundation
 import PeerBook

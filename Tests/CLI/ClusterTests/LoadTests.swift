@@ -9,6 +9,8 @@ import Networks
 import NodeRPC
 import Primitives
 import Scenarios
+import StarlingJSONRPC
+import StarlingLab
 import Synchronization
 import Testing
 

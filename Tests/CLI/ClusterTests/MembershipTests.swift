@@ -5,6 +5,7 @@ import StarlingLab
 import Testing
 
 @testable import Cluster
+@testable import StarlingJSONRPC
 
 extension ClusterControlTests {
     /// HTTP serves only `eth`, so the status and the votes must go over IPC.

@@ -1,4 +1,6 @@
+import EthService
 import Foundation
+import StarlingJSONRPC
 import StarlingTestIO
 import Testing
 

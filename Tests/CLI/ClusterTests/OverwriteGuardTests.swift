@@ -6,6 +6,7 @@ import KeyValue
 import Networks
 import Primitives
 import Scenarios
+import StarlingLab
 import StarlingTestIO
 import Storage
 import Testing

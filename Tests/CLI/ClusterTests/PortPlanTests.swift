@@ -1,3 +1,4 @@
+import EthService
 import Foundation
 import StarlingTestIO
 import Testing

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import Scenarios
+import StarlingLab
 import TestVectors
 import Testing
 

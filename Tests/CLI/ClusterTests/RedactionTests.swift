@@ -1,8 +1,10 @@
+import EthService
 import Foundation
 import StarlingTestIO
 import Testing
 
 @testable import Cluster
+@testable import StarlingJSONRPC
 
 @Suite("Secrets in an RPC URL")
 struct RedactionTests {

@@ -1,7 +1,9 @@
 import ArgumentParser
 import Foundation
-import NodeNIO
 import NodeRPC
+import StarlingHTTP
+import StarlingJSONRPC
+import StarlingRuntime
 import StarlingTestIO
 import TestVectors
 import Testing

@@ -2,6 +2,7 @@ import EthService
 import Foundation
 import Networks
 import NodeRPC
+import StarlingJSONRPC
 import StarlingTestIO
 import Testing
 

@@ -4,6 +4,7 @@ import Foundation
 import Networks
 import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import StarlingTestIO
 import Testing
 

@@ -3,6 +3,7 @@ import Consensus
 import EthCrypto
 import EthService
 import Simulator
+import StarlingPlugins
 import Testing
 
 // The guarantees of the fuzzer's network model (docs/specs/fuzzer.md), on whole nodes that are connected in a line.

@@ -10,6 +10,7 @@ import NodeRecord
 import Primitives
 import SansIO
 import Simulator
+import StarlingPlugins
 import Storage
 import Testing
 

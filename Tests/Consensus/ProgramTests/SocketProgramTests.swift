@@ -5,8 +5,9 @@ import EthService
 import Execution
 import KeyValue
 import NodeCore
-import NodeNIO
 import Primitives
+import StarlingPlugins
+import StarlingRuntime
 import Storage
 import Testing
 

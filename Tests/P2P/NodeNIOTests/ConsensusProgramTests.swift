@@ -5,8 +5,9 @@ import EthService
 import Execution
 import KeyValue
 import NIOCore
-import NodeNIO
 import Primitives
+import StarlingPlugins
+import StarlingRuntime
 import StarlingTestIO
 import Storage
 import Synchronization

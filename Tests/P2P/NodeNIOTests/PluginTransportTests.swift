@@ -1,6 +1,7 @@
 import Chain
 import EthService
 import NIOCore
+import StarlingPlugins
 import StarlingTestIO
 import Synchronization
 import Testing

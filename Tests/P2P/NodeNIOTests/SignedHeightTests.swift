@@ -7,9 +7,9 @@ import Execution
 import Foundation
 import KeyValue
 import NodeCore
-import NodeNIO
 import NodeRecord
 import Primitives
+import StarlingRuntime
 import StarlingTestIO
 import Storage
 import Testing

@@ -2,6 +2,7 @@ import Chain
 import EthService
 import Foundation
 import Primitives
+import StarlingPlugins
 import StarlingTestIO
 import TestVectors
 import Testing

@@ -6,6 +6,7 @@ import KeyValue
 import NIOCore
 import Primitives
 import RLP
+import StarlingPlugins
 import StarlingTestIO
 import Storage
 import Synchronization

@@ -2,8 +2,8 @@ import Chain
 import Dispatch
 import EthCrypto
 import EthService
-import NodeNIO
 import Primitives
+import StarlingRuntime
 import Synchronization
 import Testing
 

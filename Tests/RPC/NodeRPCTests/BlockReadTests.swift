@@ -2,6 +2,7 @@ import Chain
 import KeyValue
 import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import Storage
 import Synchronization
 import TestChains

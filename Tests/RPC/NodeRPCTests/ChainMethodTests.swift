@@ -4,6 +4,7 @@ import Execution
 import Gossip
 import Primitives
 import RLP
+import StarlingEthRPC
 import Storage
 import TestChains
 import TestVectors

@@ -1,5 +1,6 @@
 import Foundation
 import NodeRPC
+import StarlingJSONRPC
 import TestVectors
 import Testing
 

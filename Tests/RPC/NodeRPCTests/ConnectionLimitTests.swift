@@ -2,6 +2,7 @@ import Foundation
 import NIOCore
 import NIOPosix
 import NodeRPC
+import StarlingJSONRPC
 import Synchronization
 import TestVectors
 import Testing

@@ -6,6 +6,7 @@ import Networks
 import NodeCore
 import Primitives
 import SansIO
+import StarlingJSONRPC
 import Storage
 import TestVectors
 import Testing

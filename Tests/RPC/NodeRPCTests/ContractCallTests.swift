@@ -2,6 +2,7 @@ import Chain
 import Execution
 import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import TestVectors
 import Testing
 

@@ -4,9 +4,12 @@ import EthNode
 import KeyValue
 import Networks
 import NodeCore
-import NodeNIO
 import NodeRPC
 import Primitives
+import StarlingDevChain
+import StarlingEthRPC
+import StarlingJSONRPC
+import StarlingRuntime
 import TestVectors
 import Testing
 

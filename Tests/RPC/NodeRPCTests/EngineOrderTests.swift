@@ -3,6 +3,7 @@ import EthNode
 import Execution
 import Foundation
 import Primitives
+import StarlingJSONRPC
 import Synchronization
 import Testing
 

@@ -7,9 +7,10 @@ import Foundation
 import KeyValue
 import Networks
 import NodeCore
-import NodeNIO
 import Primitives
 import SansIO
+import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 import TestVectors
 import Testing

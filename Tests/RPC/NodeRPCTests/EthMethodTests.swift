@@ -5,6 +5,7 @@ import KeyValue
 import NodeRPC
 import Primitives
 import RLP
+import StarlingJSONRPC
 import Storage
 import TestChains
 import TestVectors

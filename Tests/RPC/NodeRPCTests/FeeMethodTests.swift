@@ -3,6 +3,7 @@ import Execution
 import KeyValue
 import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import Storage
 import Synchronization
 import TestVectors

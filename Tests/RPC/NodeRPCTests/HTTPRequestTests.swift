@@ -2,6 +2,7 @@ import NIOCore
 import NIOHTTP1
 import Primitives
 import SansIO
+import StarlingJSONRPC
 import Testing
 
 @testable import NodeRPC

@@ -3,6 +3,7 @@ import EthNode
 import Execution
 import KeyValue
 import Primitives
+import StarlingJSONRPC
 import Storage
 import TestVectors
 import Testing

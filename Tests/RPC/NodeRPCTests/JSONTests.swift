@@ -1,4 +1,5 @@
 import JSONText
+import StarlingJSONRPC
 import Testing
 
 @testable import NodeRPC

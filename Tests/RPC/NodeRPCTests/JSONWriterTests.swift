@@ -2,6 +2,7 @@ import Chain
 import NodeRPC
 import Primitives
 import SansIO
+import StarlingJSONRPC
 import Testing
 
 @Suite("The streaming JSON writer")

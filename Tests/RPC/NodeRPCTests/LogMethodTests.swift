@@ -3,6 +3,7 @@ import EthCrypto
 import KeyValue
 import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import Storage
 import TestVectors
 import Testing

@@ -1,6 +1,8 @@
 import Chain
 import Primitives
 import RLP
+import StarlingEthRPC
+import StarlingJSONRPC
 import TestVectors
 import Testing
 

@@ -2,10 +2,11 @@ import DevP2P
 import EthCrypto
 import EthNode
 import NodeCore
-import NodeNIO
 import NodeRPC
 import PeerBook
 import Primitives
+import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 import TestVectors
 import Testing

@@ -2,12 +2,13 @@ import Chain
 import EthCrypto
 import EthNode
 import NodeCore
-import NodeNIO
 import NodeRPC
 import NodeRecord
 import PeerBook
 import Primitives
 import SansIO
+import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 import Sync
 import TestChains

@@ -1,6 +1,7 @@
 import Chain
 import Execution
 import Primitives
+import StarlingDevChain
 import TestVectors
 import Testing
 

@@ -1,4 +1,5 @@
 import NodeRPC
+import StarlingJSONRPC
 import Testing
 
 @Suite("Reading the members of a request's objects")

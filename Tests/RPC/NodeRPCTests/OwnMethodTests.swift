@@ -1,9 +1,11 @@
 import DevP2P
 import EthCrypto
-import NodeNIO
 import NodeRPC
 import Primitives
 import SansIO
+import StarlingEthRPC
+import StarlingJSONRPC
+import StarlingRuntime
 import TestVectors
 import Testing
 

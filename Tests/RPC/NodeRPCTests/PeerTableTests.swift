@@ -1,4 +1,6 @@
 import NodeRPC
+import StarlingJSONRPC
+import StarlingMonitoring
 import Testing
 
 /// What `starling peers` prints of an answer.

@@ -6,9 +6,9 @@ import Gossip
 import KeyValue
 import Logging
 import Networks
-import NodeNIO
 import Primitives
 import SansIO
+import StarlingRuntime
 import StarlingTestIO
 import Synchronization
 import TestVectors

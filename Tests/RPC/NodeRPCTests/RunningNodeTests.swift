@@ -6,10 +6,12 @@ import EthNode
 import Execution
 import KeyValue
 import NodeCore
-import NodeNIO
 import NodeRPC
 import NodeRecord
 import Primitives
+import StarlingEthRPC
+import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 import TestVectors
 import Testing

@@ -1,4 +1,6 @@
 import NodeRPC
+import StarlingHTTP
+import StarlingJSONRPC
 import TestVectors
 import Testing
 

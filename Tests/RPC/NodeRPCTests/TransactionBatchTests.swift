@@ -2,9 +2,11 @@ import Chain
 import EthNode
 import Foundation
 import Logging
-import NodeNIO
 import NodeRPC
 import Primitives
+import StarlingEthRPC
+import StarlingJSONRPC
+import StarlingRuntime
 import StarlingTestIO
 import TestVectors
 import Testing

@@ -6,8 +6,8 @@ import Gossip
 import Logging
 import Networks
 import NodeCore
-import NodeNIO
 import Primitives
+import StarlingRuntime
 import StarlingTestIO
 import Testing
 

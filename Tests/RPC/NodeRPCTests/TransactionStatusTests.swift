@@ -2,9 +2,10 @@ import Chain
 import EthNode
 import EthService
 import NodeCore
-import NodeNIO
 import Primitives
 import SansIO
+import StarlingJSONRPC
+import StarlingRuntime
 import TestVectors
 import Testing
 

@@ -4,6 +4,7 @@ import NIOPosix
 import NodeRPC
 import Primitives
 import StarlingHTTP
+import StarlingJSONRPC
 import Storage
 import Synchronization
 import TestVectors

@@ -3,8 +3,8 @@ import EthCrypto
 import Foundation
 import KeyValue
 import NodeCore
-import NodeNIO
 import StarlingBitTorrent
+import StarlingRuntime
 import StarlingSockets
 import Testing
 

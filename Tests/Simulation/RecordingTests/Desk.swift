@@ -5,9 +5,9 @@ import EthCrypto
 import Foundation
 import KeyValue
 import NodeCore
-import NodeNIO
 import NodeRecord
 import Primitives
+import StarlingRuntime
 import StarlingTestIO
 import Testing
 

@@ -3,9 +3,11 @@ import Chain
 import DevP2P
 import EthCrypto
 import EthNode
+import EthService
 import Foundation
 import NodeCore
 import Primitives
+import StarlingJSONRPC
 import StarlingTestIO
 import Storage
 import TestChains

@@ -8,8 +8,8 @@ import Execution
 import Foundation
 import KeyValue
 import NodeCore
-import NodeNIO
 import SansIO
+import StarlingRuntime
 import Synchronization
 import TestChains
 import Testing

@@ -1,4 +1,5 @@
 import Chain
+import Faults
 import KeyValue
 import Primitives
 import RLP

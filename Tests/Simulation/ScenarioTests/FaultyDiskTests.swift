@@ -1,5 +1,6 @@
 import Consensus
 import EthNode
+import Faults
 import Primitives
 import SansIO
 import Simulator

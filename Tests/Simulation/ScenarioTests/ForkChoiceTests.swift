@@ -1,6 +1,7 @@
 import Consensus
 import Scenarios
 import Simulator
+import StarlingLab
 import Testing
 
 /// Proof of work, whose nodes often find two blocks at a time.

@@ -1,11 +1,12 @@
 import Chain
 import EthCrypto
+import EthService
 import Faults
 import Files
 import Foundation
 import Networks
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import StarlingLab
 
 /// Connects a cluster's nodes to the simulated beacon chain.

@@ -1,8 +1,9 @@
 import Chain
 import EthNode
 import Foundation
-import NodeRPC
 import Primitives
+import StarlingEthRPC
+import StarlingJSONRPC
 import StarlingLab
 
 /// Performs the calls of the simulated beacon chain on one execution client's Engine API.

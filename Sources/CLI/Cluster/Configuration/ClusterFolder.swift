@@ -1,3 +1,4 @@
+import EthService
 import Files
 import Foundation
 
@@ -9,10 +10,6 @@ final class ClusterFolder {
     let isTemporary: Bool
     private let lock: Int32
 
-    private static let lockName = "lock"
-    /// The content of the lock file in a temporary directory. The name alone wouldn't do, because a user's directory
-    /// may have a similar one.
-    private static let temporaryMark: String = "temporary"
     private static let prefix = "starling-cluster-"
 
     /// Locks the directory, and creates it if it doesn't exist. If `datadir` is nil, the directory is temporary.
@@ -32,7 +29,7 @@ final class ClusterFolder {
         guard let lock = try Self.take(path) else { throw .inUse(folder: path) }
         self.lock = lock
         // A failed write is harmless: without the mark, `removeOld` only leaves the directory behind.
-        if isTemporary { _ = OutputDescriptor(lock).write(Array(Self.temporaryMark.utf8)) }
+        if isTemporary { _ = OutputDescriptor(lock).write(Array(ClusterEnvironment.temporaryMark.utf8)) }
         guard isTemporary || ftruncate(lock, 0) == 0 else { throw .folder("\(FileError(errno, path))") }
     }
 
@@ -53,17 +50,12 @@ final class ClusterFolder {
     /// Whether the directory has no files except the lock file.
     var isEmpty: Bool {
         let files = (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? []
-        return files.allSatisfy { $0 == Self.lockName }
-    }
-
-    /// Whether a directory belongs to a cluster that isn't kept.
-    static func hasTemporaryMark(_ folder: String) -> Bool {
-        FileManager.default.contents(atPath: folder + "/" + lockName) == Data(temporaryMark.utf8)
+        return files.allSatisfy { $0 == ClusterEnvironment.lockName }
     }
 
     /// Opens and locks the lock file; nil if another process holds the lock.
     private static func take(_ folder: String) throws(ClusterError) -> Int32? {
-        let path = folder + "/" + lockName
+        let path = folder + "/" + ClusterEnvironment.lockName
         let descriptor = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard descriptor >= 0 else {
             throw .folder("\(path) can't be written: \(String(cString: strerror(errno)))")
@@ -87,7 +79,7 @@ final class ClusterFolder {
             .filter { folder in
                 guard let attributes = try? files.attributesOfItem(atPath: folder.path),
                     (attributes[.ownerAccountID] as? NSNumber)?.uint32Value == getuid(),
-                    hasTemporaryMark(folder.path),
+                    ClusterEnvironment.hasTemporaryMark(folder.path),
                     let lock = try? take(folder.path)
                 else { return false }
                 close(lock)

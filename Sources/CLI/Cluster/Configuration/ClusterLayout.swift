@@ -1,12 +1,14 @@
 import Chain
 import Consensus
 import EthCrypto
+import EthService
 import Files
 import Foundation
 import Links
 import Networks
 import NodeRecord
 import Primitives
+import StarlingJSONRPC
 import StarlingLab
 import StarlingQUIC
 
@@ -240,7 +242,7 @@ struct ClusterLayout {
                     signerKey: settings.isValidator ? signerKey(index) : nil, datadir: datadir,
                     log: "\(root)/\(name).log",
                     ip: options.hasPublicAddresses
-                        ? Scenario.publicAddress(of: index) : options.address ?? record.address,
+                        ? DevAccounts.nodeIP(index) : options.address ?? record.address,
                     port: ports.p2p[index], httpPort: ports.rpc[index],
                     sidecars: sidecars, wiring: wiring.dropFirst(index).first ?? Wiring(),
                     hasQUIC: options.transport.hasQUIC(index) || options.playbook?.members[index]?.hasQUIC == true,

@@ -1,5 +1,6 @@
 package import Chain
 public import Consensus
+import EthService
 package import Links
 package import Networks
 package import Primitives
@@ -119,7 +120,7 @@ public struct ClusterOptions: Sendable {
     public init(executable: String) { self.executable = executable }
 
     /// The maximum number of nodes. Each is a process with two ports, and few machines can run more.
-    public static let maxNodes = 1000
+    public static let maxNodes: Int = ClusterEnvironment.maxNodes
     /// The maximum number of validators, unless `signers` is higher.
     ///
     /// The keys of this many validators are recognized as publicly known (`NetworkDefinition.hasPublicSigners`).

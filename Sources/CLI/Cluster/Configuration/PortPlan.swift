@@ -1,3 +1,5 @@
+import EthService
+
 /// The ports of each node of a cluster, for peers, JSON-RPC and BitTorrent.
 struct PortPlan: Codable, Equatable {
     /// The TCP port of each node, which is also its UDP port for discovery.

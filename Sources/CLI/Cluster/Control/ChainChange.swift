@@ -1,6 +1,7 @@
 import Chain
 import EthCrypto
 import Faults
+import Files
 import SansIO
 package import StarlingLab
 

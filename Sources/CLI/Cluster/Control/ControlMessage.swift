@@ -2,6 +2,7 @@ import Chain
 package import Faults
 import Foundation
 import Primitives
+package import StarlingJSONRPC
 
 /// A request from another terminal to a running cluster.
 package struct ControlRequest: Codable, Sendable {

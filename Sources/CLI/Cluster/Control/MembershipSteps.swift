@@ -1,6 +1,6 @@
 import Faults
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 
 /// The steps of a `MembershipChange`. Each returns once its effect has been observed.
 struct MembershipSteps {

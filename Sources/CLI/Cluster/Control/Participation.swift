@@ -1,5 +1,5 @@
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 
 /// Looks for evidence that a node takes part in the chain: a new block that both it and another node have.
 ///

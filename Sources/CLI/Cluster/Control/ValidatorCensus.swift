@@ -1,6 +1,6 @@
 import Faults
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 
 /// A cluster's nodes together with its current validator set, to decide whether a change leaves a quorum.
 struct ValidatorCensus {

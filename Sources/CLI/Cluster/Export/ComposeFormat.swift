@@ -1,5 +1,5 @@
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 
 /// The Docker Compose export: a container and its volumes per node. Only JSON-RPC is published, on the host's loopback.
 struct ComposeFormat: ExportFormat {

@@ -8,6 +8,7 @@ import Networks
 import NodeCore
 import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import Storage
 
 /// A cluster's network, prepared for deployment: its keys, its genesis, and the command line of each node.

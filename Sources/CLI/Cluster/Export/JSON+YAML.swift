@@ -1,4 +1,4 @@
-import NodeRPC
+import StarlingJSONRPC
 
 extension JSON {
     static func whole(_ value: Int) -> JSON { .number("\(value)") }

@@ -1,5 +1,5 @@
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 
 /// The Kubernetes export. Each node has its own StatefulSet, so that a pod has only its own keys, and needs no script
 /// to derive its options.

@@ -1,7 +1,8 @@
 import EthCrypto
 import Faults
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
+import StarlingMonitoring
 
 /// The HTTP API of ethpandaops' disruptoor, so that scripts written for it work with a cluster.
 actor DisruptoorRoutes {

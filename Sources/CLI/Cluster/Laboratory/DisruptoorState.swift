@@ -1,6 +1,6 @@
 package import Faults
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 
 /// Faults in the format of ethpandaops' disruptoor (its schemas/v1-state.json).
 ///

@@ -1,11 +1,12 @@
 import Chain
 import Consensus
 import EthCrypto
+import EthService
 import Files
 import Foundation
 import Networks
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import StarlingLab
 import Synchronization
 

@@ -1,10 +1,12 @@
+import EthService
 import Faults
+import Files
 import Foundation
 import Links
-import NodeNIO
 import Primitives
 import SansIO
 import StarlingLab
+import StarlingRuntime
 
 /// The fault injection of a running cluster: it keeps the active faults, and gives each node and proxy its
 /// `ProcessFaults`.

@@ -1,9 +1,9 @@
 import Chain
 import EthCrypto
 import Foundation
-import NodeRPC
 import Primitives
 import SansIO
+import StarlingJSONRPC
 import StarlingLab
 
 /// The chain parameters and nonces that a load test needs to sign its transactions.

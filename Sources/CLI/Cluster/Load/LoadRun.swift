@@ -1,7 +1,7 @@
 import Chain
 import Foundation
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import StarlingLab
 import Synchronization
 

@@ -1,6 +1,8 @@
 import Faults
+import Files
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
+import StarlingMonitoring
 import Synchronization
 
 /// The backend of a cluster's dashboard.

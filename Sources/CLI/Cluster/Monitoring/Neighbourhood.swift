@@ -1,5 +1,5 @@
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 
 /// The peers of a node, which only the dashboard shows.
 struct Neighbourhood: Sendable {

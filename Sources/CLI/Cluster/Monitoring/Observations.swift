@@ -1,6 +1,6 @@
 import Faults
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 
 /// Polls the status of all nodes, each in a separate task, so that a silent node doesn't delay the others.
 actor Observations {

@@ -1,5 +1,5 @@
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 import Synchronization
 
 /// Decides whether visitors without the access key may see the dashboard's overview.

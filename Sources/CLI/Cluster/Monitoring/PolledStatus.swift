@@ -1,5 +1,5 @@
 import EthNode
-import NodeRPC
+import StarlingJSONRPC
 
 /// The status of a node according to its JSON-RPC.
 struct PolledStatus: Sendable {

@@ -1,4 +1,4 @@
-import NodeRPC
+import StarlingJSONRPC
 import Synchronization
 
 /// Keeps each node's `starling_history` for the dashboard's charts, because a node loses its samples when it restarts.

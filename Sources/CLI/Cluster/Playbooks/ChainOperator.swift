@@ -1,8 +1,8 @@
 import Chain
 import EthCrypto
 import Faults
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import StarlingLab
 
 /// Performs the node actions of a `ControlRun`, which need only the nodes' JSON-RPC and the cluster's control socket.

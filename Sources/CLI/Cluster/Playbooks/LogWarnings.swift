@@ -1,11 +1,9 @@
 import Faults
 import Foundation
+import Networks
 
 /// Follows the logs of a cluster's nodes, for their warnings and errors.
 package struct LogWarnings {
-    /// The start of the warning that the cluster itself causes, by running its test keys on public addresses.
-    package static let publicKeys: String = "the validator keys of this network are public"
-
     /// Each log, with the number of its bytes that have been read.
     private var logs: [(path: String, offset: UInt64)]
     private var isReadable: Bool = false
@@ -24,7 +22,10 @@ package struct LogWarnings {
                 guard fields.count == 3, ["info", "warning", "error", "critical"].contains(fields[1]) else { continue }
                 isReadable = true
                 let text = fields[2].trimmingCharacters(in: .whitespaces)
-                if fields[1] != "info", !text.hasPrefix(Self.publicKeys) { warnings.append((node, text)) }
+                // The cluster itself causes this warning, by running its test keys on public addresses.
+                if fields[1] != "info", !text.hasPrefix(NetworkDefinition.publicSignersWarning) {
+                    warnings.append((node, text))
+                }
             }
         }
         return isReadable ? warnings : nil

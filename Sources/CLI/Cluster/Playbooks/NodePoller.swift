@@ -2,8 +2,8 @@ import Chain
 import Consensus
 import Faults
 import Foundation
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
 package import StarlingLab
 
 /// Polls the state of all nodes of a cluster, with JSON-RPC methods that every client has.

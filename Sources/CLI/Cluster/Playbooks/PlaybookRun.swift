@@ -1,9 +1,11 @@
 import Chain
 import EthCrypto
+import EthService
 import Faults
 import Files
 import Foundation
 import Networks
+import PeerBook
 import SansIO
 package import StarlingLab
 import Synchronization

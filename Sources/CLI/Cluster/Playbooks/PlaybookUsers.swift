@@ -1,8 +1,8 @@
 import Chain
 import Foundation
-import NodeRPC
 import Primitives
 import SansIO
+import StarlingJSONRPC
 import StarlingLab
 import Synchronization
 

@@ -1,9 +1,10 @@
 import Chain
+import EthService
 import Faults
 import Files
 import Foundation
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import StarlingLab
 
 /// Acts as the operator of a cluster's nodes: it performs the node actions of steps, with the methods and commands

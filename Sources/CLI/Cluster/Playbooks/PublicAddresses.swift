@@ -1,3 +1,4 @@
+import EthService
 import Files
 import Foundation
 
@@ -9,14 +10,12 @@ package enum PublicAddresses {
     package static let requirement: String =
         "which needs the commands unshare and ip (Debian: iproute2), and permission to create a network namespace"
 
-    /// The environment variable that is set inside the namespace. It avoids the prefix `STARLING_`, which is for
-    /// settings.
-    private static let marker: String = "IN_STARLING_NAMESPACE"
     private static let setUp: String =
-        "PATH=$PATH:/usr/sbin:/sbin; ip link set lo up && ip route add local 32.0.0.0/8 dev lo && export \(marker)=1"
+        "PATH=$PATH:/usr/sbin:/sbin; ip link set lo up && ip route add local 32.0.0.0/8 dev lo && export "
+        + "\(ClusterEnvironment.namespaceVariable)=1"
 
     /// Whether this process is inside the namespace.
-    package static var areAvailable: Bool { ProcessInfo.processInfo.environment[marker] != nil }
+    package static var areAvailable: Bool { ClusterEnvironment.hasPublicAddresses }
 
     /// Re-executes this binary inside the namespace, with the same arguments.
     ///

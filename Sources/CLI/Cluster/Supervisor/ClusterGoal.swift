@@ -1,5 +1,5 @@
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 
 /// The condition of `--until-block` and `--until-peered`, on which a cluster exits.
 struct ClusterGoal {

@@ -1,6 +1,7 @@
 import Chain
 import EthCrypto
 import Faults
+import Files
 import Foundation
 import Links
 import Primitives

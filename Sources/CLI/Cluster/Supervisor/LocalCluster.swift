@@ -1,8 +1,9 @@
 import Files
 import Foundation
 import Links
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
+import StarlingMonitoring
 
 /// The supervisor of a cluster: it starts and monitors the nodes, handles control requests, and stops the nodes.
 public struct LocalCluster {

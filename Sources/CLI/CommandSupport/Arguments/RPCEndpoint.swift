@@ -1,7 +1,7 @@
 package import ArgumentParser
-package import Cluster
 import Files
 package import Foundation
+package import StarlingJSONRPC
 
 /// The options by which a command reaches a running node.
 package struct RPCEndpoint: ParsableArguments {

@@ -2,7 +2,6 @@ import Files
 import Foundation
 import Primitives
 import SansIO
-package import Scenarios
 import Sync
 
 /// The progress of a long command: one line on standard error that is redrawn in place. In a pipe, or on a terminal with
@@ -12,12 +11,13 @@ public final class ProgressLine {
     package let showsBar: Bool
     /// The reasons for a stall. After they change, `show` doesn't skip the next text, because no other may follow.
     package var stallReasons: [String] = [] { didSet { if stallReasons != oldValue { textTime = nil } } }
+    /// The smoothed number of seconds between two bars, for a caller that shows it.
+    package var pace: Double = 0
 
     private let isScreen: Bool = OutputDescriptor.standardError.isScreen
     private let start: ContinuousClock.Instant = .now
     private var textTime: ContinuousClock.Instant?
     private var barTime: ContinuousClock.Instant?
-    private var pace: Double = 0
     private var meter = ProgressMeter()
 
     /// Creates a line without writing anything.
@@ -52,24 +52,11 @@ public final class ProgressLine {
         update(Double(done) / Double(max(1, total)), text + left)
     }
 
-    /// Draws a bar after a virtual second of a single simulation.
-    package func update(_ run: ScenarioRun) {
-        guard showsBar else { return }
-        pace = pace == 0 ? secondsSinceBar : 0.8 * pace + 0.2 * secondsSinceBar
-        let time = String(format: "%.0f/%.0f s  %.2f s real/s", run.elapsed, run.scenario.seconds, pace)
-        update(run.elapsed / run.scenario.seconds, "\(time)  height \(run.height)  \(run.messageCount) messages")
-    }
+    /// The seconds since the line was created.
+    package var seconds: Double { start.duration(to: .now) / .seconds(1) }
 
-    /// Draws a bar after a virtual second of any of several simulations.
-    package func update(_ progress: SeedRuns.Progress, _ prefix: String = "") {
-        guard showsBar, secondsSinceBar > 0.1 || progress.seconds <= 1 else { return }
-        let share = progress.seconds / max(1, progress.allSeconds)
-        let left = start.duration(to: .now) / .seconds(1) * (1 / max(share, 1e-9) - 1)
-        let time = prefix.isEmpty && share > 0.01 ? String(format: "  %.0f s left", left) : ""
-        update(share, "\(prefix)\(progress.finished) of \(progress.count) seeds\(time)")
-    }
-
-    private var secondsSinceBar: Double { (barTime ?? start).duration(to: .now) / .seconds(1) }
+    /// The seconds since a bar was last drawn.
+    package var secondsSinceBar: Double { (barTime ?? start).duration(to: .now) / .seconds(1) }
 
     private func write(_ text: String) {
         OutputDescriptor.standardError.write(

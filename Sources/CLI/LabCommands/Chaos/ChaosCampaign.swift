@@ -6,6 +6,7 @@ import Files
 import Foundation
 import Scenarios
 import Simulator
+import StarlingLab
 import StarlingRuntime
 import Synchronization
 

@@ -7,7 +7,7 @@ import Faults
 import Foundation
 import Links
 import SansIO
-import Scenarios
+import StarlingLab
 
 package struct ChaosCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

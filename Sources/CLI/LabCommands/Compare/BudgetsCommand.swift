@@ -5,6 +5,7 @@ import Foundation
 import Primitives
 import Scenarios
 import Simulator
+import StarlingLab
 
 struct BudgetsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

@@ -5,10 +5,10 @@ import Foundation
 import Logging
 import NodeCommands
 import NodeCore
-import NodeNIO
 import Primitives
 import Recording
 import SansIO
+import StarlingRuntime
 
 /// A replay with its log, its trace and its checks. Nothing is buffered, because any step may end the process.
 struct ReplayRun {

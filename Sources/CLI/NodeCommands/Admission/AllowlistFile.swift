@@ -1,9 +1,9 @@
 import CommandSupport
 import Files
 import Foundation
-import NodeRPC
 import NodeRecord
 import Primitives
+import StarlingJSONRPC
 
 /// The file of an allowlist: one entry per line, a JSON array of them, or Besu's permissions file (TOML).
 struct AllowlistFile<Entry: AllowlistEntry>: Sendable {

@@ -1,6 +1,5 @@
 import EthNode
 import Logging
-import NodeNIO
 import NodeRecord
 import Primitives
 import StarlingAdmission

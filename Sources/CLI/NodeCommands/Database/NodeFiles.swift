@@ -1,11 +1,10 @@
-import Cluster
 import CommandSupport
 import EthCrypto
 import EthService
 import Files
 import Foundation
-import NodeRPC
 import Primitives
+import StarlingEthRPC
 
 /// Checks a data directory's files outside the database: the node key, the transaction journal and the signed heights.
 ///

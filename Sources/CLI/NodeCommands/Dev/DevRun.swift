@@ -10,9 +10,12 @@ import KeyValue
 import Logging
 import Networks
 import NodeCore
-import NodeNIO
 import NodeRPC
 import Primitives
+import StarlingDevChain
+import StarlingEthRPC
+import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 
 /// A development chain, from start to stop.

@@ -1,5 +1,4 @@
 import Chain
-import Cluster
 import CommandSupport
 import Consensus
 import DevP2P
@@ -12,12 +11,12 @@ import KeyValue
 package import Logging
 import Networks
 package import NodeCore
-package import NodeNIO
-import NodeRPC
 import PeerBook
 import Primitives
 import Reach
 package import SansIO
+import StarlingJSONRPC
+package import StarlingRuntime
 import Storage
 import Sync
 import Synchronization
@@ -125,7 +124,7 @@ package struct NodeLog {
         if setup.network.hasPublicSigners, IPAddress(setup.node.bindHost)?.isLoopback != true || !setup.isAddressGiven {
             logger.warning(
                 """
-                \(LogWarnings.publicKeys): anyone who can connect to the node can rewrite its \
+                \(NetworkDefinition.publicSignersWarning): anyone who can connect to the node can rewrite its \
                 chain; it listens on \(setup.node.bindHost); use --addr to change that
                 """)
         }

@@ -6,6 +6,7 @@ import EthService
 import Execution
 import Networks
 import Primitives
+import StarlingPlugins
 
 /// The `--application` option, for applications that run as external plugins (docs/guides/applications.md).
 package struct ApplicationOptions: ParsableArguments {

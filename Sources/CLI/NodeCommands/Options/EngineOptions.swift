@@ -4,7 +4,10 @@ import EthNode
 import Files
 import Foundation
 import Logging
-package import NodeRPC
+import NodeRPC
+import StarlingEthRPC
+import StarlingHTTP
+package import StarlingJSONRPC
 
 /// The options of the Engine API, through which a consensus client drives the chain. go-ethereum's names work too.
 struct EngineOptions: ParsableArguments {

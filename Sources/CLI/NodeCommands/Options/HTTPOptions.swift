@@ -2,6 +2,7 @@ package import ArgumentParser
 import CommandSupport
 import Foundation
 import NodeRPC
+import StarlingJSONRPC
 
 package struct HTTPOptions: ParsableArguments {
     @Flag("http", hasInverse: true, help: "Serve JSON-RPC over HTTP. IPC is always served.")

@@ -3,6 +3,7 @@ import CommandSupport
 import Consensus
 import EthService
 import Execution
+import StarlingPlugins
 
 /// The options for external execution and consensus plugins (docs/guides/plugins.md).
 package struct ProgramOptions: ParsableArguments {

@@ -3,9 +3,9 @@ import CommandSupport
 import DevP2P
 import Foundation
 import NodeCore
-import NodeNIO
 import Primitives
 import Reach
+import StarlingRuntime
 
 /// The options of `starling node` for NAT traversal and proxies (docs/guides/nat.md).
 struct ReachFlags: ParsableArguments {

@@ -1,8 +1,8 @@
 package import ArgumentParser
 import CommandSupport
 import Foundation
-import NodeRPC
 import SansIO
+import StarlingJSONRPC
 import StarlingRuntime
 
 /// The `--rpc.evmtimeout` option of `node` and `dev`.

@@ -9,6 +9,7 @@ import Foundation
 import NodeNIO
 import NodeRecord
 import Primitives
+import StarlingRuntime
 
 /// A crawl with its progress on standard error, and its result in a file.
 struct CrawlRun {

@@ -5,9 +5,9 @@ import EthCrypto
 import Files
 import NodeCommands
 import NodeCore
-import NodeNIO
 import NodeRecord
 import Primitives
+import StarlingRuntime
 
 package struct DiscV4Command: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

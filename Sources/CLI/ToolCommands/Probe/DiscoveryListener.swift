@@ -3,9 +3,9 @@ import CommandSupport
 import Discovery
 import EthCrypto
 import Files
-import NodeNIO
 import NodeRecord
 import Primitives
+import StarlingRuntime
 
 /// Nodes that only take part in discovery, for `starling discv5 listen`.
 struct DiscoveryListener {

@@ -1,10 +1,10 @@
 import ArgumentParser
 import CommandSupport
 import NodeLists
-import NodeNIO
 import NodeRecord
 import Primitives
 import SansIO
+import StarlingRuntime
 
 /// Reads whole node lists from DNS, many entries at once, with progress.
 struct NodeListReader {

@@ -7,6 +7,7 @@ import EthWire
 import NodeNIO
 import NodeRecord
 import Primitives
+import StarlingRuntime
 
 package struct RLPxCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

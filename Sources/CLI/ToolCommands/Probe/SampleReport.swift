@@ -9,6 +9,7 @@ import Networks
 import NodeNIO
 import NodeRecord
 import Primitives
+import StarlingRuntime
 import Sync
 
 extension PeerSample: ProbeSession {}

@@ -1,12 +1,11 @@
 import Applications
 import ArgumentParser
 import Chain
-import Cluster
 import CommandSupport
 import EthCrypto
 import Foundation
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
 
 package struct AppCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

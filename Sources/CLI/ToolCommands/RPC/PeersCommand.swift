@@ -1,9 +1,9 @@
 import ArgumentParser
-import Cluster
 import CommandSupport
 import Foundation
-import NodeRPC
 import PeerBook
+import StarlingJSONRPC
+import StarlingMonitoring
 
 package struct PeersCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -1,8 +1,8 @@
 import ArgumentParser
-import Cluster
 import CommandSupport
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
+import StarlingMonitoring
 
 /// The options of commands that query a running node.
 struct RPCTarget: ParsableArguments {

@@ -3,7 +3,8 @@ import CommandSupport
 import Files
 import Foundation
 import NodeCommands
-import NodeRPC
+import StarlingEngineAPI
+import StarlingJSONRPC
 
 package struct TokenCommand: ParsableCommand {
     static let configuration: CommandConfiguration = .init(

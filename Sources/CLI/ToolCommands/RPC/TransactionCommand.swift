@@ -1,8 +1,7 @@
 import ArgumentParser
-import Cluster
 import CommandSupport
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
 
 package struct TransactionCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(

@@ -1,6 +1,5 @@
 import ArgumentParser
 import Chain
-import Cluster
 import CommandSupport
 import EthNode
 import EthService
@@ -8,8 +7,8 @@ import Files
 import Foundation
 import KeyValue
 import NodeCommands
-import NodeRPC
 import RocksStore
+import StarlingJSONRPC
 import Storage
 
 extension ValidatorsCommand {

@@ -1,10 +1,9 @@
 import ArgumentParser
-import Cluster
 import CommandSupport
 import EthCrypto
 import Files
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
 
 package struct ValidatorsCommand: AsyncParsableCommand {
     static let configuration: CommandConfiguration = CommandConfiguration(

@@ -1,6 +1,5 @@
-import Cluster
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
 
 // On-chain votes and validators. Other clients, or nodes without `eth`, serve only a part of this data.
 extension VotingAPI {

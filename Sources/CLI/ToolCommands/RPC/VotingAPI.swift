@@ -1,7 +1,6 @@
 import ArgumentParser
-import Cluster
 import CommandSupport
-import NodeRPC
+import StarlingJSONRPC
 
 /// The JSON-RPC methods with which a consensus lists its validators and takes votes.
 struct VotingAPI {

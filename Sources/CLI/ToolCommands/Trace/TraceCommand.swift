@@ -3,8 +3,8 @@ import Cluster
 import CommandSupport
 import Files
 import Foundation
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import StarlingRuntime
 
 package struct TraceCommand: AsyncParsableCommand {

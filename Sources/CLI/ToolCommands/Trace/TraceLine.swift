@@ -1,5 +1,5 @@
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 
 /// A message of `admin_readTrace`, or the number of messages that a node has dropped.
 struct TraceLine: Sendable {

@@ -1,4 +1,4 @@
-import NodeRPC
+import StarlingJSONRPC
 import Synchronization
 
 /// Merges the traces of several nodes by time. It holds each line back until the other nodes have been polled too.

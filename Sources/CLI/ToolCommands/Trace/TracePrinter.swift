@@ -1,7 +1,7 @@
 import CommandSupport
 import Foundation
-import NodeRPC
 import Primitives
+import StarlingJSONRPC
 
 /// Formats a trace, and records the route of a followed transaction or block.
 struct TracePrinter {

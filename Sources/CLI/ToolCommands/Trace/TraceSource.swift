@@ -1,8 +1,7 @@
 import ArgumentParser
-import Cluster
 import CommandSupport
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 
 /// One node's trace. It resumes when the node responds again, for example after a restart.
 struct TraceSource: Sendable {

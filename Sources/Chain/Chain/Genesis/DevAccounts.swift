@@ -27,6 +27,11 @@ public enum DevAccounts {
     /// The devp2p identity of a cluster's node `index`.
     public static func nodeKey(_ index: Int) -> PrivateKey { derive("starling devnet test node \(index)") }
 
+    /// The public IP address of a test network's node: a /24 of its own, two per /16 as in data centres, from 32.0.0.1 on.
+    package static func nodeIP(_ index: Int) -> IPAddress {
+        .v4(0x2000_0001 + UInt32(index / 2) << 16 + UInt32(index % 2) << 8)
+    }
+
     /// Keccak-256 of the text, hashed again until it is a valid key.
     private static func derive(_ text: String) -> PrivateKey {
         var hash = Keccak256.hash(text.utf8)

@@ -1,5 +1,5 @@
-import Chain
-import KeyValue
+package import Chain
+package import KeyValue
 import Primitives
 import RLP
 

@@ -1,4 +1,4 @@
-import KeyValue
+package import KeyValue
 import RLP
 
 /// The ranges of canonical blocks that may lack a body, receipts or entries in the transaction index.

@@ -1,5 +1,5 @@
 import Chain
-import KeyValue
+package import KeyValue
 import Primitives
 
 extension ChainStore {

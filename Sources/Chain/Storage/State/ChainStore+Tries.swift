@@ -1,6 +1,6 @@
 import Chain
 import EthCrypto
-import KeyValue
+package import KeyValue
 public import Primitives
 
 extension ChainStore {

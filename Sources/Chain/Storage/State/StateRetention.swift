@@ -1,4 +1,5 @@
-import KeyValue
+import Chain
+package import KeyValue
 import RLP
 
 /// The number of states that a database keeps. It is stored, so that a start with other options doesn't delete an archive.

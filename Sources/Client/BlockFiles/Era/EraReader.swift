@@ -1,5 +1,6 @@
+import BlockImport
 import Chain
-import Consensus
+import ConsensusPort
 import Primitives
 import RLP
 

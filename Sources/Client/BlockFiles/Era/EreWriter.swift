@@ -1,5 +1,6 @@
 import CLibCrypto
 import Chain
+import KeyValue
 package import Primitives
 import RLP
 package import Storage

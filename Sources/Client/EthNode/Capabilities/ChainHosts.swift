@@ -2,6 +2,7 @@ import Chain
 import Consensus
 import DevP2P
 import Gossip
+import KeyValue
 import Primitives
 import Storage
 import Sync

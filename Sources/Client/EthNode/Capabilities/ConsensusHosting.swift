@@ -1,3 +1,4 @@
+import Chain
 package import Consensus
 package import DevP2P
 package import Execution

@@ -2,6 +2,7 @@ package import Chain
 package import Consensus
 import Execution
 package import Gossip
+import KeyValue
 package import Primitives
 package import Storage
 

@@ -1,14 +1,16 @@
 package import Chain
 package import Consensus
-import KeyValue
+package import KeyValue
 package import Primitives
 package import Storage
 
 /// The next effect of an Engine API call, with a continuation that takes its result. The RPC server and the simulator perform it.
 package indirect enum EngineStep: Sendable {
+    package typealias ReadError = StorageError
+
     case useMemory(@Sendable (inout PayloadMemory) -> EngineStep)
     /// Reads the database, off the home loop.
-    case read(@Sendable (ChainStore) throws(StorageError) -> EngineStep)
+    case read(@Sendable (ChainStore) throws(ReadError) -> EngineStep)
     /// Reads `EthNode.invalidChains`.
     case readInvalidChains(@Sendable ([InvalidChain], inout PayloadMemory) -> EngineStep)
     /// The response is nil if the node is stopping.

@@ -1,7 +1,7 @@
 import Consensus
 import EthNode
 import NodeCore
-import NodeNIO
+import StarlingRuntime
 import Storage
 
 /// One connection to a plugin that drives the `external` consensus with binary frames (docs/specs/plugin-frames.md).

@@ -1,5 +1,5 @@
 import Consensus
-import NodeNIO
+import StarlingRuntime
 
 /// One connection to a plugin that implements a complete consensus engine (docs/specs/consensus-plugin.md).
 ///

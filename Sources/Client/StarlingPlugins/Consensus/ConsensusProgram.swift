@@ -2,7 +2,7 @@ package import Consensus
 import DevP2P
 import EthNode
 import NodeCore
-public import NodeNIO
+public import StarlingRuntime
 
 /// Connects a running node to an external consensus plugin (docs/specs/consensus-plugin.md; Examples/consensus-program).
 ///

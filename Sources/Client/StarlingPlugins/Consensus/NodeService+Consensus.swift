@@ -1,8 +1,8 @@
 public import Consensus
 import DevP2P
 import EthNode
-public import NodeNIO
 public import Primitives
+public import StarlingRuntime
 
 // The equivalent of `ChainPort` for a consensus engine outside the node's event loop, for example in another process.
 extension NodeService {

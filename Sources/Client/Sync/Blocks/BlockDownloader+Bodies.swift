@@ -1,5 +1,6 @@
+import BlockImport
 import Chain
-import Consensus
+import ConsensusPort
 import DevP2P
 import EthWire
 import Primitives

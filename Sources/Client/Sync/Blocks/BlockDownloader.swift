@@ -1,5 +1,5 @@
+public import BlockImport
 public import Chain
-public import Consensus
 public import DevP2P
 public import EthWire
 public import Primitives

@@ -1,4 +1,4 @@
-package import Consensus
+package import BlockImport
 package import DevP2P
 package import SansIO
 package import Storage

@@ -1,6 +1,7 @@
+package import Chain
 package import DevP2P
 package import SansIO
-package import Storage
+import Storage
 
 // Performs the state work of a `SyncPlan`: chooses the pivot, asks whether peers serve its state, and downloads it.
 extension Downloads {

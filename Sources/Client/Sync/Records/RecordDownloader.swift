@@ -1,9 +1,10 @@
+public import Chain
 import DequeModule
 public import DevP2P
 public import EthWire
 import Primitives
 public import SansIO
-public import Storage
+import Storage
 
 /// Downloads bodies, receipts or access lists of blocks whose headers are known.
 ///

@@ -1,6 +1,7 @@
 package import Chain
 package import DevP2P
 package import EthWire
+import KeyValue
 import Primitives
 import Storage
 

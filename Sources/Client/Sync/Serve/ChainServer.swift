@@ -1,5 +1,5 @@
 public import Chain
-package import Consensus
+package import ConsensusPort
 public import EthWire
 public import KeyValue
 public import Primitives

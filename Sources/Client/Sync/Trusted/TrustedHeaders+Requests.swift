@@ -1,3 +1,4 @@
+import Chain
 import DevP2P
 import EthWire
 import Primitives

@@ -1,6 +1,7 @@
 import BlockFiles
+import BlockImport
 import Chain
-import Consensus
+import ConsensusPort
 import Foundation
 import KeyValue
 import Primitives

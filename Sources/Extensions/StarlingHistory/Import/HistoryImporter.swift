@@ -1,6 +1,6 @@
 import BlockFiles
+package import BlockImport
 import Chain
-package import Consensus
 import KeyValue
 import Primitives
 package import Storage

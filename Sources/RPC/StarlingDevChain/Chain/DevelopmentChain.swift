@@ -6,10 +6,10 @@ import EthService
 import Execution
 import Gossip
 import KeyValue
-package import NodeNIO
 package import Primitives
 package import StarlingEthRPC
 package import StarlingJSONRPC
+package import StarlingRuntime
 package import Storage
 
 /// The chain of `starling dev`: it mines on request, and lets its user change the state, the time and the history.

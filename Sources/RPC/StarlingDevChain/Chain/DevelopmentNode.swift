@@ -4,10 +4,10 @@ import EthService
 import Execution
 import Gossip
 import KeyValue
-import NodeNIO
 import Primitives
 import StarlingEthRPC
 import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 
 /// Access to the pool and database of the node that a `DevelopmentChain` controls. Errors are thrown as `RPCError`.

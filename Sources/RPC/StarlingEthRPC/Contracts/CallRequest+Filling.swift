@@ -1,7 +1,7 @@
 package import Chain
-import NodeNIO
 package import Primitives
 package import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 
 // The defaults of eth_fillTransaction, eth_signTransaction and eth_sendTransaction.

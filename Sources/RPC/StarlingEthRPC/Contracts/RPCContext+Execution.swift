@@ -3,6 +3,7 @@ import EthService
 import Execution
 package import Primitives
 package import StarlingJSONRPC
+import StarlingPlugins
 
 extension RPCContext {
     /// Whether calls run on the built-in EVM. That includes a node that has a state, but no executor.

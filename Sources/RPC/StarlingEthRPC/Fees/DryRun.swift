@@ -4,6 +4,7 @@ import EthService
 import Execution
 import Primitives
 import StarlingJSONRPC
+import StarlingPlugins
 
 /// Executes a call on a copy of the state with the node's configured executor, for a node without the built-in EVM.
 struct DryRun {

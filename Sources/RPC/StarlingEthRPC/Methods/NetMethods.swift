@@ -1,6 +1,6 @@
 import NodeCore
-import NodeNIO
 package import StarlingJSONRPC
+import StarlingRuntime
 
 extension RPCMethod {
     package static let net: [RPCMethod] = [

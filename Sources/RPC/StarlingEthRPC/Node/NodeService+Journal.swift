@@ -2,8 +2,8 @@ package import Chain
 package import EthNode
 package import EthService
 import Gossip
-package import NodeNIO
 package import Primitives
+package import StarlingRuntime
 
 // The rules that a node and a development chain share for their journals.
 extension NodeService {

@@ -6,11 +6,12 @@ import EthService
 package import Execution
 package import Gossip
 package import NodeCore
-public import NodeNIO
 package import NodeRecord
 package import Primitives
 import SansIO
 package import StarlingJSONRPC
+import StarlingPlugins
+public import StarlingRuntime
 package import Storage
 
 /// The RPC server's access to a running `NodeService` that has a chain.

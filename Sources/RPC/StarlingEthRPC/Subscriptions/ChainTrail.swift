@@ -1,4 +1,5 @@
 package import Chain
+import KeyValue
 import Primitives
 import StarlingJSONRPC
 import Storage

@@ -1,4 +1,5 @@
 import Chain
+import KeyValue
 import StarlingJSONRPC
 import Storage
 

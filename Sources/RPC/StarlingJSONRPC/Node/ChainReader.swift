@@ -1,12 +1,14 @@
 package import Applications
 package import Chain
 package import Execution
-import KeyValue
+package import KeyValue
 package import Primitives
 package import Storage
 
 /// Reads the chain database for the RPC methods. Every read may block; see `BlockingCall`.
 package struct ChainReader: Sendable {
+    package typealias ReadError = StorageError
+
     var wantedHistory: WantedHistory = .init()
     package let store: ChainStore
     package let config: ChainConfig
@@ -24,7 +26,7 @@ package struct ChainReader: Sendable {
     private static let noChain: RPCError = .internalError("the database holds no chain")
 
     /// - Throws: an internal error if the store fails.
-    package func load<Value>(_ body: () throws(StorageError) -> Value) throws(RPCError) -> Value {
+    package func load<Value>(_ body: () throws(ReadError) -> Value) throws(RPCError) -> Value {
         do throws(StorageError) {
             return try body()
         } catch {

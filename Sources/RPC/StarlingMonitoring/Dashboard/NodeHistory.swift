@@ -1,11 +1,12 @@
 import DequeModule
 import EthNode
 import Files
+import KeyValue
 import NodeCore
-import NodeNIO
 import RLP
 import SansIO
 package import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 import Synchronization
 

@@ -1,6 +1,6 @@
 import Files
-import NodeNIO
 package import StarlingJSONRPC
+import StarlingRuntime
 
 extension RPCMethod {
     /// The methods that exist only for the dashboard.

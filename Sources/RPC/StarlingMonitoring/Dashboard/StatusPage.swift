@@ -2,12 +2,12 @@ import Chain
 import DevP2P
 package import EthNode
 package import NodeCore
-import NodeNIO
 import NodeRecord
 import PeerBook
 import Primitives
 package import SansIO
 package import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 import Sync
 

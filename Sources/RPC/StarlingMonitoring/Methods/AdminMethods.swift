@@ -3,11 +3,11 @@ import EthCrypto
 import EthNode
 import Foundation
 import NodeCore
-import NodeNIO
 import NodeRecord
 import PeerBook
 import Reach
 package import StarlingJSONRPC
+import StarlingRuntime
 
 extension RPCMethod {
     package static let admin: [RPCMethod] = [

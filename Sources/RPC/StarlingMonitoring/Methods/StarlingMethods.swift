@@ -10,6 +10,7 @@ import Primitives
 import SansIO
 import StarlingAdmission
 package import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 
 extension RPCMethod {

@@ -3,10 +3,10 @@ import Discovery
 import EthNode
 import Files
 import NodeCore
-import NodeNIO
 import PeerBook
 import SansIO
 import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 
 /// The data from which `GET /metrics` is rendered.

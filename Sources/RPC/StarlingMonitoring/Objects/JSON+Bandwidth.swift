@@ -1,8 +1,8 @@
 import DevP2P
 import NodeCore
-import NodeNIO
 import SansIO
 import StarlingJSONRPC
+import StarlingRuntime
 
 extension JSON {
     /// The result of starling_bandwidth.

@@ -3,13 +3,13 @@ import DevP2P
 import EthNode
 import Gossip
 import NodeCore
-import NodeNIO
 import NodeRecord
 import PeerBook
 import Primitives
 import Reach
 import SansIO
 import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 import Sync
 

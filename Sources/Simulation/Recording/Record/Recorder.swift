@@ -4,9 +4,9 @@ import EthNode
 import Execution
 package import KeyValue
 package import NodeCore
-import NodeNIO
 import Primitives
 package import SansIO
+import StarlingRuntime
 
 /// Records one node from the moment it is opened.
 ///

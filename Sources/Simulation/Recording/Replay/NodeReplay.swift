@@ -3,9 +3,9 @@ import DevP2P
 package import EthCrypto
 import EthNode
 package import NodeCore
-import NodeNIO
 import SansIO
 import StarlingContent
+import StarlingRuntime
 
 /// Replays a recorded node on one thread, without sockets, clock or database.
 ///

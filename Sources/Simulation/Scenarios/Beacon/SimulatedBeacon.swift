@@ -5,6 +5,7 @@ import Faults
 import Primitives
 import SansIO
 import Simulator
+import StarlingLab
 
 /// Drives a `BeaconChain` in the simulator.
 final class SimulatedBeacon {

@@ -7,6 +7,7 @@ import KeyValue
 import NodeCore
 import Primitives
 import Simulator
+import StarlingLab
 import Storage
 import Synchronization
 

@@ -5,6 +5,7 @@ import Execution
 import KeyValue
 import Primitives
 import SansIO
+import StarlingLab
 import Storage
 
 /// The proof-of-stake chain of a `PublicNetworkRun`. All simulated clients serve its store.

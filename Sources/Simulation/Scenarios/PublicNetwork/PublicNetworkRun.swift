@@ -13,6 +13,7 @@ import Primitives
 import Reach
 import SansIO
 import Simulator
+import StarlingLab
 import Storage
 import Sync
 

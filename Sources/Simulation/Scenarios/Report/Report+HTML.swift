@@ -1,5 +1,5 @@
 import Primitives
-import StarlingLab
+public import StarlingLab
 
 extension Report {
     /// The report as a self-contained web page: numbers, verdicts and plots.

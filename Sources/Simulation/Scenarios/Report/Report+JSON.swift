@@ -1,4 +1,5 @@
 import Foundation
+public import StarlingLab
 
 extension Report {
     /// The report as JSON, with sorted keys.

@@ -1,5 +1,5 @@
 import Faults
-import StarlingLab
+public import StarlingLab
 
 extension Report {
     /// The summary for a terminal.

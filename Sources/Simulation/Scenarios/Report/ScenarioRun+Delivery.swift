@@ -1,6 +1,7 @@
 import Primitives
 import SansIO
 import Simulator
+import StarlingLab
 
 // Measures the delivery of transactions and canonical blocks to the nodes that should receive them.
 extension ScenarioRun {

@@ -7,6 +7,7 @@ import PeerBook
 import Primitives
 import SansIO
 import Simulator
+public import StarlingLab
 import Storage
 
 extension ScenarioRun {

@@ -1,3 +1,4 @@
+import Chain
 import Discovery
 import EthNode
 import Faults

@@ -1,4 +1,5 @@
 public import Simulator
+public import StarlingLab
 
 /// Finds the number of hostile nodes at which a scenario's network no longer delivers enough messages to every honest
 /// node.

@@ -1,4 +1,5 @@
 public import Simulator
+public import StarlingLab
 
 /// Finds the first difference between two runs that should be identical.
 public enum Divergence {

@@ -15,6 +15,7 @@ import Primitives
 import SansIO
 import Simulator
 import StarlingAdmission
+import StarlingLab
 import Trials
 
 /// The chain and the nodes of a scenario, derived from the seed.
@@ -142,7 +143,7 @@ struct ScenarioNetwork {
         var hostile = 0
         return (0..<nodes).map { index in
             guard let ranges = roles[index]?.ranges else {
-                return Endpoint(ip: Scenario.publicAddress(of: index), port: 30303)
+                return Endpoint(ip: DevAccounts.nodeIP(index), port: 30303)
             }
             defer { hostile += 1 }
             let place = hostile / ranges

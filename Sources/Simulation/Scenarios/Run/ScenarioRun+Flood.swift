@@ -5,6 +5,7 @@ import Execution
 import Primitives
 import SansIO
 import Simulator
+import StarlingLab
 import Storage
 
 // Measures transaction floods by adversaries with funded accounts.

@@ -9,6 +9,7 @@ import PeerBook
 import Primitives
 import SansIO
 import Simulator
+import StarlingLab
 import Storage
 
 // Observes the nodes without influencing them.

@@ -6,6 +6,7 @@ import Faults
 import NodeCore
 import SansIO
 public import Simulator
+public import StarlingLab
 import Storage
 
 /// One run of a scenario with one seed.

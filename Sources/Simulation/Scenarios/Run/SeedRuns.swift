@@ -1,6 +1,7 @@
 import Dispatch
 import Foundation
 public import Simulator
+public import StarlingLab
 
 /// Runs a scenario with many seeds, several at a time. The runs share nothing, so each gives the same result as alone.
 public enum SeedRuns {

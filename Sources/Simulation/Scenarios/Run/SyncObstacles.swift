@@ -1,5 +1,6 @@
 import SansIO
 import Simulator
+import StarlingLab
 
 /// Random handicaps for syncing newcomers: an outage, small responses, a slow link, slow or late honest peers, and faulty ones.
 ///

@@ -7,6 +7,7 @@ import NodeCore
 import Primitives
 import SansIO
 import Simulator
+import StarlingLab
 import Storage
 import Synchronization
 

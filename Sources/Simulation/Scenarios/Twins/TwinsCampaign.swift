@@ -3,6 +3,7 @@ import DevP2P
 import Dispatch
 import KeyValue
 import SansIO
+public import StarlingLab
 import Storage
 import Synchronization
 package import Trials

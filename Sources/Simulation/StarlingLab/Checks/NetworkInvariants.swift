@@ -1,4 +1,5 @@
 import Faults
+package import PeerBook
 
 /// The invariant checks that scenarios, playbooks and chaos profiles share: honest nodes agree on one chain, extend it,
 /// and don't penalize each other.

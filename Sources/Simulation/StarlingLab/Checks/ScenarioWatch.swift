@@ -1,6 +1,7 @@
 package import Chain
 package import Faults
 import Networks
+import PeerBook
 
 /// Checks a run against the limits and assertions of its scenario file, and decides for its `NetworkInvariants` when
 /// progress is due.

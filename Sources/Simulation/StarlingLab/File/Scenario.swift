@@ -4,7 +4,7 @@ public import Discovery
 package import EthCrypto
 public import Faults
 public import Links
-package import Primitives
+import Primitives
 package import Reach
 
 /// A test network with its load, faults and adversaries, and the limits that a run must meet. Times are seconds from
@@ -358,11 +358,6 @@ public struct Scenario: Sendable {
     /// The size of a node's pool; nil for the default.
     package func poolSlots(of node: Int) -> Int? {
         poolSlotsByNode.isEmpty ? nil : poolSlotsByNode[node % poolSlotsByNode.count]
-    }
-
-    /// The public address of a node: a /24 of its own, two of them per /16 as in data centres, from 32.0.0.1 on.
-    package static func publicAddress(of node: Int) -> IPAddress {
-        .v4(0x2000_0001 + UInt32(node / 2) << 16 + UInt32(node % 2) << 8)
     }
 
     /// Validators, gateways and newcomers stay honest.

@@ -1,4 +1,5 @@
 import DevP2P
+import KeyValue
 import Primitives
 import RLP
 import Storage

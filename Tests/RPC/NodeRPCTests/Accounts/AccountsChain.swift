@@ -3,8 +3,11 @@ import EthNode
 import KeyValue
 import Networks
 import NodeCore
-import NodeNIO
 import NodeRPC
+import StarlingDevChain
+import StarlingEthRPC
+import StarlingJSONRPC
+import StarlingRuntime
 import TestChains
 import TestVectors
 import Testing

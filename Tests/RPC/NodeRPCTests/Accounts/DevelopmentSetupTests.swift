@@ -5,6 +5,7 @@ import Foundation
 import Networks
 import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import StarlingTestIO
 import TestChains
 import TestVectors

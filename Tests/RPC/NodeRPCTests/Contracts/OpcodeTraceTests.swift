@@ -1,6 +1,7 @@
 import Chain
 import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import TestVectors
 import Testing
 

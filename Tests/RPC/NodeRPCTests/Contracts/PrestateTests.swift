@@ -4,6 +4,7 @@ import Execution
 import Networks
 import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import TestVectors
 import Testing
 

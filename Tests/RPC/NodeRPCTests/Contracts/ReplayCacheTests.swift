@@ -3,6 +3,7 @@ import Execution
 import NodeRPC
 import Primitives
 import SansIO
+import StarlingJSONRPC
 import Storage
 import TestVectors
 import Testing

@@ -4,6 +4,7 @@ import Networks
 import NodeRPC
 import Primitives
 import RLP
+import StarlingJSONRPC
 import Storage
 import TestVectors
 import Testing

@@ -6,6 +6,7 @@ import KeyValue
 import Networks
 import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import Storage
 import TestChains
 import TestVectors

@@ -2,6 +2,7 @@ import Chain
 import KeyValue
 import NodeRPC
 import Primitives
+import StarlingJSONRPC
 import TestVectors
 import Testing
 

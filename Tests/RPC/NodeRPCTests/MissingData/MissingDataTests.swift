@@ -7,6 +7,8 @@ import KeyValue
 import Networks
 import Primitives
 import SansIO
+import StarlingEngineAPI
+import StarlingJSONRPC
 import Storage
 import Testing
 

@@ -1,7 +1,9 @@
 import Chain
 import KeyValue
-import NodeNIO
 import Primitives
+import StarlingEthRPC
+import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 import TestVectors
 import Testing

@@ -1,3 +1,4 @@
+import StarlingJSONRPC
 import Testing
 
 @testable import NodeRPC

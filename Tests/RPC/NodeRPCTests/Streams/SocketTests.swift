@@ -1,5 +1,7 @@
 import Foundation
 import NodeRPC
+import StarlingHTTP
+import StarlingJSONRPC
 import StarlingTestIO
 import TestVectors
 import Testing

@@ -6,13 +6,14 @@ import Foundation
 import KeyValue
 import Networks
 import NodeCore
-import NodeNIO
 import NodeRPC
 import NodeRecord
 import PeerBook
 import Primitives
 import RLP
 import SansIO
+import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 import TestVectors
 import Testing

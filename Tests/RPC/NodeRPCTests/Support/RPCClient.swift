@@ -1,4 +1,5 @@
 import NodeRPC
+import StarlingJSONRPC
 import TestVectors
 import Testing
 

@@ -7,12 +7,13 @@ import Execution
 import KeyValue
 import Networks
 import NodeCore
-import NodeNIO
 import NodeRPC
 import NodeRecord
 import PeerBook
 import Primitives
 import SansIO
+import StarlingJSONRPC
+import StarlingRuntime
 import Storage
 import Sync
 import Synchronization

@@ -1,5 +1,5 @@
 import Foundation
-import NodeRPC
+import StarlingJSONRPC
 import Synchronization
 
 /// Fetches the headers for a `BlockIndex`: usually one request per block for the whole cluster.

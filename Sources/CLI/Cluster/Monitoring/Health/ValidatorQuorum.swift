@@ -1,5 +1,5 @@
 import Chain
-import NodeRPC
+import StarlingJSONRPC
 
 /// The validator set, and how many of its members the consensus needs to produce a block.
 struct ValidatorQuorum: Sendable, Equatable {

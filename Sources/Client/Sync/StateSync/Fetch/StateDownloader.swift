@@ -1,8 +1,9 @@
+public import Chain
 public import DevP2P
 public import EthWire
 import Primitives
 public import SansIO
-public import Storage
+import Storage
 
 /// Downloads the state of a recent block, the *pivot*, over `snap`, and writes it to the state tables.
 ///

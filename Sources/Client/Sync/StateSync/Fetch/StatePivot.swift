@@ -1,5 +1,6 @@
+public import Chain
 public import Primitives
-public import Storage
+import Storage
 
 /// The block whose state is being downloaded. Peers keep only about the last 128 states, so the pivot moves forward
 /// periodically.

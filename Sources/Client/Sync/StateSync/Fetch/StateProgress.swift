@@ -1,6 +1,7 @@
+public import Chain
 import Primitives
 import RLP
-public import Storage
+import Storage
 
 /// The progress of a state download, which is stored with the missing parts.
 public struct StateProgress: Hashable, Sendable {

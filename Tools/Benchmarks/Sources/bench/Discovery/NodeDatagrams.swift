@@ -5,10 +5,10 @@ import EthNode
 import Foundation
 import KeyValue
 import NodeCore
-import NodeNIO
 import NodeRecord
 import Primitives
 import SansIO
+import StarlingRuntime
 
 /// Pings of discv5 that a whole node answers, on real sockets: from many nodes with a session each, because a node answers each
 /// of them a limited number of times.

@@ -6,10 +6,11 @@ import Execution
 import Foundation
 import KeyValue
 import NodeCore
-import NodeNIO
 import NodeRPC
 import Primitives
 import RocksStore
+import StarlingEthRPC
+import StarlingRuntime
 import Storage
 
 /// What one client waits for an answer, beside others with long calls: the time on the clock, from the request to the response.

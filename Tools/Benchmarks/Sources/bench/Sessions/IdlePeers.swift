@@ -5,8 +5,8 @@ import EthNode
 import Foundation
 import KeyValue
 import NodeCore
-import NodeNIO
 import NodeRecord
+import StarlingRuntime
 import Storage
 
 /// Memory of a whole node with 1,000 peers that are connected and silent: real sockets, an `eth` session each. The far

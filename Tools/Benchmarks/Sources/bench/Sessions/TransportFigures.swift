@@ -3,11 +3,11 @@ import DevP2P
 import EthCrypto
 import KeyValue
 import NodeCore
-import NodeNIO
 import NodeRecord
 import Primitives
 import RLP
 import StarlingQUIC
+import StarlingRuntime
 
 /// QUIC beside TCP, between whole nodes on loopback. Both ends run in this process, so each figure covers both.
 enum TransportFigures {

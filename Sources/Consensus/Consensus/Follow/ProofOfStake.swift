@@ -1,10 +1,9 @@
 package import Chain
-package import Consensus
 package import DevP2P
 package import EthCrypto
 package import Primitives
 
-/// Selects proof of stake for a new chain. Its nodes run `Follow`, and a `BeaconChain` or a real consensus client drives them.
+/// Selects proof of stake for a new chain. Its nodes run `Follow`, and a consensus client drives them.
 package struct ProofOfStake: ConsensusPlugin {
     package typealias Message = NoMessages
 
@@ -28,11 +27,4 @@ package struct ProofOfStake: ConsensusPlugin {
         if genesis.extraData.count > 32 { genesis.extraData = [] }
         if genesis.mixHash == .bftMixHash { genesis.mixHash = .zero }
     }
-}
-
-extension Scenario {
-    package var isProofOfStake: Bool { consensus is ProofOfStake.Type }
-
-    /// The fork of the genesis block in the simulator; nil for London.
-    package var simulatedFork: Fork? { fork ?? (isProofOfStake ? .osaka : nil) }
 }

@@ -1,6 +1,4 @@
-import Consensus
 package import Foundation
-package import NodeRPC
 
 /// A JSON-RPC client for one node. Copies of a client share their connections.
 package struct RPCClient: Sendable {
@@ -8,7 +6,12 @@ package struct RPCClient: Sendable {
     package struct Failure: Error, CustomStringConvertible {
         package let description: String
         /// The JSON-RPC error code, if there is one.
-        var code: JSON = .null
+        package let code: JSON
+
+        package init(description: String, code: JSON = .null) {
+            self.description = description
+            self.code = code
+        }
     }
 
     package let url: URL
@@ -24,21 +27,25 @@ package struct RPCClient: Sendable {
     }
 
     /// Creates a client that prefers the node's IPC socket, which serves all namespaces regardless of `--http.api`.
-    init(url: URL, socket: String?) {
+    package init(url: URL, socket: String?) {
         self.init(url: url)
         ipc = socket.map { HTTPClient(url, socket: $0) }
     }
 
     /// The client without IPC, to which the node's `--http.api` and `--rpc.readonly` apply.
-    var overHTTP: RPCClient {
+    package var overHTTP: RPCClient {
         var client: RPCClient = self
         client.ipc = nil
         return client
     }
 
-    private func post(_ body: [UInt8], headers: [String: String] = [:], timeout: Duration = .seconds(5)) async throws
-        -> [UInt8]
-    {
+    /// Sends an encoded request over HTTP, without the token.
+    package func postAnonymously(_ body: [UInt8]) async throws -> [UInt8] { try await http.post(body) }
+
+    /// Sends an encoded request, and returns the response unparsed.
+    package func post(
+        _ body: [UInt8], headers: [String: String] = [:], timeout: Duration = .seconds(5)
+    ) async throws -> [UInt8] {
         var headers = headers
         if let token { headers["Authorization"] = "Bearer " + token }
         do {
@@ -82,7 +89,7 @@ package struct RPCClient: Sendable {
     /// Calls a method several times in one batch request.
     ///
     /// - Returns: the result or error of each call; nil for a call that the response omits.
-    func batch(_ method: String, _ calls: [[JSON]]) async throws -> [Result<JSON, Failure>?] {
+    package func batch(_ method: String, _ calls: [[JSON]]) async throws -> [Result<JSON, Failure>?] {
         let request = JSON.array(calls.enumerated().map { Self.request(method, $1, id: $0) })
         let response = try JSONReader.read(try await post(request.encoded))
         var results = [Result<JSON, Failure>?](
@@ -98,30 +105,6 @@ package struct RPCClient: Sendable {
             }
         }
         return results
-    }
-
-    /// Forwards an encoded call or batch, and returns the response unparsed.
-    ///
-    /// It uses IPC only if all calls are in `openMethods`, because the dashboard needs no others.
-    func forward(_ body: Data) async throws -> Data {
-        let bytes = Array(body)
-        return Data(try await Self.isOpen(bytes) ? post(bytes) : http.post(bytes))
-    }
-
-    /// The methods that a node serves over HTTP on loopback by default.
-    private static let openMethods: Set<String> = Set(
-        RPCMethod.all.filter { !$0.changesNode && !$0.name.hasSuffix("subscribe") }.map(\.name)
-            + (Clique.methods + QBFT.methods).filter { !$0.changesNode }.map(\.name))
-
-    private static func isOpen(_ body: [UInt8]) -> Bool {
-        guard let json = try? JSONReader.read(body) else { return false }
-        return (json.array ?? [json]).allSatisfy { call in
-            // A repeated or differently spelled key could name another method.
-            guard case .object(let members) = call, call["id"] != nil,
-                members.count(where: { $0.name.lowercased() == "method" }) == 1
-            else { return false }
-            return openMethods.contains(call["method"]?.string ?? "")
-        }
     }
 
     private static func request(_ method: String, _ parameters: [JSON], id: Int) -> JSON {
@@ -140,12 +123,6 @@ package struct RPCClient: Sendable {
         /// The `result` member.
         package let json: JSON
 
-        var string: String? { json.string }
+        package var string: String? { json.string }
     }
-}
-
-/// Parses a JSON-RPC quantity (`0x…`) or a decimal string.
-func quantity(_ text: String?) -> UInt64? {
-    guard let text else { return nil }
-    return text.hasPrefix("0x") ? UInt64(text.dropFirst(2), radix: 16) : UInt64(text)
 }

@@ -1,6 +1,4 @@
 import DevP2P
-import Faults
-package import PeerBook
 import Primitives
 import SansIO
 
@@ -13,9 +11,9 @@ package struct PenaltyCheck: Sendable {
         }
 
         let kind: Kind
-        let by: Int
-        let of: Int
-        let offence: String
+        package let by: Int
+        package let of: Int
+        package let offence: String
         package var at: Double
     }
 
@@ -26,15 +24,15 @@ package struct PenaltyCheck: Sendable {
 
     /// The number of penalties by offence.
     package private(set) var charges: [String: Int] = [:]
-    private(set) var facts = 0
-    private(set) var firstFact: Case?
+    package private(set) var facts = 0
+    package private(set) var firstFact: Case?
     /// The number of subjective offences, which aren't provable.
-    private(set) var judgements: Int = 0
-    private(set) var firstJudgement: Case?
+    package private(set) var judgements: Int = 0
+    package private(set) var firstJudgement: Case?
     /// The number of sessions that ended because of an offence.
-    private(set) var ended = 0
-    private(set) var firstEnded: Case?
-    private(set) var banned: Set<Int> = []
+    package private(set) var ended = 0
+    package private(set) var firstEnded: Case?
+    package private(set) var banned: Set<Int> = []
     private var last: [Pair: Offence] = [:]
     /// The peer that is about to be rotated out for another.
     private var rotated: Pair?
@@ -92,10 +90,4 @@ package struct PenaltyCheck: Sendable {
 
     /// The disconnect reasons that follow from offences.
     private static let reasons = Set(Offence.allCases.map { ReputationTable.standard[$0].reason })
-}
-
-extension PenaltyCheck.Case: CustomStringConvertible {
-    package var description: String {
-        "\(Roster.name(by)) penalizes \(Roster.name(of)) for \(offence) at \(Text.short(at)) s"
-    }
 }

@@ -1,40 +1,24 @@
 import Foundation
 import NIOCore
-import Primitives
+package import Primitives
 
 /// Finds ports that are free for both TCP and UDP.
 package enum FreePorts {
     /// The reason why a port can't be opened.
-    enum Refusal: Equatable {
+    package enum Refusal: Equatable {
         case inUse
         case other(errno: Int32)
     }
 
-    /// The ports to choose from. They are below the range that the system uses for outgoing connections, because such
-    /// a connection could take the port of a node while the node is stopped.
-    static let range: Range<Int> = {
-        let text = (try? String(contentsOfFile: "/proc/sys/net/ipv4/ip_local_port_range", encoding: .utf8)) ?? ""
-        let first = text.split(whereSeparator: \.isWhitespace).first.flatMap { Int($0) } ?? 32768
-        return first > 20_000 ? 10_000..<min(first, 65_536) : 10_000..<65_536
-    }()
-
-    /// Finds `count` different free ports. Another program may take one before it is used; then the node reports an
-    /// error.
-    static func find(_ count: Int) throws(ClusterError) -> [UInt16] {
-        var random = SystemRandomNumberGenerator()
-        let plan = try PortPlan(nodes: count, base: nil, rpcBase: nil, kept: nil, random: &random, probe: probe)
-        return plan.p2p
-    }
-
     /// The reason why a port can't be opened for TCP or UDP; nil if it can.
-    static func probe(_ port: UInt16) -> Refusal? { probe(port, on: .loopback) }
+    package static func probe(_ port: UInt16) -> Refusal? { probe(port, on: .loopback) }
 
     /// Whether a port is free on 127.0.0.1. A process that listens on all addresses also occupies it there.
     package static func isFree(_ port: UInt16, isUDP: Bool) -> Bool {
         probe(isUDP ? SOCK_DGRAM : SOCK_STREAM, port, .loopback) != .inUse
     }
 
-    static func probe(_ port: UInt16, on ip: IPAddress) -> Refusal? {
+    package static func probe(_ port: UInt16, on ip: IPAddress) -> Refusal? {
         probe(SOCK_STREAM, port, ip) ?? probe(SOCK_DGRAM, port, ip)
     }
 

@@ -1,4 +1,3 @@
-import EthService
 import Foundation
 
 /// Locates files in a node's data directory.

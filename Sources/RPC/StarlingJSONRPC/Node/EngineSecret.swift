@@ -1,8 +1,7 @@
 import EthCrypto
 import NodeRecord
 import Primitives
-import SansIO
-import StarlingJSONRPC
+package import SansIO
 
 /// The JWT secret that a node shares with its consensus client. The client authenticates each request with a JSON Web
 /// Token signed with it (execution-apis, src/engine/authentication.md; RFC 7519).
@@ -35,7 +34,7 @@ public struct EngineSecret: Sendable {
     /// The Authorization header of a request that is made at this Unix time.
     package func authorization(at seconds: Int) -> String { "Bearer " + token(#"{"iat":\#(seconds)}"#) }
 
-    func token(_ claims: String) -> String {
+    package func token(_ claims: String) -> String {
         let signed = [#"{"alg":"HS256","typ":"JWT"}"#, claims].map { BitText.base64URL.encode($0.utf8) }.joined(
             separator: ".")
         return signed + "." + BitText.base64URL.encode(HMACSHA256.authenticate(key: bytes, Array(signed.utf8)).bytes)
@@ -44,7 +43,7 @@ public struct EngineSecret: Sendable {
     /// Checks the Authorization header of a request.
     ///
     /// - Parameter now: the current Unix time.
-    func check(_ authorization: String?, now: Instant) throws(JWTRejection) {
+    package func check(_ authorization: String?, now: Instant) throws(JWTRejection) {
         guard let issuedAt = try unexpiredClaims(authorization, now: now)["iat"] else { throw .missingIssuedAt }
         guard let issuedAt = issuedAt.seconds else { throw .invalidToken }
         let age = Double(now.nanoseconds) / 1e9 - issuedAt
@@ -52,7 +51,7 @@ public struct EngineSecret: Sendable {
         guard -age <= Self.tolerance else { throw .future }
     }
 
-    func unexpiredClaims(_ authorization: String?, now: Instant) throws(JWTRejection) -> JSON {
+    package func unexpiredClaims(_ authorization: String?, now: Instant) throws(JWTRejection) -> JSON {
         let scheme = "bearer "
         guard let authorization, authorization.lowercased().hasPrefix(scheme),
             authorization.utf8.count > scheme.utf8.count
@@ -84,7 +83,7 @@ public struct EngineSecret: Sendable {
 
 extension JSON {
     /// A NumericDate of RFC 7519: seconds of Unix time.
-    var seconds: Double? {
+    package var seconds: Double? {
         guard case .number(let text) = self, let seconds = Double(text), seconds.isFinite else { return nil }
         return seconds
     }

@@ -1,13 +1,12 @@
 import Chain
 import Dispatch
 import EthCrypto
-import Faults
+package import Faults
 import Files
 import Foundation
-package import NodeNIO
 package import PeerBook
 import Primitives
-import StarlingLab
+package import StarlingRuntime
 
 /// The node's side of a cluster's fault injection.
 ///
@@ -21,14 +20,14 @@ package final class FaultReceiver: @unchecked Sendable {
     /// index and the cluster's size.
     package static let option = "cluster-member"
     /// Processes ignore this signal by default, so it may arrive before the node has a handler.
-    static let signal = SIGURG
+    package static let signal = SIGURG
     private static let maxCases = 1000
 
     package let board: FaultBoard
     /// Whether the cluster had no other node when this one started.
     package var isAlone: Bool { indices.count == 1 }
     /// Whether the cluster deletes the node's data when it ends.
-    package var isTemporary: Bool { ClusterFolder.hasTemporaryMark(datadir + "/..") }
+    package var isTemporary: Bool { ClusterEnvironment.hasTemporaryMark(datadir + "/..") }
     private let datadir: String
     private let index: Int
     private let indices: [NodeID: Int]
@@ -45,10 +44,10 @@ package final class FaultReceiver: @unchecked Sendable {
     /// - Parameter address: the node's `--addr`.
     package init?(place: String, datadir: String, address: String? = nil) {
         let numbers = place.split(separator: "/").compactMap { Int($0) }
-        guard numbers.count == 2, (1...ClusterOptions.maxNodes).contains(numbers[1]) else { return nil }
+        guard numbers.count == 2, (1...ClusterEnvironment.maxNodes).contains(numbers[1]) else { return nil }
         (self.datadir, index, cases) = (datadir, numbers[0], Self.cases(in: datadir))
         let bound = address.flatMap { IPAddress($0) }.flatMap { $0.isLoopback ? nil : $0 }
-        board = FaultBoard(ownAddress: PublicAddresses.areAvailable ? Scenario.publicAddress(of: numbers[0]) : bound)
+        board = FaultBoard(ownAddress: ClusterEnvironment.hasPublicAddresses ? DevAccounts.nodeIP(numbers[0]) : bound)
         indices = Dictionary(
             uniqueKeysWithValues: (0..<numbers[1]).map { (DevAccounts.nodeKey($0).publicKey.nodeID, $0) })
         source = DispatchSource.makeSignalSource(signal: Self.signal, queue: queue)
@@ -89,7 +88,7 @@ package final class FaultReceiver: @unchecked Sendable {
     // MARK: The supervisor's side
 
     /// Writes a node's faults, or deletes the file if there are none.
-    static func leave(_ processFaults: ProcessFaults, in datadir: String) throws {
+    package static func leave(_ processFaults: ProcessFaults, in datadir: String) throws {
         if processFaults == ProcessFaults() {
             unlink(faultsPath(in: datadir))
         } else {
@@ -98,9 +97,9 @@ package final class FaultReceiver: @unchecked Sendable {
     }
 
     /// The penalties that a node has recorded, with times since the Unix epoch.
-    static func cases(in datadir: String) -> [PenaltyCheck.Case] { decoded(penaltiesPath(in: datadir)) ?? [] }
+    package static func cases(in datadir: String) -> [PenaltyCheck.Case] { decoded(penaltiesPath(in: datadir)) ?? [] }
 
-    static func penaltiesPath(in datadir: String) -> String { datadir + "/blame.json" }
+    package static func penaltiesPath(in datadir: String) -> String { datadir + "/blame.json" }
 
     private static func faultsPath(in datadir: String) -> String { datadir + "/faults.json" }
 
