@@ -11,7 +11,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tools" / "Conventi
 
 from check import RULES, main
 from doc_rules import REFERENCE_PAGE
-from layering_rules import P2P_MODULES
+from layering_rules import LAB_MODULES, P2P_MODULES
 from project import MANIFEST, Project
 from release_rules import FORMATS, RELEASES, SWIFT_CLAIMS, VERSION
 from size_rules import measure_types
@@ -284,6 +284,20 @@ class RuleTests(unittest.TestCase):
         paths = ["Sources/L/NodeCore/A.swift", "Tests/P2P/TopicsTests/A.swift"]
         self.expect(dict.fromkeys([FILE, *paths], "import Chain"), *(f"{path}:1" for path in paths))
         self.expect({}, "Tests:1")
+
+    def test_lab_independence(self):
+        def package(core="", commands="", tools="Cluster", lab=LAB_MODULES):
+            return manifest(
+                Core=f'module("A", "{core}")',
+                Simulation=", ".join(f'module("{name}", "A")' for name in [*lab, "Recording"]),
+                CLI=f'module("CommandSupport"), module("NodeCommands", "{commands}"),\nmodule("Tools", "{tools}")',
+            )
+
+        self.expect(package(commands="A Recording CommandSupport"))
+        self.expect(package(core="Links"), "Package.swift:2")
+        self.expect(package(commands="Cluster"), "Package.swift:8")
+        self.expect(package(commands="Tools"), "Package.swift:9")
+        self.expect(package(lab=LAB_MODULES - {"Swarm"}), "Package.swift:1")
 
     def test_pinned_versions(self):
         files = {MANIFEST: '.package(url: "https://example.org/A.git")', "Tools/versions": "https://example.org/A 1.0"}

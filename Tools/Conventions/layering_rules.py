@@ -20,6 +20,10 @@ P2P_MODULES = {
 }
 KERNEL_MODULES = {"DevP2P", "Discovery", "PeerBook", "Topics", "NodeCore"}
 CHAIN_MODULES = {"Chain", "Trie", "EthWire", "Storage", "Execution", "Consensus", "Gossip", "Sync", "EthNode"}
+LAB_MODULES = {"StarlingLab", "Links", "Simulator", "Scenarios", "Trials", "Swarm", "Cluster"}
+# A node consists of these layers and modules, and of their dependencies.
+NODE_LAYERS = {"Core", "P2P", "Chain", "Consensus", "Client", "RPC", "Extensions"}
+NODE_MODULES = {"Recording", "CommandSupport", "NodeCommands"}
 
 
 def modules_found(project: Project) -> Iterator[Finding]:
@@ -109,6 +113,23 @@ def kernel_independence(project: Project) -> Iterator[Finding]:
             yield Finding(file.path, file.imports[name], message)
 
 
+def lab_independence(project: Project) -> Iterator[Finding]:
+    """The node and its commands don't depend on the lab, even indirectly."""
+    for name in sorted((LAB_MODULES | NODE_MODULES) - project.modules.keys()):
+        yield Finding(MANIFEST, 1, f"{name} isn't a module; update the lists in Tools/Conventions/layering_rules.py")
+    pending = [name for name, module in project.modules.items() if module.layer in NODE_LAYERS or name in NODE_MODULES]
+    seen = set(pending)
+    while pending:
+        module = project.modules[pending.pop()]
+        for name in sorted(module.imports & project.modules.keys()):
+            if name in LAB_MODULES:
+                message = f"{module.name} is part of the node, but imports the lab's {name}; move the shared code down"
+                yield Finding(MANIFEST, module.line, message)
+            elif name not in seen:
+                seen.add(name)
+                pending.append(name)
+
+
 def pinned_versions(project: Project) -> Iterator[Finding]:
     """Tools/versions pins every package. Transitive dependencies are known only after SwiftPM has resolved them."""
     pinned = re.findall(r"(?m)^https://\S+/(\S+) [\d.]+$", project.text("Tools/versions").lower())
@@ -126,5 +147,5 @@ def pinned_versions(project: Project) -> Iterator[Finding]:
 
 RULES: list[Rule] = [
     modules_found, module_directories, architecture_table, declared_imports, layer_order, p2p_dependencies,
-    kernel_independence, pinned_versions,
+    kernel_independence, lab_independence, pinned_versions,
 ]
